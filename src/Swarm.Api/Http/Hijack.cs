@@ -68,11 +68,13 @@ public static class Hijack
 
     /// <summary>
     /// Skips a body of known length. Some clients (dockerode) repeat their options there, and these must not reach the
-    /// container. A body of unknown length is the stream itself.
+    /// container. A body of unknown length is the stream itself, except before HTTP/2: dockerode opens a build session
+    /// with an empty chunked body.
     /// </summary>
     private static async Task SkipBodyAsync(HttpContext context)
     {
-        if (context.Request.ContentLength > 0)
+        var headers = context.Request.Headers;
+        if (headers.ContentLength > 0 || (headers.Upgrade == "h2c" && headers.TransferEncoding.Count > 0))
         {
             await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
         }
