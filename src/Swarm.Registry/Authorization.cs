@@ -50,7 +50,7 @@ internal sealed class Authorization(RegistryClient client, RegistryCredentials? 
         return (new AuthenticationHeaderValue("Bearer", token), refresh);
     }
 
-    private static AuthenticationHeaderValue Basic(RegistryCredentials credentials) =>
+    internal static AuthenticationHeaderValue Basic(RegistryCredentials credentials) =>
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{credentials.User}:{credentials.Password}")));
 
     private async Task<(string Token, string Refresh)> TokenAsync(

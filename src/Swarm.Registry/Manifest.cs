@@ -175,4 +175,5 @@ public sealed record Manifest
 
 [JsonSourceGenerationOptions(AllowDuplicateProperties = false, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(Manifest))]
+[JsonSerializable(typeof(SearchResponse))]
 internal sealed partial class RegistryJson : JsonSerializerContext;

@@ -113,7 +113,7 @@ public sealed class RegistryClient : IDisposable
 
     public void Dispose() => _clients.Dispose();
 
-    private Uri Root(string host)
+    internal Uri Root(string host)
     {
         var scheme =
             !Options.IsInsecure(host) ? Uri.UriSchemeHttps

@@ -38,6 +38,9 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
         );
         var pushed = await DockerAsync("w1", "push", image);
         Assert.True(pushed.ExitCode == 0, $"{pushed}\n{lab.Logs()}");
+        Assert.Equal("team/app", (await DockerAsync("w1", "search", "--format", "{{.Name}}", $"{m2}/app")).Output);
+        var searched = await Shell.RunAsync(LabFixture.Binary, ["search", "--format", "{{.Name}}", $"{m2}/app"], Environment("w1"));
+        Assert.Equal("team/app", searched.Output);
         await lab.DockerOkAsync("w1", "rmi", "--force", image);
 
         // All managers serve the same images, and the nodes need no login for them.
@@ -69,12 +72,8 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
         Assert.True(built.ExitCode == 0, built.ToString());
     }
 
-    private Task<ShellResult> DockerAsync(string node, params string[] arguments) =>
-        Shell.RunAsync(
-            "docker",
-            arguments,
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, node).DockerHost),
-            ("DOCKER_CONFIG", _folder),
-            ("DOCKER_BUILDKIT", "0")
-        );
+    private Task<ShellResult> DockerAsync(string node, params string[] arguments) => Shell.RunAsync("docker", arguments, Environment(node));
+
+    private (string, string)[] Environment(string node) =>
+        [("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, node).DockerHost), ("DOCKER_CONFIG", _folder), ("DOCKER_BUILDKIT", "0")];
 }

@@ -18,11 +18,7 @@ public static class ImageEndpoints
     public static void Map(IEndpointRouteBuilder routes, ImageStore images, IImageUse use, HttpClient http, TimeProvider time)
     {
         routes.MapGet("/images/json", context => ImageListEndpoint.ListAsync(context, images, use, time));
-        routes.MapGet("/images/search", _ =>
-            throw EngineException.NotImplemented(
-                "searching Docker Hub is not supported: use https://hub.docker.com or the API of your registry"
-            )
-        );
+        routes.MapGet("/images/search", context => ImageSearchEndpoint.SearchAsync(context, images));
         routes.MapPost("/auth", context => RegistryEndpoints.LogInAsync(context, images));
         routes.MapGet("/images/get", context => ImageArchiveEndpoints.SaveAsync(context, images, context.QueryStrings("names")));
         routes.MapPost("/images/load", context => ImageArchiveEndpoints.LoadAsync(context, images));

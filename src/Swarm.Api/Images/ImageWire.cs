@@ -151,6 +151,18 @@ internal sealed record ProgressAux
     public long Size { get; init; }
 }
 
+internal sealed record SearchItem(
+    [property: JsonPropertyName("star_count")] int Stars,
+    [property: JsonPropertyName("is_official")] bool IsOfficial,
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("description")] string Description
+)
+{
+    /// <summary>Always false, because Docker has deprecated the field.</summary>
+    [JsonPropertyName("is_automated")]
+    public bool IsAutomated => false;
+}
+
 [JsonSerializable(typeof(List<ImageSummary>))]
 [JsonSerializable(typeof(ImageInspect))]
 [JsonSerializable(typeof(System.Text.Json.Nodes.JsonObject))]
@@ -160,5 +172,6 @@ internal sealed record ProgressAux
 [JsonSerializable(typeof(ProgressLine))]
 [JsonSerializable(typeof(AuthRequest))]
 [JsonSerializable(typeof(AuthResponse))]
+[JsonSerializable(typeof(List<SearchItem>))]
 [JsonSerializable(typeof(DistributionResponse))]
 internal sealed partial class ImageWireJson : JsonSerializerContext;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Engine.Images;
 
 namespace Swarm.Cli.Registries;
 
@@ -21,7 +22,13 @@ internal static class SearchCommand
                 .Add("term", call.Arguments[0])
                 .Add("limit", limit.Value?.ToString())
                 .Filters(Values.Filters(filter.Value));
-            var found = await call.Session.GetAsync("/images/search" + query, call.Cancellation);
+            using var response = await call.Session.Engine.RequestAsync(
+                HttpMethod.Get,
+                "/images/search" + query,
+                call.Cancellation,
+                registryAuth: call.Session.Configuration.Credentials.For(AnyImageOf(call.Arguments[0]))
+            );
+            var found = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(call.Cancellation));
             var fields = new FieldList<JsonElement>
             {
                 { "Name", "NAME", one => one.Text("name") },
@@ -40,4 +47,8 @@ internal static class SearchCommand
             string Description(string text) => noTruncate.Value ? text : Units.Ellipsis(text, DescriptionWidth);
         });
     }
+
+    /// <summary>Returns an image of the registry that a term searches. The term itself need not be a valid name.</summary>
+    private static string AnyImageOf(string term) =>
+        term.Split('/', 2) is [var host, _] && ImageReference.TryParse(host + "/any", out _) is not null ? host + "/any" : "any";
 }

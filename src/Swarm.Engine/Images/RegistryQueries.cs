@@ -2,6 +2,9 @@ using Swarm.Registry;
 
 namespace Swarm.Engine.Images;
 
+/// <summary>A result of `docker search`.</summary>
+public sealed record FoundRepository(string Name, string Description, int Stars, bool IsOfficial);
+
 /// <summary>Asks registries about images and credentials. Changes nothing on this node.</summary>
 public sealed class RegistryQueries(ImageStore images, RegistryClient registry, TimeProvider time)
 {
@@ -79,16 +82,52 @@ public sealed class RegistryQueries(ImageStore images, RegistryClient registry, 
         }
         catch (RegistryException e)
         {
-            throw new EngineException(
-                e.Fault switch
-                {
-                    RegistryFault.Unauthorized or RegistryFault.Denied => 401,
-                    RegistryFault.BadName => 400,
-                    _ => 500,
-                },
-                e.Message,
-                e
-            );
+            throw Translate(e);
         }
     }
+
+    /// <summary>Searches Docker Hub, or the registry that the term starts with: `docker search`.</summary>
+    /// <exception cref="EngineException">400: the term is invalid. 401: invalid credentials. 500: the registry is unreachable.</exception>
+    public async Task<IReadOnlyList<FoundRepository>> SearchAsync(
+        string term,
+        int limit,
+        string registryAuth,
+        CancellationToken cancellation
+    )
+    {
+        if (term.Length == 0 || term.Contains("://", StringComparison.Ordinal))
+        {
+            throw EngineException.BadRequest($"invalid search term \"{term}\": use TERM or HOST/TERM");
+        }
+
+        var (host, name) =
+            term.Split('/', 2) is [var first, var rest] && (first.AsSpan().ContainsAny(".:") || first == "localhost")
+                ? (RegistryHost.Of(first), rest)
+                : (RegistryClient.DockerHub, term);
+
+        // Docker Hub lists its official images without their prefix.
+        const string official = "library/";
+        name = host == RegistryClient.DockerHub && name.StartsWith(official, StringComparison.Ordinal) ? name[official.Length..] : name;
+        try
+        {
+            var found = await registry.SearchAsync(host, name, limit, RegistryAuth.Parse(registryAuth), cancellation);
+            return [.. found.Select(one => new FoundRepository(one.Name, one.Description ?? "", one.Stars, one.IsOfficial))];
+        }
+        catch (RegistryException e)
+        {
+            throw Translate(e);
+        }
+    }
+
+    private static EngineException Translate(RegistryException e) =>
+        new(
+            e.Fault switch
+            {
+                RegistryFault.Unauthorized or RegistryFault.Denied => 401,
+                RegistryFault.BadName => 400,
+                _ => 500,
+            },
+            e.Message,
+            e
+        );
 }
