@@ -14,6 +14,7 @@ public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await lab.MakeWholeAsync();
+        await lab.DockerAsync("m1", "rmi", "--force", Image);
         await lab.DockerAsync("m2", "rmi", "--force", Image);
         Directory.Delete(_context, recursive: true);
     }
@@ -29,6 +30,8 @@ public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
         Assert.Equal($"{Image}:latest", await lab.DockerOkAsync("m1", "service", "ls", "--format", "{{.Image}}"));
 
         await BuildAsync("2");
+        await lab.DockerOkAsync("m1", "pull", Image);
+        Assert.Equal("2", await lab.DockerOkAsync("m1", "image", "inspect", "--format", "{{.Config.Labels.version}}", Image));
         var before = (await lab.ContainersAsync(Service)).Select(one => one.TaskId).ToHashSet();
         await lab.DockerOkAsync("m1", "service", "update", "--detach", "--force", Service);
         await RunsEverywhereAsync("1", except: before);

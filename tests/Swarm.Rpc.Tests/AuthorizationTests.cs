@@ -70,6 +70,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/FindImage"] = [Manager],
         ["/swarm.NodeWork/Prune"] = [Manager],
         ["/swarm.Images/FindHolders"] = Nodes,
+        ["/swarm.Images/FindTag"] = Nodes,
         ["/swarm.Registry/StoreBlob"] = [Manager],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 

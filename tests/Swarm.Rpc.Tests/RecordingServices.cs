@@ -196,6 +196,12 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return Task.FromResult(new FindHoldersResponse { Holders = Holders });
     }
 
+    public Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation)
+    {
+        Calls.Enqueue(("FindTag", caller.NodeId));
+        return Task.FromResult(new FindImageResponse());
+    }
+
     private void Refuse()
     {
         if (Refusal is { } refusal)

@@ -55,7 +55,7 @@ internal sealed class ImagePull(
                 return image;
             }
 
-            return await FromRegistryAsync(cancellation);
+            return await FromRegistryOrManagersAsync(cancellation);
         }
         catch (RegistryException e)
         {
@@ -144,6 +144,40 @@ internal sealed class ImagePull(
             _moreNodes = [];
             nodes.ForEach(node => node.Dispose());
         }
+    }
+
+    /// <summary>
+    /// Pulls from the registry. If that fails for a tag, loads the image that has this tag on a manager. The registry comes
+    /// first, so that a forgotten image on a manager cannot hide its newer ones.
+    /// </summary>
+    private async Task<Image> FromRegistryOrManagersAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await FromRegistryAsync(cancellation);
+        }
+        catch (RegistryException) when (reference.Digest is null)
+        {
+            if (await FindOnManagersAsync(cancellation) is { } digest && await FromNodesAsync(digest, cancellation) is { } image)
+            {
+                return image;
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Returns the digest of the tag on the managers, unless this node's image is its own or a newer one.</summary>
+    private async Task<Digest?> FindOnManagersAsync(CancellationToken cancellation)
+    {
+        var local = store.Sharing.Find(reference.Canonical);
+        if (local is { IsFromRegistry: false })
+        {
+            return null;
+        }
+
+        var found = await store.FindOnManagers(reference.Canonical, cancellation);
+        return found is null || found.Created < local?.Created ? null : ImageReference.Parse(found.Reference).Digest;
     }
 
     /// <summary>

@@ -100,6 +100,10 @@ public sealed partial class ImageStore : IImageStore
     public Func<Digest, CancellationToken, IAsyncEnumerable<HttpClient>> OtherNodes { get; set; } =
         static (_, _) => AsyncEnumerable.Empty<HttpClient>();
 
+    /// <summary>Finds an image that another manager of the cluster has built, loaded or tagged, given its tag.</summary>
+    public Func<string, CancellationToken, Task<SharedImage?>> FindOnManagers { get; set; } =
+        static (_, _) => Task.FromResult<SharedImage?>(null);
+
     internal ImageState State => Volatile.Read(ref _state);
 
     public Image? Find(string idOrReference)

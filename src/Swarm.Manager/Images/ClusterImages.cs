@@ -44,6 +44,17 @@ public sealed class ClusterImages(
         };
     }
 
+    /// <inheritdoc/>
+    public Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation) =>
+        FindOnOtherManagersAsync(request.Reference, caller.NodeId, cancellation);
+
+    /// <summary>Returns an empty response if no manager has the tag, except from a registry.</summary>
+    private async Task<FindImageResponse> FindOnOtherManagersAsync(string tag, string nodeId, CancellationToken cancellation)
+    {
+        var others = await FindAsync(node => node.Role == NodeRole.Manager && node.Id != nodeId, tag, cancellation);
+        return others.Select(one => one.Image).Where(one => !one.IsFromRegistry).MaxBy(one => (one.Created, one.Reference)) ?? new();
+    }
+
     /// <summary>
     /// Returns all ready managers if the cluster's registry has the content, because each of them can provide it.
     /// </summary>
@@ -81,14 +92,15 @@ public sealed class ClusterImages(
             return spec with { Task = spec.Task with { Container = spec.Task.Container with { Image = pinned } } };
         }
 
-        var found = ownImage?.Invoke(image);
-        if (found is not { Reference.Length: > 0 })
+        var own = ownImage?.Invoke(image) ?? new();
+        if (own is { Reference.Length: > 0, IsFromRegistry: false })
         {
-            var others = await FindAsync(node => node.Role == NodeRole.Manager && node.Id != nodeId, image, cancellation);
-            found = others.Select(one => one.Image).Where(one => !one.IsFromRegistry).MaxBy(one => (one.Created, one.Reference));
+            return WithImage(spec, own);
         }
 
-        return found is { Reference.Length: > 0, IsFromRegistry: false } ? WithImage(spec, found) : spec;
+        // A pulled image may have come from another manager, which may have built a newer one since.
+        var other = await FindOnOtherManagersAsync(image, nodeId, cancellation);
+        return other.Reference.Length > 0 && other.Created >= own.Created ? WithImage(spec, other) : spec;
     }
 
     private static ServiceSpec WithImage(ServiceSpec spec, FindImageResponse image)

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Wire;
+using Swarm.Rpc.Work;
 
 namespace Swarm.Rpc.Clients;
 
@@ -30,6 +31,24 @@ public sealed partial class ImageSources(
             {
                 yield return node;
             }
+        }
+    }
+
+    /// <summary>Finds an image that a manager has built, loaded or tagged. Returns an empty response if there is none.</summary>
+    public async Task<FindImageResponse> FindTagAsync(string tag, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = new FindImageRequest { Reference = tag };
+            return await _calls.CallAsync(
+                (address, token) => channels.CallAsync(address, RpcMethods.FindImageTag, request, RpcLimits.CallTimeout, token),
+                cancellation
+            );
+        }
+        catch (RpcFault fault)
+        {
+            LogNoAnswer(tag, fault.Message);
+            return new FindImageResponse();
         }
     }
 
@@ -70,8 +89,8 @@ public sealed partial class ImageSources(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "No manager could say which nodes have image {Digest}: {Reason}")]
-    private partial void LogNoAnswer(string digest, string reason);
+    [LoggerMessage(1, LogLevel.Warning, "No manager could say which nodes have image {Image}: {Reason}")]
+    private partial void LogNoAnswer(string image, string reason);
 
     [LoggerMessage(2, LogLevel.Warning, "Cannot load images from node {Node}: {Reason}")]
     private partial void LogNotConnected(string node, string reason);

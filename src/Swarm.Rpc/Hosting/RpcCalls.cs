@@ -145,6 +145,12 @@ internal sealed class RpcCalls(
                 )
             )
             .AddMethod(
+                RpcMethods.FindImageTag,
+                Unary(RpcMethods.FindImageTag, CallPolicy.Node, (caller, request, _, cancellation) =>
+                    Available(services().ImageDirectory).FindTagAsync(caller, request, cancellation)
+                )
+            )
+            .AddMethod(
                 RpcMethods.StoreBlob,
                 Unary(RpcMethods.StoreBlob, CallPolicy.Manager, (caller, request, _, cancellation) =>
                     Available(services().RegistryStorage).StoreBlobAsync(caller, request, cancellation)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using MessagePack;
+using Swarm.Rpc.Work;
 using Swarm.Security;
 
 namespace Swarm.Rpc.Images;
@@ -9,6 +10,9 @@ public interface IImageDirectory
 {
     /// <summary>Finds other nodes that have an image.</summary>
     Task<FindHoldersResponse> FindHoldersAsync(NodeIdentity caller, FindHoldersRequest request, CancellationToken cancellation);
+
+    /// <summary>Finds the newest image with a tag that was built, loaded or set on another manager than the caller.</summary>
+    Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation);
 }
 
 [MessagePackObject]

@@ -141,6 +141,11 @@ internal static class RpcMethods
         FindHoldersResponse
     >("swarm.Images", "FindHolders");
 
+    internal static readonly Method<FindImageRequest, FindImageResponse> FindImageTag = Unary<FindImageRequest, FindImageResponse>(
+        "swarm.Images",
+        "FindTag"
+    );
+
     internal static readonly Method<StoreBlobRequest, StoreBlobResponse> StoreBlob = Unary<StoreBlobRequest, StoreBlobResponse>(
         "swarm.Registry",
         "StoreBlob"

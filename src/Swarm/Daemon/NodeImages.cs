@@ -28,6 +28,10 @@ internal sealed class NodeImages : IImageContent
         Registry = registry;
         images.OtherNodes = (digest, cancellation) =>
             _sources?.ConnectAsync(digest.ToString(), cancellation) ?? AsyncEnumerable.Empty<HttpClient>();
+        images.FindOnManagers = async (tag, cancellation) =>
+            _sources is { } sources && await sources.FindTagAsync(tag, cancellation) is { Reference.Length: > 0 } found
+                ? new SharedImage(found.Reference, found.IsFromRegistry, found.Created, found.Os, found.Architecture)
+                : null;
     }
 
     /// <summary>The other nodes; <c>null</c> while this node is not part of a cluster.</summary>

@@ -39,6 +39,26 @@ public sealed class ImageSharingTests
     }
 
     [Fact]
+    public async Task Tag_that_its_registry_lacks_is_loaded_from_a_manager_unless_this_node_set_it()
+    {
+        using var source = await ImageFixture.OpenAsync();
+        using var fixture = await ImageFixture.OpenAsync();
+        using var registry = new ScriptedRegistry((_, response) => ScriptedRegistry.SendAsync(response, "{}"u8.ToArray(), status: 404));
+        using var node = Serve(source.Images, forge: false);
+        var tag = $"{registry.Host}/app:1";
+        var built = await source.LoadBusyboxAsync(tag);
+        fixture.Images.OtherNodes = (_, _) => new[] { new HttpClient { BaseAddress = new Uri($"http://{node.Host}") } }.ToAsyncEnumerable();
+        fixture.Images.FindOnManagers = (name, _) => Task.FromResult(source.Images.Sharing.Find(name));
+
+        await fixture.Images.PullAsync(tag, null, null, None);
+        Assert.Equal(built.Id, fixture.Images.Find(tag)?.Id);
+
+        await Assert.ThrowsAsync<EngineException>(() => fixture.Images.PullAsync($"{registry.Host}/app:2", null, null, None));
+        fixture.Images.Tag(tag, ImageReference.Parse(tag));
+        await Assert.ThrowsAsync<EngineException>(() => fixture.Images.PullAsync(tag, null, null, None));
+    }
+
+    [Fact]
     public async Task Node_that_sends_the_image_to_another_one_is_asked_again()
     {
         using var source = await ImageFixture.OpenAsync();

@@ -80,10 +80,34 @@ public sealed class ClusterImagesTests
         Put("m2", "app", created: 1, isFromRegistry: true);
         Assert.Equal("app", (await PinAsync("app")).Task.Container.Image);
 
-        Put("m1", "nginx", created: 1, isFromRegistry: true);
+        Put("m1", "nginx", created: 3, isFromRegistry: true);
         Put("m2", "nginx", created: 2);
         Assert.Equal("nginx", (await PinAsync("nginx")).Task.Container.Image);
         Assert.Equal("nginx:1@sha256:00", (await PinAsync("nginx:1@sha256:00")).Task.Container.Image);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Image_of_another_manager_is_pinned_instead_of_a_pulled_copy(int created)
+    {
+        Put("m1", "app", created: 1, isFromRegistry: true);
+        Put("m2", "app", created);
+        Assert.Equal("app:latest@sha256:m2", (await PinAsync("app")).Task.Container.Image);
+    }
+
+    [Fact]
+    public async Task Tag_is_found_only_on_other_managers()
+    {
+        Put("m2", "app", created: 1);
+        Put("m3", "app", created: 2);
+        Put("w1", "app", created: 3);
+        var found = await Images.FindTagAsync(
+            new NodeIdentity("m3", NodeRole.Manager, "c1"),
+            new FindImageRequest { Reference = "app" },
+            None
+        );
+        Assert.Equal("app:latest@sha256:m2", found.Reference);
     }
 
     [Fact]
