@@ -52,6 +52,10 @@ public sealed record ClusterRegistry : VersionedRecord
     [Key(8)]
     public long Quota { get; init; }
 
+    /// <summary>Maximum size of all mirrored images in bytes; 0 for no limit.</summary>
+    [Key(9)]
+    public long MirrorSize { get; init; }
+
     public override string ToString() => $"ClusterRegistry {{ IsEnabled = {IsEnabled}, Port = {Port} }}";
 }
 

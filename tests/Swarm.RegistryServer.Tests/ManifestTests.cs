@@ -81,6 +81,7 @@ public sealed class ManifestTests
         using var manifest = await client.DeleteAsync($"/v2/open/app/manifests/{digest}");
         Assert.Equal(HttpStatusCode.Accepted, manifest.StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync("/v2/open/app/manifests/v2")).StatusCode);
+        Assert.Equal("""{"name":"open/app","tags":[]}""", await client.GetStringAsync("/v2/open/app/tags/list"));
     }
 
     [Fact]
@@ -90,7 +91,7 @@ public sealed class ManifestTests
         using var client = managers.Client();
         var digest = await client.PushImageAsync("open/app", "v1");
         var layer = DigestOf(Bytes("layer"));
-        Assert.Equal(HttpStatusCode.Conflict, (await client.DeleteAsync($"/v2/open/app/blobs/{layer}")).StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await client.DeleteAsync($"/v2/open/app/blobs/{layer}")).StatusCode);
         await client.DeleteAsync($"/v2/open/app/manifests/{digest}");
         Assert.Equal(HttpStatusCode.Accepted, (await client.DeleteAsync($"/v2/open/app/blobs/{layer}")).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync($"/v2/open/app/blobs/{layer}")).StatusCode);

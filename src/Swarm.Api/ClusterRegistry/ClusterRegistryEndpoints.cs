@@ -81,6 +81,7 @@ internal static class ClusterRegistryEndpoints
             Mirrors = [.. spec.Mirrors.Select(MirrorOf)],
             KeptTags = spec.KeptTags,
             Quota = spec.Quota,
+            MirrorSize = spec.MirrorSize,
         };
 
     private static RegistryMirror MirrorOf(string text) =>
@@ -100,8 +101,11 @@ internal static class ClusterRegistryEndpoints
     private static RegistryInfo Describe(StoreView view)
     {
         var registry = view.Cluster?.Registry ?? new Model.ClusterRegistry();
-        var sizes = view
-            .RegistryBlobs.SelectMany(blob => blob.Repositories.Select(link => (link.Repository, blob.Size)))
+
+        // A mirror knows the blobs of all platforms of an image, but stores only those that were pulled.
+        var stored = view.RegistryBlobs.Where(blob => !blob.Holders.IsEmpty).ToList();
+        var sizes = stored
+            .SelectMany(blob => blob.Repositories.Select(link => (link.Repository, blob.Size)))
             .ToLookup(one => one.Repository, one => one.Size, StringComparer.Ordinal);
         var tags = view.RegistryTags.ToLookup(tag => tag.Repository, StringComparer.Ordinal);
         return new RegistryInfo
@@ -114,6 +118,7 @@ internal static class ClusterRegistryEndpoints
                 Names = registry.Names,
                 KeptTags = registry.KeptTags,
                 Quota = registry.Quota,
+                MirrorSize = registry.MirrorSize,
                 Mirrors = [.. registry.Mirrors.Select(mirror => mirror.Name == mirror.Host ? mirror.Name : $"{mirror.Name}={mirror.Host}")],
             },
             Users =
@@ -154,7 +159,23 @@ internal static class ClusterRegistryEndpoints
                         ],
                     }),
             ],
-            Size = view.RegistryBlobs.Sum(blob => blob.Size),
+            Size = stored.Sum(blob => blob.Size),
+            Nodes = [.. NodesOf(view, stored).OrderBy(node => node.Hostname, StringComparer.Ordinal)],
+            UnderreplicatedSize = stored.Where(blob => ReadyCopies(view, blob) < registry.Replicas).Sum(blob => blob.Size),
         };
     }
+
+    private static IEnumerable<RegistryNode> NodesOf(StoreView view, List<RegistryBlob> blobs) =>
+        blobs
+            .SelectMany(blob => blob.Holders.Select(id => (Id: id, blob.Size)))
+            .GroupBy(copy => copy.Id, StringComparer.Ordinal)
+            .Select(copies => new RegistryNode
+            {
+                Id = copies.Key,
+                Hostname = view.Nodes.Find(copies.Key)?.Description.Hostname ?? "",
+                Size = copies.Sum(copy => copy.Size),
+            });
+
+    private static int ReadyCopies(StoreView view, RegistryBlob blob) =>
+        blob.Holders.Count(id => view.Nodes.Find(id) is { Role: NodeRole.Manager, Status.State: NodeState.Ready });
 }

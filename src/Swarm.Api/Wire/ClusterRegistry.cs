@@ -20,6 +20,9 @@ public sealed record RegistrySpec
 
     /// <summary>Maximum size of each repository in bytes; 0 for no limit.</summary>
     public long Quota { get; init; }
+
+    /// <summary>Maximum size of all mirrored images in bytes; 0 for no limit.</summary>
+    public long MirrorSize { get; init; }
 }
 
 public sealed record RegistryInfo
@@ -30,6 +33,23 @@ public sealed record RegistryInfo
     public IReadOnlyList<RegistryRepository> Repositories { get; init; } = [];
 
     /// <summary>Size of all content in bytes. Content that repositories share counts once, and copies do not count.</summary>
+    public long Size { get; init; }
+
+    /// <summary>The managers that store content.</summary>
+    public IReadOnlyList<RegistryNode> Nodes { get; init; } = [];
+
+    /// <summary>Size in bytes of the content that has fewer copies on ready managers than configured.</summary>
+    public long UnderreplicatedSize { get; init; }
+}
+
+public sealed record RegistryNode
+{
+    public string Id { get; init; } = "";
+
+    /// <summary>Empty if the node was removed from the cluster.</summary>
+    public string Hostname { get; init; } = "";
+
+    /// <summary>Size in bytes of the content on its disk.</summary>
     public long Size { get; init; }
 }
 

@@ -22,6 +22,10 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
     public static bool Contains(StoreView view, string repository, string digest) =>
         view.RegistryBlobs.Find(digest)?.Repositories.Any(link => link.Repository == repository) == true;
 
+    /// <summary>Returns whether a repository contains anything. The content of a manifest is a blob, too.</summary>
+    public static bool Exists(StoreView view, string repository) =>
+        view.RegistryBlobs.Any(blob => blob.Repositories.Any(link => link.Repository == repository));
+
     /// <summary>Returns whether a repository may grow by a blob of this size.</summary>
     public static bool HasRoom(StoreView view, string repository, long size) =>
         view.Cluster?.Registry is not { Quota: > 0 and var quota }
@@ -37,6 +41,12 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         var digest = IsDigest(reference) ? reference : view.RegistryTags.Find(RegistryTag.IdOf(repository, reference))?.Digest;
         return digest is null ? null : view.RegistryManifests.Find(RegistryManifest.IdOf(repository, digest));
     }
+
+    /// <summary>Returns the manifests of an index that its repository contains.</summary>
+    internal static IEnumerable<RegistryManifest> ChildrenOf(StoreView view, RegistryManifest index) =>
+        index
+            .References.Select(digest => view.RegistryManifests.Find(RegistryManifest.IdOf(index.Repository, digest)))
+            .OfType<RegistryManifest>();
 
     /// <summary>Adds a blob to a repository.</summary>
     /// <param name="holders">Node IDs of managers that store it durably.</param>
@@ -93,6 +103,20 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
     public bool IsLinkOld(StoreView view, string repository, string digest) =>
         view.RegistryBlobs.Find(digest)?.Repositories.FirstOrDefault(link => link.Repository == repository) is { } link && IsOld(link);
 
+    /// <summary>Returns whether a push that relies on the manifest must renew it with <see cref="TryRenewAsync"/>.</summary>
+    public bool IsOld(RegistryManifest manifest) => time.GetUtcNow() - manifest.Meta.UpdatedAt > RegistryGarbage.UntaggedLifetime / 2;
+
+    /// <summary>Restarts the time for which a manifest is kept. Returns false if it has been removed.</summary>
+    public Task<bool> TryRenewAsync(RegistryManifest manifest, CancellationToken cancellation) =>
+        store.CommitAsync(
+            view =>
+                view.RegistryManifests.Find(manifest.Id) is { } current
+                    ? (new StoreTransaction().Update(current), true)
+                    : (new StoreTransaction(), false),
+            nameTaken: null,
+            cancellation
+        );
+
     /// <summary>Adds a manifest, whose content and references the repository already contains, and sets a tag.</summary>
     /// <param name="tag">The tag to set, or <c>null</c> for none.</param>
     /// <param name="refreshesTag">Whether to update the time of the tag even if it already has this manifest.</param>
@@ -121,9 +145,11 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
                     }
                 }
 
-                if (view.RegistryManifests.Find(manifest.Id) is null)
+                // These writes conflict with a concurrent removal of the manifest, or of those in its index.
+                _ = view.RegistryManifests.Find(manifest.Id) is { } known ? change.Update(known) : change.Create(manifest);
+                foreach (var child in ChildrenOf(view, manifest).Where(IsOld))
                 {
-                    change.Create(manifest);
+                    change.Update(child);
                 }
 
                 if (tag is not null)
@@ -181,7 +207,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
 
     /// <summary>Removes a blob from a repository, unless a manifest uses it.</summary>
     /// <returns>False if the repository does not contain it.</returns>
-    /// <exception cref="ControlException">409: a manifest uses the blob.</exception>
+    /// <exception cref="ControlException">405: a manifest uses the blob. The specification has this status for a refused deletion.</exception>
     public Task<bool> DeleteBlobAsync(string repository, string digest, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
@@ -198,7 +224,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
                     )
                 )
                 {
-                    throw new ControlException(409, $"a manifest of {repository} uses blob {digest}");
+                    throw new ControlException(405, $"a manifest of {repository} uses blob {digest}");
                 }
 
                 Unlink(change, view.RegistryBlobs.Find(digest)!, [repository]);
@@ -238,7 +264,10 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         else if (before.Digest != set.Digest)
         {
             change.Update(set);
-            if (view.RegistryManifests.Find(RegistryManifest.IdOf(manifest.Repository, before.Digest)) is { } replaced)
+
+            // An index may replace the tag of one of its own manifests, which a transaction can change only once.
+            var replaced = view.RegistryManifests.Find(RegistryManifest.IdOf(manifest.Repository, before.Digest));
+            if (replaced is not null && !manifest.References.Contains(replaced.Digest))
             {
                 change.Update(replaced); // updates its time, from which the lifetime of an untagged manifest counts
             }

@@ -25,7 +25,7 @@ public sealed partial class RegistryControl(IObjectStore store, TimeProvider tim
     {
         Check(settings.Port is > 0 and <= ushort.MaxValue, $"invalid port {settings.Port}");
         Check(settings.Replicas is > 0 and <= MaxReplicas, $"invalid number of replicas {settings.Replicas}: use 1 to {MaxReplicas}");
-        Check(settings is { KeptTags: >= 0, Quota: >= 0 }, "the limits must not be negative");
+        Check(settings is { KeptTags: >= 0, Quota: >= 0, MirrorSize: >= 0 }, "the limits must not be negative");
         Check(settings.Names.Length <= MaxNames && settings.Mirrors.Length <= MaxNames, $"more than {MaxNames} names or mirrors");
         foreach (var name in settings.Names)
         {
@@ -48,6 +48,7 @@ public sealed partial class RegistryControl(IObjectStore store, TimeProvider tim
                     Mirrors = settings.Mirrors,
                     KeptTags = settings.KeptTags,
                     Quota = settings.Quota,
+                    MirrorSize = settings.MirrorSize,
                     TokenKey = registry.TokenKey.Length > 0 ? registry.TokenKey : RandomNumberGenerator.GetBytes(TokenKeyBytes),
                 },
             cancellation

@@ -9,7 +9,7 @@ namespace Swarm.Manager.Registry;
 /// </summary>
 public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
 {
-    /// <summary>How long an untagged manifest is kept, unless a service uses the image.</summary>
+    /// <summary>How long an untagged manifest is kept after it was pushed or its tag moved, unless a service uses it.</summary>
     public static readonly TimeSpan UntaggedLifetime = TimeSpan.FromDays(30);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
@@ -22,18 +22,18 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
         while (true)
         {
             await Task.Delay(Interval, time, cancellation);
-            await CollectAsync(cancellation);
+            await CollectAsync(store.View, cancellation);
         }
     }
 
-    internal async Task CollectAsync(CancellationToken cancellation)
+    /// <param name="view">The state to decide on. A deletion fails if its object has changed since.</param>
+    internal async Task CollectAsync(StoreView view, CancellationToken cancellation)
     {
-        var view = store.View;
         var now = time.GetUtcNow();
-        var unneeded = UnneededManifests(view, now)
-            .Cast<IStoreObject>()
-            .Concat(UnusedCopies(view, now))
-            .Concat(ExcessTags(view))
+        var inUse = DigestsOfServices(view).ToHashSet(StringComparer.Ordinal);
+        var unneeded = UnneededManifests(view, inUse, now)
+            .Concat(MirrorEviction.Choose(view, inUse, now))
+            .Concat(ExcessTags(view, inUse))
             .Select<IStoreObject, Action<StoreTransaction>>(one => change => change.Delete(one));
         foreach (var batch in unneeded.Concat(UnusedBlobs(view, now)).Chunk(BatchSize))
         {
@@ -43,45 +43,41 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
                 add(change);
             }
 
-            // After a conflict, the next round decides again.
-            await store.CommitAsync(change, cancellation);
+            // Later batches may rely on this one, so the next round decides again.
+            if (!(await store.CommitAsync(change, cancellation)).IsCommitted)
+            {
+                return;
+            }
         }
     }
 
-    /// <summary>
-    /// Returns the tags of mirrored images that have not been pulled recently. A pull updates the time of the tag.
-    /// </summary>
-    private static IEnumerable<RegistryTag> UnusedCopies(StoreView view, DateTimeOffset now) =>
-        view.RegistryTags.Where(tag => RegistryMirror.Contains(tag.Repository) && now - tag.Meta.UpdatedAt > UntaggedLifetime);
-
     /// <summary>Returns the oldest tags of each repository beyond the configured number, except those that services use.</summary>
-    private static IEnumerable<RegistryTag> ExcessTags(StoreView view)
+    private static IEnumerable<RegistryTag> ExcessTags(StoreView view, HashSet<string> inUse)
     {
         if (view.Cluster?.Registry is not { KeptTags: > 0 and var kept })
         {
             return [];
         }
 
-        var running = DigestsOfServices(view).ToHashSet(StringComparer.Ordinal);
         return view
             .RegistryTags.Where(tag => !RegistryMirror.Contains(tag.Repository))
             .GroupBy(tag => tag.Repository, StringComparer.Ordinal)
             .SelectMany(tags => tags.OrderByDescending(tag => tag.Meta.UpdatedAt).Skip(kept))
-            .Where(tag => !running.Contains(tag.Digest));
+            .Where(tag => !inUse.Contains(tag.Digest));
     }
 
-    private static IEnumerable<RegistryManifest> UnneededManifests(StoreView view, DateTimeOffset now)
+    private static IEnumerable<RegistryManifest> UnneededManifests(StoreView view, HashSet<string> inUse, DateTimeOffset now)
     {
         var tagged = view.RegistryTags.Select(tag => RegistryManifest.IdOf(tag.Repository, tag.Digest));
         var children = view.RegistryManifests.SelectMany(one =>
             one.References.Select(digest => RegistryManifest.IdOf(one.Repository, digest))
         );
         var needed = tagged.Concat(children).ToHashSet(StringComparer.Ordinal);
-        var running = DigestsOfServices(view).ToHashSet(StringComparer.Ordinal);
         return view.RegistryManifests.Where(one =>
             now - one.Meta.UpdatedAt > UntaggedLifetime
+            && !RegistryMirror.Contains(one.Repository)
             && !needed.Contains(one.Id)
-            && !running.Contains(one.Digest)
+            && !inUse.Contains(one.Digest)
             && (one.Subject.Length == 0 || view.RegistryManifests.Find(RegistryManifest.IdOf(one.Repository, one.Subject)) is null)
         );
     }

@@ -9,7 +9,9 @@ namespace Swarm.RegistryServer.Content;
 /// <summary>Validates a pushed manifest and derives its record.</summary>
 internal static class ManifestReader
 {
-    private const int MaxReferences = 500;
+    /// <summary>A push may renew all references in one transaction, and each manifest of an index has two records.</summary>
+    private const int MaxLayers = 500,
+        MaxManifests = 250;
 
     /// <param name="mediaType">The request's Content-Type.</param>
     /// <exception cref="RegistryError">400: the manifest is malformed or not supported.</exception>
@@ -38,9 +40,10 @@ internal static class ManifestReader
             .Select(DigestOf)
             .Distinct(StringComparer.Ordinal)
             .ToImmutableArray();
-        if (references.Length > MaxReferences)
+        var limit = document.Manifests is null ? MaxLayers : MaxManifests;
+        if (references.Length > limit)
         {
-            throw RegistryError.ManifestInvalid($"it has more than {MaxReferences} references");
+            throw RegistryError.ManifestInvalid($"it has more than {limit} references");
         }
 
         var digest = Digest.Of(content).ToString();

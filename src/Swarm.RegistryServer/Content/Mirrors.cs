@@ -36,6 +36,13 @@ internal sealed partial class Mirrors(
             return;
         }
 
+        // Renewing the manifest records the pull, which delays its eviction. The content of a digest never changes.
+        var cached = RegistryCatalog.FindManifest(store.View, repository, reference);
+        if (cached is not null && RegistryCatalog.IsDigest(reference) && await catalog.TryRenewAsync(cached, cancellation))
+        {
+            return;
+        }
+
         try
         {
             var upstream = await ConnectAsync(repository, cancellation);
@@ -45,7 +52,7 @@ internal sealed partial class Mirrors(
         catch (RegistryException e)
         {
             LogNotRefreshed(repository, reference, e.Message);
-            if (RegistryCatalog.FindManifest(store.View, repository, reference) is null)
+            if (cached is null || !await catalog.TryRenewAsync(cached, cancellation))
             {
                 throw Translate(e);
             }
@@ -82,11 +89,10 @@ internal sealed partial class Mirrors(
     private bool IsCurrent(string repository, string reference)
     {
         var view = store.View;
-        return RegistryCatalog.FindManifest(view, repository, reference) is not null
-            && (
-                RegistryCatalog.IsDigest(reference)
-                || time.GetUtcNow() - view.RegistryTags.Find(RegistryTag.IdOf(repository, reference))!.Meta.UpdatedAt < TagLifetime
-            );
+        var checkedAt = RegistryCatalog.IsDigest(reference)
+            ? RegistryCatalog.FindManifest(view, repository, reference)?.Meta.UpdatedAt
+            : view.RegistryTags.Find(RegistryTag.IdOf(repository, reference))?.Meta.UpdatedAt;
+        return time.GetUtcNow() - checkedAt < TagLifetime;
     }
 
     private async Task<RegistryRepository> ConnectAsync(string repository, CancellationToken cancellation)

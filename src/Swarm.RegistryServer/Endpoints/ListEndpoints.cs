@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Access;
@@ -15,7 +16,7 @@ internal sealed class ListEndpoints(IObjectStore store, AccessGate gate)
     {
         gate.Authorize(context, path.Repository, RegistryAccess.Pull);
         var view = await store.ReadAsync(context.RequestAborted);
-        if (!view.RegistryManifests.Any(manifest => manifest.Repository == path.Repository))
+        if (!RegistryCatalog.Exists(view, path.Repository))
         {
             throw RegistryError.NameUnknown(path.Repository);
         }

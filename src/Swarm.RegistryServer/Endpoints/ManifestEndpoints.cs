@@ -42,6 +42,18 @@ internal sealed class ManifestEndpoints(
 
         var manifest = RegistryCatalog.FindManifest(view, path.Repository, path.Reference)
             ?? throw RegistryError.ManifestUnknown(path.Reference);
+
+        // A client that finds a manifest does not push it again before the index that contains it.
+        if (
+            catalog.IsOld(manifest)
+            && gate.IsAllowed(context, path.Repository, RegistryAccess.Push)
+            && HttpMethods.IsHead(context.Request.Method)
+            && !await catalog.TryRenewAsync(manifest, context.RequestAborted)
+        )
+        {
+            throw RegistryError.ManifestUnknown(path.Reference);
+        }
+
         context.Response.Headers[Responses.DigestHeader] = manifest.Digest;
         context.Response.Headers.ETag = $"\"{manifest.Digest}\"";
         context.Response.ContentType = manifest.MediaType;

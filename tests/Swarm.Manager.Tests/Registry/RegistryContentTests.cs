@@ -17,6 +17,7 @@ public sealed class RegistryContentTests : IRegistryPeers
     private readonly MemoryStore _store;
     private readonly RegistryCatalog _catalog;
     private readonly List<string> _copied = [];
+    private string _repository = "app";
 
     public RegistryContentTests()
     {
@@ -109,6 +110,54 @@ public sealed class RegistryContentTests : IRegistryPeers
         Assert.Equal(["sha256:2", "sha256:3"], _store.View.RegistryManifests.Select(one => one.Digest));
     }
 
+    [Theory]
+    [InlineData("sha256:1")]
+    [InlineData("sha256:index", "sha256:1")]
+    public async Task Manifest_that_is_pushed_during_its_removal_is_kept(string digest, params string[] references)
+    {
+        await StartAsync("m1");
+        await PushAsync(tag: null, "sha256:1");
+        _time.Advance(TimeSpan.FromDays(31));
+        var beforePush = _store.View;
+        await PushAsync("v1", digest, references);
+        await new RegistryGarbage(_store, _time).CollectAsync(beforePush, CancellationToken.None);
+        Assert.NotNull(RegistryCatalog.FindManifest(_store.View, "app", "sha256:1"));
+    }
+
+    [Fact]
+    public async Task Index_can_take_the_tag_of_its_own_manifest()
+    {
+        await StartAsync("m1");
+        await PushAsync("v1", "sha256:1");
+        _time.Advance(TimeSpan.FromDays(31));
+        await PushAsync("v1", "sha256:index", "sha256:1");
+        Assert.Equal("sha256:index", RegistryCatalog.FindManifest(_store.View, "app", "v1")?.Digest);
+    }
+
+    [Fact]
+    public async Task Mirrored_images_are_evicted_by_size_and_then_by_age()
+    {
+        await StartAsync("m1");
+        var cluster = _store.View.Cluster!;
+        var limited = cluster with { Registry = cluster.Registry! with { MirrorSize = 4 } };
+        await _store.CommitAsync(new StoreTransaction().Update(limited), CancellationToken.None);
+        _repository = "mirror/hub/app";
+        foreach (var tag in new[] { "a", "b", "c", "a" })
+        {
+            // Each image is an index and a manifest of one byte each.
+            await PushAsync(tag: null, $"sha256:{tag}-amd64");
+            await PushAsync(tag, $"sha256:{tag}", $"sha256:{tag}-amd64");
+            _time.Advance(TimeSpan.FromDays(1));
+        }
+
+        await CollectAsync(after: TimeSpan.Zero);
+        Assert.Equal(["a", "c"], _store.View.RegistryTags.Select(tag => tag.Name));
+        await CollectAsync(after: TimeSpan.FromDays(28.5));
+        Assert.Equal(["sha256:a", "sha256:a-amd64"], _store.View.RegistryManifests.Select(one => one.Digest));
+        await CollectAsync(after: TimeSpan.Zero);
+        Assert.Equal(["sha256:a", "sha256:a-amd64"], _store.View.RegistryBlobs.Select(blob => blob.Id));
+    }
+
     [Fact]
     public async Task Oldest_tags_beyond_the_configured_number_are_removed()
     {
@@ -151,11 +200,11 @@ public sealed class RegistryContentTests : IRegistryPeers
 
     private IEnumerable<string> Holders => _store.View.RegistryBlobs.Find(Blob)!.Holders;
 
-    private static RegistryManifest ManifestOf(string digest, params string[] references) =>
+    private RegistryManifest ManifestOf(string digest, params string[] references) =>
         new()
         {
-            Id = RegistryManifest.IdOf("app", digest),
-            Repository = "app",
+            Id = RegistryManifest.IdOf(_repository, digest),
+            Repository = _repository,
             Digest = digest,
             References = [.. references],
         };
@@ -167,12 +216,12 @@ public sealed class RegistryContentTests : IRegistryPeers
     private async Task CollectAsync(TimeSpan after)
     {
         _time.Advance(after);
-        await new RegistryGarbage(_store, _time).CollectAsync(CancellationToken.None);
+        await new RegistryGarbage(_store, _time).CollectAsync(_store.View, CancellationToken.None);
     }
 
-    private async Task PushAsync(string tag, string digest, params string[] references)
+    private async Task PushAsync(string? tag, string digest, params string[] references)
     {
-        await _catalog.AddBlobAsync("app", digest, 1, ["m1"], CancellationToken.None);
+        await _catalog.AddBlobAsync(_repository, digest, 1, ["m1"], CancellationToken.None);
         Assert.Null(await _catalog.PutManifestAsync(ManifestOf(digest, references), tag, CancellationToken.None));
     }
 

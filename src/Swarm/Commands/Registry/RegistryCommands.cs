@@ -14,6 +14,7 @@ internal static class RegistryCommands
             Enable(cli),
             Disable(cli),
             List(cli),
+            DiskUsage(cli),
             Remove(cli),
             RegistryUserCommands.Build(cli),
             RegistryUserCommands.Grant(cli),
@@ -39,12 +40,18 @@ internal static class RegistryCommands
             Description = "Number of tags to keep in each repository, newest first (default: all)",
         };
         var quota = new Option<string?>("--quota") { Description = "Maximum size of each repository, such as 20g", HelpName = "size" };
+        var mirrorSize = new Option<string?>("--mirror-size")
+        {
+            Description = "Maximum size of all mirrored images, such as 50g",
+            HelpName = "size",
+        };
         var command = new Command("enable", "Serve a registry on all managers, or change the given settings")
         {
             port,
             replicas,
             names,
             mirrors,
+            mirrorSize,
             keep,
             quota,
         };
@@ -59,6 +66,7 @@ internal static class RegistryCommands
                 Mirrors = Given(parsed.GetValue(mirrors)) ?? current.Mirrors,
                 KeptTags = parsed.GetValue(keep) ?? current.KeptTags,
                 Quota = parsed.GetValue(quota) is { } size ? SizeOf(size) : current.Quota,
+                MirrorSize = parsed.GetValue(mirrorSize) is { } cache ? SizeOf(cache) : current.MirrorSize,
             };
             await client.EnableRegistryAsync(spec, cancellation);
             var info = await client.RegistryAsync(cancellation);
@@ -86,26 +94,48 @@ internal static class RegistryCommands
         );
 
     private static Command List(Cli cli) =>
-        cli.OnEngine(new Command("ls", "List the tags of all repositories, and their sizes"), async (_, client, cancellation) =>
+        cli.OnEngine(new Command("ls", "List the tags of all repositories"), async (_, client, cancellation) =>
         {
             var info = await client.RegistryAsync(cancellation);
-            var table = new TextTable("REPOSITORY", "TAG", "DIGEST", "UPDATED", "REPOSITORY SIZE");
+            var table = new TextTable("REPOSITORY", "TAG", "DIGEST", "UPDATED");
             foreach (var repository in info.Repositories)
             {
-                var size = HumanSize.Format(repository.Size);
-                if (repository.Tags.Count == 0)
-                {
-                    table.Add(repository.Name, "<none>", "", "", size);
-                }
-
                 foreach (var tag in repository.Tags)
                 {
-                    table.Add(repository.Name, tag.Name, Cli.ShortId(tag.Digest), $"{tag.Updated.UtcDateTime:yyyy-MM-dd HH:mm}", size);
+                    table.Add(repository.Name, tag.Name, Cli.ShortId(tag.Digest), $"{tag.Updated.UtcDateTime:yyyy-MM-dd HH:mm}");
                 }
             }
 
             table.Write(cli.Out);
-            await cli.Out.WriteLineAsync($"\nTotal: {HumanSize.Format(info.Size)}, stored {info.Spec.Replicas} times");
+        });
+
+    private static Command DiskUsage(Cli cli) =>
+        cli.OnEngine(new Command("df", "Show the disk usage of each repository and manager"), async (_, client, cancellation) =>
+        {
+            var info = await client.RegistryAsync(cancellation);
+            var quota = info.Spec.Quota > 0 ? HumanSize.Format(info.Spec.Quota) : "none";
+            var repositories = new TextTable("REPOSITORY", "TAGS", "SIZE", "QUOTA");
+            foreach (var repository in info.Repositories)
+            {
+                repositories.Add(repository.Name, $"{repository.Tags.Count}", HumanSize.Format(repository.Size), quota);
+            }
+
+            var managers = new TextTable("MANAGER", "SIZE");
+            foreach (var node in info.Nodes)
+            {
+                managers.Add(node.Hostname.Length > 0 ? node.Hostname : node.Id, HumanSize.Format(node.Size));
+            }
+
+            repositories.Write(cli.Out);
+            await cli.Out.WriteLineAsync();
+            managers.Write(cli.Out);
+            await cli.Out.WriteLineAsync($"\nTotal without copies: {HumanSize.Format(info.Size)}");
+            if (info.UnderreplicatedSize > 0)
+            {
+                await cli.Out.WriteLineAsync(
+                    $"With fewer than {info.Spec.Replicas} copies on ready managers: {HumanSize.Format(info.UnderreplicatedSize)}"
+                );
+            }
         });
 
     private static Command Remove(Cli cli)
