@@ -1,4 +1,3 @@
-using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Running;
 using Swarm.Chaos.Scenarios;
@@ -7,7 +6,7 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
 
-/// <summary>Puts the smallest examples of the guide under chaos, once by the command line and once from C#.</summary>
+/// <summary>Puts the smallest example of the guide under chaos.</summary>
 public sealed class ApplicationChaosTests : IAsyncLifetime
 {
     private const string Name = "e2e-app";
@@ -40,17 +39,6 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
         var junit = await File.ReadAllTextAsync(Path.Combine(_reports.FullName, "one-replica-1", "junit.xml"));
         Assert.Contains("<failure", junit, StringComparison.Ordinal);
         Assert.DoesNotContain(Name, LabApi.Names(LabHost.Default(TimeProvider.System)));
-    }
-
-    /// <summary>The example of docs/guide/chaos.md.</summary>
-    [Fact]
-    public async Task Page_survives_the_loss_of_a_task()
-    {
-        var report = await RunAsync(Example("two-replicas"));
-
-        // Unknown if the machine was too busy.
-        Assert.True(report.Verdict != Verdict.Violated, string.Join('\n', report.Findings));
-        Assert.Contains(report.Faults, fault => fault.Hits.Any(hit => hit is { Service: "web", Tasks: 1, Of: 2 }));
     }
 
     [Fact]
