@@ -149,15 +149,16 @@ public sealed partial class Lab
                     throw new LabException($"invalid CPU limit {cpuPercent}%: must be 1 to {MaxCpuPercent}, or 0 for no limit");
                 }
 
+                UserSession.Refuse("limiting a node");
                 var percent = cpuPercent == 0 ? null : cpuPercent;
                 record = record.With(record.Node(node) with { CpuPercent = percent });
-                _store.Save(record);
                 var machine = Machine(record, record.Node(node));
                 if (machine.Condition != NodeCondition.Off)
                 {
                     machine.Squeeze(percent);
                 }
 
+                _store.Save(record);
                 return Task.CompletedTask;
             },
             cancellation

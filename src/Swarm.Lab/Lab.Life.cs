@@ -23,6 +23,11 @@ public sealed partial class Lab
     {
         options.Checked();
         RequireRoot();
+        if (options.DiskBytes is not null)
+        {
+            UserSession.Refuse("a node with a disk of its own");
+        }
+
         var lab = new Lab(host, options.Name);
         foreach (var port in options.Ports)
         {

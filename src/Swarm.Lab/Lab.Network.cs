@@ -186,9 +186,9 @@ public sealed partial class Lab
 
     private static void RequireRelay()
     {
-        if (!File.Exists(TunDevice.Path))
+        if (TunDevice.Problem is { } problem)
         {
-            throw new MissingSupportException($"this machine cannot delay packets: {TunDevice.Path} is missing (modprobe tun)");
+            throw new MissingSupportException($"this machine cannot delay packets: {problem}");
         }
     }
 }

@@ -5,6 +5,7 @@ using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
+using Swarm.Linux;
 
 namespace Swarm.Lab;
 
@@ -90,7 +91,7 @@ public sealed partial class Lab
     /// </summary>
     public static string? WhyUnreachable(LabHost host, string address)
     {
-        if (!IPAddress.TryParse(address, out var ip) || !Environment.IsPrivilegedProcess) // only root can read records
+        if (!IPAddress.TryParse(address, out var ip) || !FileDescriptors.IsWritable(host.DataRoot)) // only its owner can read records
         {
             return null;
         }

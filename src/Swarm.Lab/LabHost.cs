@@ -1,3 +1,5 @@
+using Swarm.Lab.Processes;
+
 namespace Swarm.Lab;
 
 /// <summary>Directories of the labs on this machine, and its clock. Tests use their own directories.</summary>
@@ -9,7 +11,8 @@ namespace Swarm.Lab;
 /// </param>
 public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
 {
-    public static LabHost Default(TimeProvider time) => new("/var/lib/swarm/labs", "/run/swarm/labs", time);
+    public static LabHost Default(TimeProvider time) =>
+        UserSession.Current?.Host(time) ?? new("/var/lib/swarm/labs", "/run/swarm/labs", time);
 
     public string LabData(string lab) => Path.Combine(DataRoot, lab);
 

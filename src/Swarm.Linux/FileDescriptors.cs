@@ -21,6 +21,7 @@ public static partial class FileDescriptors
 
     /// <summary>O_TMPFILE: creates an unnamed file in the opened directory.</summary>
     public const int Unnamed = 0x410000;
+    private const int WriteAccess = 2;
     private const int DuplicateCloseOnExec = 1030,
         GetFlags = 3,
         SetFlags = 4;
@@ -125,6 +126,9 @@ public static partial class FileDescriptors
     /// <summary>Calls fsync(2).</summary>
     public static bool Sync(int fd) => fsync(fd) == 0;
 
+    /// <summary>Returns whether a file exists and this process may write to it (access(2)).</summary>
+    public static bool IsWritable(string path) => access(path, WriteAccess) == 0;
+
     public static bool Rename(string from, string to) => rename(from, to) == 0;
 
     /// <summary>Removes an empty directory (rmdir(2)). Returns 0 or the negative errno.</summary>
@@ -181,4 +185,7 @@ public static partial class FileDescriptors
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int chdir(string path);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int access(string path, int mode);
 }

@@ -25,6 +25,12 @@ public static partial class NullDevice
     /// <exception cref="IOException">The device cannot be created.</exception>
     public static int Open()
     {
+        // A user namespace can neither create a device nor change the machine's.
+        if (OwnUserNamespace.IsNested)
+        {
+            return FileDescriptors.Open("/dev/null", FileDescriptors.ReadWrite);
+        }
+
         var context = (int)syscall(SystemCallFsopen, "tmpfs", CloseOnExec);
         if (context < 0 && Marshal.GetLastPInvokeError() == LinuxError.NotImplemented)
         {

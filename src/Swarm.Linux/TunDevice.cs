@@ -11,6 +11,12 @@ namespace Swarm.Linux;
 public sealed unsafe partial class TunDevice : IDisposable
 {
     public const string Path = "/dev/net/tun";
+
+    /// <summary>Why this process cannot create interfaces, or <c>null</c> if it can.</summary>
+    public static string? Problem =>
+        !File.Exists(Path) ? $"{Path} is missing (modprobe tun)"
+        : !FileDescriptors.IsWritable(Path) ? $"this user may not open {Path}"
+        : null;
     private const nuint SetInterface = 0x400454ca; // TUNSETIFF
     private const short Packets = 0x0001, // IFF_TUN
         Frames = 0x0002, // IFF_TAP

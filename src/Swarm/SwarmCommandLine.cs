@@ -7,6 +7,7 @@ using Swarm.Commands.Labs;
 using Swarm.Commands.Registry;
 using Swarm.Commands.Services;
 using Swarm.Lab;
+using Swarm.Lab.Processes;
 using CommandLine = Swarm.Cli.CommandLine;
 using OwnCommand = Swarm.Cli.OwnCommand;
 
@@ -33,11 +34,14 @@ public static class SwarmCommandLine
             return await InvokeDaemonAsync(NewCli(connect: null), DaemonDefaults.Swarm, daemonArgs, runDaemon);
         }
 
-        var labs = LabHost.Default(TimeProvider.System);
         return await new CommandLine("swarm", OwnCommands)
         {
-            RefuseEndpoint = endpoint => Swarm.Lab.Lab.WhyUnreachable(labs, endpoint.Host),
+            RefuseEndpoint = endpoint => Swarm.Lab.Lab.WhyUnreachable(Labs(), endpoint.Host),
         }.RunAsync(args);
+
+        static LabHost Labs() =>
+            (Environment.IsPrivilegedProcess ? null : UserSession.OfUser()?.Host(TimeProvider.System))
+            ?? LabHost.Default(TimeProvider.System);
 
         IReadOnlyList<OwnCommand> OwnCommands() =>
             [

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Swarm.Chaos.Stacks;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Chaos.Faults;
 
@@ -12,6 +13,8 @@ internal sealed class TaskCpuFault : TaskFault
     public override string Kind => "cpu";
 
     public override FaultOptions Options => FaultOptions.Percent;
+
+    public override void RequireSupport() => UserSession.Refuse($"the fault {Kind} for containers");
 
     protected override string Describe(FaultSpec spec) => $"limited to {Percent(spec)} % of a processor";
 

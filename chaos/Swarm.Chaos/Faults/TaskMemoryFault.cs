@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Swarm.Chaos.Stacks;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Chaos.Faults;
 
@@ -9,6 +10,8 @@ internal sealed class TaskMemoryFault : TaskFault
     public override string Kind => "memory";
 
     public override FaultOptions Options => FaultOptions.Limit;
+
+    public override void RequireSupport() => UserSession.Refuse($"the fault {Kind} for containers");
 
     protected override string Describe(FaultSpec spec) => $"limited to {spec.Amount >> 20} MiB of memory";
 

@@ -1,4 +1,5 @@
 using Swarm.Chaos.Stacks;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Chaos.Faults;
 
@@ -6,6 +7,8 @@ namespace Swarm.Chaos.Faults;
 internal sealed class TaskPauseFault : TaskFault
 {
     public override string Kind => "pause";
+
+    public override void RequireSupport() => UserSession.Refuse($"the fault {Kind} for containers");
 
     protected override string Describe(FaultSpec spec) => "paused";
 

@@ -9,6 +9,7 @@ public sealed record ConfiguredFacts
     public string LogDriver { get; init; } = "json-file";
 
     /// <summary>"1" or "2".</summary>
+    public string CgroupDriver { get; init; } = "cgroupfs";
     public string CgroupVersion { get; init; } = "2";
 
     /// <summary>Path and arguments of each OCI runtime, by name.</summary>

@@ -156,7 +156,7 @@ public static class SystemEndpoints
             NEventsListener = system.EventListeners,
             RuncCommit = new CommitInfo(runtime.Commit),
             LoggingDriver = configured.LogDriver,
-            CgroupDriver = "cgroupfs",
+            CgroupDriver = configured.CgroupDriver,
             CgroupVersion = configured.CgroupVersion,
             KernelVersion = facts.Host.KernelVersion,
             OperatingSystem = facts.Host.OperatingSystem,

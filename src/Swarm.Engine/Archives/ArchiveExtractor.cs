@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Swarm.Linux;
 using static Swarm.Engine.Archives.DirectoryCalls;
 using static Swarm.Engine.Archives.FileCalls;
 
@@ -126,6 +127,8 @@ public sealed class ArchiveExtractor : IDisposable
             case TarEntryType.SymbolicLink:
                 CreateOrReplace(folder, name, () => MakeSymbolicLink(folder, name, entry.LinkName));
                 break;
+            case TarEntryType.CharacterDevice or TarEntryType.BlockDevice when OwnUserNamespace.IsNested:
+                return; // the kernel refuses devices, and containers get their own /dev
             default:
                 var kind = entry.Type switch
                 {
@@ -271,7 +274,10 @@ public sealed class ArchiveExtractor : IDisposable
         foreach (var attribute in entry.ExtendedAttributes)
         {
             // Layers must not control overlayfs (redirects, hidden directories), so these attributes are ours alone.
-            if (!attribute.Name.StartsWith(ExtendedAttributeCalls.OverlayPrefix, StringComparison.Ordinal))
+            var isReserved =
+                attribute.Name.StartsWith(ExtendedAttributeCalls.OverlayPrefix, StringComparison.Ordinal)
+                || (OwnUserNamespace.IsNested && attribute.Name.StartsWith("trusted.", StringComparison.Ordinal));
+            if (!isReserved)
             {
                 set(attribute.Name, attribute.Value);
             }

@@ -1,14 +1,16 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Archives;
 
 /// <summary>xattr(7), setxattr(2), getxattr(2), listxattr(2). Never follows a symbolic link.</summary>
 internal static unsafe partial class ExtendedAttributeCalls
 {
-    public const string OverlayOpaque = "trusted.overlay.opaque";
-    public const string OverlayPrefix = "trusted.overlay.";
+    /// <summary>Prefix of overlayfs's own attributes. In a user namespace, it is mounted with the option userxattr.</summary>
+    public static readonly string OverlayPrefix = OwnUserNamespace.IsNested ? "user.overlay." : "trusted.overlay.";
+    public static readonly string OverlayOpaque = OverlayPrefix + "opaque";
 
     /// <summary>Kernel limit for a value and for a list of names.</summary>
     private const int MaxSize = 64 * 1024;

@@ -13,6 +13,9 @@ public sealed class RuntimeCatalog
     public RuntimeCatalog(string defaultName, ImmutableSortedDictionary<string, RuntimeProgram> programs) =>
         _state = new State(defaultName, programs);
 
+    /// <summary>Whether crun must leave cgroups alone, because the daemon cannot create any.</summary>
+    public bool IsWithoutCgroups { get; init; }
+
     public string DefaultName => _state.DefaultName;
 
     public ImmutableSortedDictionary<string, RuntimeProgram> Programs => _state.Programs;
@@ -58,7 +61,13 @@ public sealed class RuntimeCatalog
     public RuntimeProgram Of(string? name)
     {
         var state = _state;
-        return state.Programs.GetValueOrDefault(string.IsNullOrEmpty(name) ? state.DefaultName : name) ?? state.Programs[state.DefaultName];
+        var program = state.Programs.GetValueOrDefault(name ?? "") ?? state.Programs[state.DefaultName];
+        return IsWithoutCgroups && IsCrun(program.Path)
+            ? program with
+            {
+                Arguments = ["--cgroup-manager=disabled", .. program.Arguments],
+            }
+            : program;
     }
 
     private sealed record State(string DefaultName, ImmutableSortedDictionary<string, RuntimeProgram> Programs);

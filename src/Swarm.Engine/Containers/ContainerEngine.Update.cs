@@ -25,7 +25,7 @@ public sealed partial class ContainerEngine
                 change = change.WithoutNulls();
                 List<string> warnings = [];
                 var host = HostConfigDefaults.Limits(ContainerUpdate.Merge(container.Record.HostConfig, change), Cgroups, warnings);
-                if (container.State.IsRunning)
+                if (container.State.IsRunning && !Cgroups.IsReadOnly)
                 {
                     await ApplyAsync(container, host, cancellation);
                 }

@@ -39,6 +39,7 @@ public sealed partial class ContainerFreezer
                 );
             }
 
+            _cgroups.Require("pause containers");
             cancellation.ThrowIfCancellationRequested();
             await _runtime.PauseAsync(container.Record, container.State.Pid);
             ContainerHealth.Stop(container);

@@ -43,6 +43,7 @@ public sealed partial class ContainerProcesses
             throw EngineException.Conflict($"container {container.Id} is not running");
         }
 
+        _cgroups.Require("list the processes of containers");
         var file = _cgroups.ProcessesFile(_specs.CgroupPath(container.Record));
         string[] pids = File.Exists(file) ? await File.ReadAllLinesAsync(file, cancellation) : [];
         var given = arguments.Length > 0 ? arguments : DefaultPsArguments;

@@ -57,6 +57,11 @@ internal static class HostConfigDefaults
     /// <summary>Drops the limits that this kernel does not support, with a warning.</summary>
     public static HostConfig Limits(HostConfig host, CgroupLayout cgroups, List<string> warnings)
     {
+        if (cgroups.IsReadOnly && SpecResources.Of(host, cgroups) is not { Memory: null, Cpu: null, Pids: null, BlockIo: null })
+        {
+            warnings.Add("The daemon runs without root and cannot create cgroups. Resource limits have no effect.");
+        }
+
         if (host is { Memory: > 0, MemorySwap: 0 } && host.Memory <= long.MaxValue / 2)
         {
             host = host with { MemorySwap = host.Memory * 2 };

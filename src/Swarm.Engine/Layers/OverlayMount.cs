@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Layers;
 
@@ -18,6 +19,7 @@ internal static unsafe partial class OverlayMount
     private const long SYS_fsmount = 432;
     private const uint FSOPEN_CLOEXEC = 1;
     private const uint FSMOUNT_CLOEXEC = 1;
+    private const uint FSCONFIG_SET_FLAG = 0;
     private const uint FSCONFIG_SET_STRING = 1;
     private const uint FSCONFIG_CMD_CREATE = 6;
     private const uint MOVE_MOUNT_F_EMPTY_PATH = 4;
@@ -82,7 +84,7 @@ internal static unsafe partial class OverlayMount
             {
                 ("upperdir", upper),
                 ("workdir", work),
-                ("redirect_dir", "off"),
+                ("redirect_dir", OwnUserNamespace.IsNested ? "nofollow" : "off"),
                 ("metacopy", "off"),
                 ("index", "off"),
             }
@@ -92,6 +94,11 @@ internal static unsafe partial class OverlayMount
             {
                 throw Explain(context, $"overlay option {key}={value}");
             }
+        }
+
+        if (OwnUserNamespace.IsNested && fsconfig(SYS_fsconfig, context, FSCONFIG_SET_FLAG, "userxattr", null, 0) < 0)
+        {
+            throw Explain(context, "overlay option userxattr");
         }
 
         if (fsconfig(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, null, null, 0) < 0)
@@ -126,7 +133,8 @@ internal static unsafe partial class OverlayMount
             }
 
             var paths = handles.ConvertAll(DirectoryCalls.DescriptorPath);
-            var options = $"index=off,upperdir={paths[0]},workdir={paths[1]},lowerdir={string.Join(':', paths.Skip(2))}";
+            var flags = OwnUserNamespace.IsNested ? "index=off,userxattr" : "index=off";
+            var options = $"{flags},upperdir={paths[0]},workdir={paths[1]},lowerdir={string.Join(':', paths.Skip(2))}";
             if (options.Length >= MaxMountOptions)
             {
                 throw new IOException($"{lowers.Count} layers are too many for mount(2) on this kernel: use Linux 6.5 or later");

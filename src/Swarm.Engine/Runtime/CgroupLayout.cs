@@ -1,3 +1,5 @@
+using Swarm.Linux;
+
 namespace Swarm.Engine.Runtime;
 
 public enum CgroupMode
@@ -16,7 +18,29 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
     public const string Root = "/sys/fs/cgroup",
         Unified = Root + "/unified";
 
+    /// <summary>
+    /// Whether the daemon runs in a user namespace to which no cgroups were delegated. The runtime then leaves containers in
+    /// the daemon's cgroup.
+    /// </summary>
+    public bool IsReadOnly { get; private init; }
+
     public static CgroupLayout Detect()
+    {
+        var layout = DetectHierarchies();
+        return layout with { IsReadOnly = OwnUserNamespace.IsNested && !FileDescriptors.IsWritable(layout.FolderOf("pids", "")) };
+    }
+
+    /// <param name="what">What needs a cgroup, such as "pause containers".</param>
+    /// <exception cref="EngineException">501: containers have no cgroups.</exception>
+    public void Require(string what)
+    {
+        if (IsReadOnly)
+        {
+            throw EngineException.NotImplemented($"cannot {what}: the daemon runs without root and cannot create cgroups");
+        }
+    }
+
+    private static CgroupLayout DetectHierarchies()
     {
         if (File.Exists(Root + "/cgroup.controllers"))
         {

@@ -26,6 +26,9 @@ internal static partial class SpecDevices
         ".udev",
         "console",
         "ptmx",
+        "stdin",
+        "stdout",
+        "stderr",
     ];
 
     /// <exception cref="EngineException">500: a requested device does not exist.</exception>

@@ -98,7 +98,12 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
                 CgroupsPath = CgroupPath(container),
                 Namespaces = SpecNamespaces.Of(input, cgroups),
                 Devices = devices.Count > 0 ? devices : null,
-                Resources = SpecResources.Of(host, cgroups) with { Devices = SpecDevices.Rules(host, devices) },
+                Resources = cgroups.IsReadOnly
+                    ? new OciResources { Devices = [] }
+                    : SpecResources.Of(host, cgroups) with
+                    {
+                        Devices = SpecDevices.Rules(host, devices),
+                    },
                 Sysctl = Sysctls(input),
                 Seccomp = filter.Compiled is null ? filter.Profile : null,
                 MaskedPaths = host.Privileged ? null : host.MaskedPaths ?? MaskedPaths.Default,
@@ -228,7 +233,7 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             sysctls["net.ipv4.ip_unprivileged_port_start"] = "0";
             if (input.UserNamespace.Length == 0)
             {
-                sysctls["net.ipv4.ping_group_range"] = "0 2147483647"; // all groups, which a user namespace does not have
+                sysctls["net.ipv4.ping_group_range"] = OwnUserNamespace.AllGroupsRange; // a container's own user namespace has fewer
             }
         }
 

@@ -51,9 +51,9 @@ public sealed class ContainerLink : IDisposable
     /// <exception cref="MissingSupportException">This machine has no TUN interfaces.</exception>
     public static void RequireSupport()
     {
-        if (!File.Exists(TunDevice.Path))
+        if (TunDevice.Problem is { } problem)
         {
-            throw new MissingSupportException($"this machine cannot slow containers down: {TunDevice.Path} is missing (modprobe tun)");
+            throw new MissingSupportException($"this machine cannot slow containers down: {problem}");
         }
     }
 

@@ -45,7 +45,15 @@ internal static partial class DetachedProcess
         NetworkNamespace network,
         string hostName,
         int descriptor
-    )
+    ) => StartReady(command, log, started => Start(command, log, network, hostName, [], descriptor, started));
+
+    /// <summary>Starts a process in the namespaces of this one, and waits until it calls <see cref="ReportReady"/>.</summary>
+    /// <exception cref="LabException">The process exits before. Its output is in the log.</exception>
+    public static ProcessIdentity StartReady(IReadOnlyList<string> command, string log, IReadOnlyList<string> variables) =>
+        StartReady(command, log, started => Spawn(command, log, variables, [started, started]));
+
+    /// <param name="start">Starts the process, given the descriptor to which it reports.</param>
+    private static ProcessIdentity StartReady(IReadOnlyList<string> command, string log, Func<int, ProcessIdentity> start)
     {
         var (ready, started) = FileDescriptors.Pipe();
         try
@@ -53,7 +61,7 @@ internal static partial class DetachedProcess
             ProcessIdentity process;
             try
             {
-                process = Start(command, log, network, hostName, [], descriptor, started);
+                process = start(started);
             }
             finally
             {
@@ -71,7 +79,7 @@ internal static partial class DetachedProcess
         }
     }
 
-    /// <summary>Tells <see cref="StartReady"/>, which started this process, that it is ready.</summary>
+    /// <summary>Tells the command that started this process that it is ready.</summary>
     public static void ReportReady()
     {
         FileDescriptors.Write(FirstInherited + 1, [1]);
@@ -119,6 +127,7 @@ internal static partial class DetachedProcess
             "PATH=" + (System.Environment.GetEnvironmentVariable("PATH") ?? "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
             "LANG=C.UTF-8",
             "HOME=/root",
+            .. UserSession.Current?.Variables ?? [],
         ];
 
     private static void Check(int error, string what)

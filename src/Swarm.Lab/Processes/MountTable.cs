@@ -12,8 +12,8 @@ public sealed record MountEntry(string Root, string Target, string Type);
 /// <summary>Reads the mounts of this machine (proc_pid_mountinfo(5)) and detaches them (umount2(2)).</summary>
 public static partial class MountTable
 {
-    /// <summary>Directory in which `ip netns` keeps the names of network namespaces (ip-netns(8)).</summary>
-    public const string NamespaceFolder = "/run/netns";
+    /// <summary>Directory with the names of network namespaces. For root, it is that of `ip netns` (ip-netns(8)).</summary>
+    public static readonly string NamespaceFolder = UserSession.Current is { } session ? Path.Combine(session.Data, "netns") : "/run/netns";
 
     private const int Detach = 2;
     private const int NotMounted = 22;

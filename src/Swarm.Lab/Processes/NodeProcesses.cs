@@ -140,7 +140,7 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
 
     private bool IsMember(int pid, string? netns) =>
         (netns is not null && ProcFs.NetworkNamespace(pid) == netns)
-        || ProcFs.Cgroups(pid).Any(path => IsInside(path, "/" + paths.CgroupParent));
+        || (UserSession.Current is null && ProcFs.Cgroups(pid).Any(path => IsInside(path, "/" + paths.CgroupParent)));
 
     internal static bool IsInside(string path, string folder) => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }

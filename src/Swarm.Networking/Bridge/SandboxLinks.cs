@@ -183,7 +183,7 @@ internal static class SandboxLinks
         }
 
         Sysctl.Set("net/ipv4/ip_unprivileged_port_start", "0");
-        File.WriteAllText("/proc/sys/net/ipv4/ping_group_range", "0 2147483647");
+        File.WriteAllText("/proc/sys/net/ipv4/ping_group_range", OwnUserNamespace.AllGroupsRange);
         var inside = new RouteSocket();
         inside.SetUp("lo");
         return inside;

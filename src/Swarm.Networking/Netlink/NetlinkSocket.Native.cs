@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Swarm.Linux;
 using static Swarm.Networking.Netlink.RouteConstants;
 
 namespace Swarm.Networking.Netlink;
@@ -52,12 +53,13 @@ internal sealed unsafe partial class NetlinkSocket
             }
         }
 
-        /// <summary>Sets the size of the send buffer (socket(7), SO_SNDBUFFORCE).</summary>
+        /// <summary>Sets the size of the send buffer (socket(7)). Only real root may exceed the limit wmem_max.</summary>
         public static void SetSendBuffer(SafeFileHandle handle, int bytes)
         {
             const int solSocket = 1,
+                sendBuffer = 7,
                 sendBufferForce = 32;
-            if (setsockopt(handle, solSocket, sendBufferForce, &bytes, sizeof(int)) != 0)
+            if (setsockopt(handle, solSocket, OwnUserNamespace.IsNested ? sendBuffer : sendBufferForce, &bytes, sizeof(int)) != 0)
             {
                 throw new NetlinkException("enlarge the send buffer of a netlink socket", Marshal.GetLastPInvokeError());
             }

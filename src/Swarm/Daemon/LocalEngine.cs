@@ -86,8 +86,9 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var options = configuration.Now;
         var id = EngineId(options.DataRoot);
         var facts = HostFacts.Read();
-        var runtimes = new RuntimeCatalog(options.DefaultRuntime, options.Runtimes);
-        RuntimeThread.ShareFolders(CgroupLayout.Detect(), runtimes.HasCrun, [options.DataRoot, options.ExecRoot]);
+        var cgroups = CgroupLayout.Detect();
+        var runtimes = new RuntimeCatalog(options.DefaultRuntime, options.Runtimes) { IsWithoutCgroups = cgroups.IsReadOnly };
+        RuntimeThread.ShareFolders(cgroups, runtimes.HasCrun, [options.DataRoot, options.ExecRoot]);
         var registry = new RegistryClient(options.Registry, time);
         var local = await LocalImages.OpenAsync(options.DataRoot, registry, time, loggers, options.Ids);
         var host = NetworkNamespace.Current();

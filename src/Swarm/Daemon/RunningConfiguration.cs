@@ -44,6 +44,7 @@ internal sealed class RunningConfiguration(DaemonOptions started)
             Debug = now.Debug,
             Experimental = now.Experimental,
             LogDriver = now.Containers.LogDriver,
+            CgroupDriver = cgroups.IsReadOnly ? "none" : "cgroupfs",
             CgroupVersion = cgroups.Mode == CgroupMode.V2 ? "2" : "1",
             Runtimes = now.Runtimes.ToDictionary(pair => pair.Key, pair => (pair.Value.Path, pair.Value.Arguments)),
             DefaultRuntime = now.DefaultRuntime,

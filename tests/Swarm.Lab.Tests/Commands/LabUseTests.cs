@@ -94,16 +94,21 @@ public sealed class LabUseTests : IDisposable
     }
 
     [Fact]
-    public async Task Command_without_root_suggests_sudo()
+    public async Task Command_without_root_and_without_a_session_suggests_sudo()
     {
         Assert.NotEqual(0, await RunAsync("use one/m1", isRoot: false));
-        Assert.Equal("'swarm lab use' needs root: run it with sudo", _error.ToString().Trim());
+        Assert.Equal("'swarm lab use' needs root or XDG_RUNTIME_DIR: run it with sudo", _error.ToString().Trim());
     }
 
     private Task<int> RunAsync(string typed, string? dockerHost = null, bool isRoot = true)
     {
         var cli = new Swarm.Commands.Cli(_output, _error, TimeProvider.System);
-        var context = new LabContext(cli, _folders.Host) { DockerHost = dockerHost, IsRoot = isRoot };
+        var context = new LabContext(cli, _folders.Host)
+        {
+            DockerHost = dockerHost,
+            IsRoot = isRoot,
+            Session = null,
+        };
         return new Command("lab") { context.Name, LabViewCommands.Use(context), LabLifeCommands.Down(context) }
             .Parse(typed)
             .InvokeAsync();

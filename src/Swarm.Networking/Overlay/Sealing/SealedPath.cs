@@ -53,12 +53,9 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
             return;
         }
 
-        if (!File.Exists(TunDevice.Path))
+        if (TunDevice.Problem is { } problem)
         {
-            throw new NetworkFault(
-                NetworkFaultKind.Unsupported,
-                $"encrypted networks need {TunDevice.Path}, which this node does not have (modprobe tun)"
-            );
+            throw new NetworkFault(NetworkFaultKind.Unsupported, $"this node cannot encrypt networks: {problem}");
         }
 
         Stop();
@@ -169,11 +166,10 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
             try
             {
                 // Datagrams arrive in bursts, so the buffers exceed the usual limit (socket(7), SO_RCVBUFFORCE,
-                // SO_SNDBUFFORCE).
+                // SO_SNDBUFFORCE). Only real root may exceed it (SO_RCVBUF, SO_SNDBUF).
                 const int socketLevel = 1,
-                    receiveBuffer = 33,
-                    sendBuffer = 32,
                     bufferBytes = 8 << 20;
+                var (receiveBuffer, sendBuffer) = OwnUserNamespace.IsNested ? (8, 7) : (33, 32);
                 socket.SetRawSocketOption(socketLevel, receiveBuffer, BitConverter.GetBytes(bufferBytes));
                 socket.SetRawSocketOption(socketLevel, sendBuffer, BitConverter.GetBytes(bufferBytes));
                 var any = wanted.Own.IsIPv6() ? IPAddress.IPv6Any : IPAddress.Any;

@@ -6,6 +6,7 @@ using Swarm.Chaos.Reports;
 using Swarm.Chaos.Running;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Timeline;
+using Swarm.Commands.Labs;
 using Swarm.Lab;
 
 namespace Swarm.Commands.Chaos;
@@ -40,6 +41,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     {
         var scenario = ScenarioReader.Load(path);
         CheckConsent(scenario, path);
+        await PrepareAsync(scenario, cancellation);
         var worst = Verdict.Held;
         var table = new List<string>();
         foreach (var seed in seeds)
@@ -61,6 +63,12 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
 
         return worst;
     }
+
+    /// <summary>Restarts the command in the user's session if it needs a lab and is not root. Call this before any output.</summary>
+    public Task PrepareAsync(Scenario scenario, CancellationToken cancellation) =>
+        scenario.Running is null
+            ? new LabContext(cli, LabHost.Default(cli.Time)).BecomeRootAsync("swarm chaos", cancellation)
+            : Task.CompletedTask;
 
     /// <summary>Runs a scenario and writes the files of its report, but prints only what <paramref name="say"/> does.</summary>
     /// <param name="path">File that repeats the run.</param>

@@ -47,6 +47,7 @@ internal static class SearchCommands
     private static async Task<Verdict> SearchAsync(Cli cli, ScenarioRuns runner, string path, int runs, CancellationToken cancellation)
     {
         var scenario = ScenarioReader.Load(path);
+        await runner.PrepareAsync(scenario, cancellation);
         if (scenario.Stack is null)
         {
             throw new ScenarioException($"{path}: only scenarios with a 'stack' can be varied");

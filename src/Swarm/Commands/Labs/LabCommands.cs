@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Lab;
+using Swarm.Lab.Processes;
 using Swarm.Lab.State;
 
 namespace Swarm.Commands.Labs;
@@ -43,6 +44,7 @@ internal static class LabCommands
             LabNetworkCommands.Link(context),
             LabNetworkCommands.Heal(context),
             LabNetworkCommands.Relay(context),
+            Keep(context),
         };
         foreach (var fault in LabDiskCommands.All(context))
         {
@@ -51,6 +53,18 @@ internal static class LabCommands
 
         return command;
     }
+
+    /// <summary>Runs the process that keeps the namespaces of a user's labs alive. Only other commands start it.</summary>
+    private static Command Keep(LabContext context) =>
+        context.Cli.Local(
+            new Command("keep", "Keep the namespaces of labs without root alive") { Hidden = true },
+            async (_, cancellation) =>
+            {
+                var session = UserSession.Current ?? throw new LabException("this command is started by other commands of labs");
+                await new SessionKeeper(session, context.Cli.Time).KeepAsync(cancellation);
+                return 0;
+            }
+        );
 
     private static Command Kill(LabContext context)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Lab;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Commands.Labs;
 
@@ -23,8 +24,11 @@ internal sealed class LabContext(Cli cli, LabHost host)
             HelpName = "name",
         };
 
-    /// <summary>Whether this process may change namespaces, mounts and cgroups.</summary>
+    /// <summary>Whether this process may change namespaces and mounts, at least those of a user's session.</summary>
     public bool IsRoot { get; init; } = Environment.IsPrivilegedProcess;
+
+    /// <summary>Where the labs of this user run if this process is not root.</summary>
+    public UserSession? Session { get; init; } = UserSession.OfUser();
 
     /// <summary>
     /// Output of `use` and `up` after a failure. A shell that evaluates it does not continue with another engine, such as this
@@ -36,11 +40,20 @@ internal sealed class LabContext(Cli cli, LabHost host)
     public static bool PrintsSetting(Command command) =>
         command.Name is "use" or "up" && command.Parents.Any(parent => parent is Command { Name: "lab" });
 
-    /// <summary>Sets the action of a command that needs root.</summary>
+    /// <summary>Sets the action of a command that needs root, or else the user's session.</summary>
     public Command Local(Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
-        Cli.Local(command, (parsed, cancellation) =>
-            IsRoot ? action(parsed, cancellation) : throw new LabException($"'swarm lab {command.Name}' needs root: run it with sudo")
-        );
+        Cli.Local(command, async (parsed, cancellation) =>
+        {
+            await BecomeRootAsync($"swarm lab {command.Name}", cancellation);
+            return await action(parsed, cancellation);
+        });
+
+    /// <summary>Returns if this process is root. Otherwise, replaces it by the same command in the user's session.</summary>
+    /// <exception cref="MissingSupportException">This user cannot have a session.</exception>
+    public Task BecomeRootAsync(string command, CancellationToken cancellation) =>
+        IsRoot ? Task.CompletedTask
+        : Session is null ? throw new MissingSupportException($"'{command}' needs root or XDG_RUNTIME_DIR: run it with sudo")
+        : new SessionKeeper(Session, Cli.Time).RestartInsideAsync(cancellation);
 
     public Swarm.Lab.Lab Open(ParseResult parsed) => Swarm.Lab.Lab.Open(Host, Choose(parsed));
 
