@@ -18,7 +18,7 @@ internal static class ImagePushEndpoint
 
         if (context.QueryString("platform").Length > 0)
         {
-            throw EngineException.NotImplemented("pushing a single platform is not supported: local images have only one platform");
+            throw EngineException.NotImplemented("pushing a single platform is not supported: an image is pushed with all its platforms");
         }
 
         var tag = context.QueryString("tag");

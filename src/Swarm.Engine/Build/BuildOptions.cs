@@ -29,6 +29,9 @@ public sealed record BuildOptions
     /// <summary>Target platform; <c>null</c> for this host's.</summary>
     public ImagePlatform? Platform { get; init; }
 
+    /// <summary>Target platforms, each of which gets an image. They replace <see cref="Platform"/> unless there are none.</summary>
+    public IReadOnlyList<ImagePlatform> Platforms { get; init; } = [];
+
     /// <summary>
     /// Build arguments. A <c>null</c> value is an argument without a value that is not set in the client's environment
     /// either: the Dockerfile's default applies.
@@ -49,6 +52,12 @@ public sealed record BuildOptions
     /// <summary>Images that are the only cache sources; empty to use all local images.</summary>
     public IReadOnlyList<string> CacheFrom { get; init; } = [];
 
+    /// <summary>Sources of steps that are used in addition to the local ones.</summary>
+    public IReadOnlyList<CacheImport> CacheImports { get; init; } = [];
+
+    /// <summary>Collects the repositories and files that the build fetches; <c>null</c> if nobody asks for them.</summary>
+    internal BuildMaterials? Fetched { get; init; }
+
     /// <summary>Resource limits and network of the containers of RUN steps.</summary>
     public HostConfig Host { get; init; } = new();
 
@@ -61,7 +70,9 @@ public sealed record BuildOptions
     /// <summary>Names of stages to build without the cache.</summary>
     public IReadOnlySet<string> UncachedStages { get; init; } = new HashSet<string>();
 
-    /// <summary>Named contexts of the client, which replace images and stages of the same name.</summary>
+    /// <summary>
+    /// Named contexts of the client, which replace images and stages of the same name. NAME::PLATFORM applies to one platform.
+    /// </summary>
     public IReadOnlyDictionary<string, NamedContext> Contexts { get; init; } = new Dictionary<string, NamedContext>();
 
     /// <summary>The BuildKit session; <c>null</c> for clients of the classic builder.</summary>

@@ -16,12 +16,28 @@ internal sealed class BuildRun : IDisposable
     private readonly StageOutput[] _outputs;
     private readonly Lazy<Task<StageResult>>[] _results;
     private readonly CancellationTokenSource _stop = new();
+    private readonly bool _isFirst;
 
-    public BuildRun(ImageBuilder builder, BuildOptions options, BuildContext context, Dockerfile file, Stages stages, int concurrent)
+    /// <param name="first">The run for another platform, whose state this one shares; <c>null</c> if there is none.</param>
+    public BuildRun(
+        ImageBuilder builder,
+        BuildOptions options,
+        BuildContext context,
+        Dockerfile file,
+        Stages stages,
+        int concurrent,
+        BuildRun? first
+    )
     {
         (Builder, Options, Context, File, _stages) = (builder, options, context, file, stages);
-        Steps = new SemaphoreSlim(concurrent);
-        Cache = new StepCache(builder.Local.Images, options);
+        _isFirst = first is null;
+        if (first is not null)
+        {
+            (_folders, _gate, _stop) = (first._folders, first._gate, first._stop);
+        }
+
+        Steps = first?.Steps ?? new SemaphoreSlim(concurrent);
+        Cache = first?.Cache ?? new StepCache(builder.Local.Images, options);
         Remotes = new RemoteFiles(builder, options);
         _outputs = [.. stages.List.Select(_ => new StageOutput(silent: options.Session is not null))];
         _results = [.. stages.List.Select(stage => new Lazy<Task<StageResult>>(() => RunStageAsync(stage, _stop.Token)))];
@@ -41,6 +57,13 @@ internal sealed class BuildRun : IDisposable
 
     /// <summary>Limits the number of concurrently running steps.</summary>
     public SemaphoreSlim Steps { get; }
+
+    /// <summary>The images that FROM and COPY --from have resolved.</summary>
+    public BuildMaterials Images { get; } = new();
+
+    /// <summary>Ids of the last images of the stages, after a successful run.</summary>
+    public IReadOnlyList<string> StageImages =>
+        [.. _results.Where(result => result.IsValueCreated).Select(result => result.Value.Result.Image?.Id).OfType<string>()];
 
     public int StepCount => _stages.Steps;
 
@@ -67,22 +90,25 @@ internal sealed class BuildRun : IDisposable
         var wanted = Options.Session is null
             ? [.. Enumerable.Range(0, _results.Length)]
             : _stages.RequiredStages(name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape));
-        if (Options.Session is { } session)
-        {
-            await CheckAsync(session, wanted);
-        }
-
-        var running = wanted.Select(stage => _results[stage].Value).ToList();
         try
         {
+            if (Options.Session is { } session && _isFirst)
+            {
+                await CheckAsync(session, wanted);
+            }
+
+            var running = wanted.Select(stage => _results[stage].Value).ToList();
             return await EmitAsync(wanted, emit, cancellation);
+        }
+        catch
+        {
+            await _stop.CancelAsync();
+            throw;
         }
         finally
         {
-            await _stop.CancelAsync();
-
-            // The first failure was thrown above. All stages must stop before their files are deleted. Wait for the
-            // last one first, because a running stage may still start an earlier one.
+            // All stages must stop before their files are deleted. Wait for the last one first, because a running stage may
+            // still start an earlier one.
             foreach (var result in _results.Reverse().Where(result => result.IsValueCreated))
             {
                 await ((Task)result.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -164,9 +190,10 @@ internal sealed class BuildRun : IDisposable
             stage.Name.Length > 0 ? stage.Name + " "
             : _stages.List.Count > 1 ? $"stage-{stage.Index} "
             : "";
+        var platform = Options.Platforms.Count > 1 ? $"{Options.Platform} " : "";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"[{name}{number}/{steps}] {instruction.Name}{instruction.Original[instruction.Name.Length..]}"
+            $"[{platform}{name}{number}/{steps}] {instruction.Name}{instruction.Original[instruction.Name.Length..]}"
         );
     }
 
@@ -183,8 +210,11 @@ internal sealed class BuildRun : IDisposable
     public void Dispose()
     {
         _pins.ForEach(pin => pin.Dispose());
-        Steps.Dispose();
-        _stop.Dispose();
+        if (_isFirst)
+        {
+            Steps.Dispose();
+            _stop.Dispose();
+        }
     }
 
     private async Task<StageResult> RunStageAsync(Stage stage, CancellationToken cancellation)

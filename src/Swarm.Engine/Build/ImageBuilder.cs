@@ -61,25 +61,28 @@ public sealed partial class ImageBuilder
     /// <summary>Build contexts of clients.</summary>
     public CacheDirectories Contexts { get; }
 
+    /// <summary>Directory for the records of past builds.</summary>
+    public string HistoryFolder => _folder + "-history";
+
     /// <summary>HTTP client for downloads that do not come from a registry.</summary>
     public HttpClient Http { get; }
 
     /// <summary>Proxies for git.</summary>
     public ProxySettings Proxies { get; init; } = ProxySettings.None;
 
-    /// <summary>Builds and tags an image. Returns the image id.</summary>
+    /// <summary>Builds an image for each platform, without tagging them.</summary>
     /// <param name="context">A tar archive, compressed or not.</param>
     /// <param name="emit">Receives the progress in Docker's order and wording. A slow reader slows down the build.</param>
     /// <exception cref="EngineException">The request is invalid; status and text are those of Docker.</exception>
     /// <exception cref="BuildFailedException">The command of a RUN step failed.</exception>
-    public async Task<string> BuildAsync(
+    public async Task<BuiltImages> BuildImagesAsync(
         BuildOptions options,
         Stream context,
         Func<BuildLine, ValueTask> emit,
         CancellationToken cancellation
     )
     {
-        var tags = options.Tags.Select(Tag).DistinctBy(tag => tag.Canonical).ToList();
+        options = options with { Fetched = options.Session is null ? null : new BuildMaterials() };
         using var files =
             options.Address.Length > 0
                 ? await new RemoteFiles(this, options).ContextAsync(options.Address, cancellation)
@@ -89,8 +92,22 @@ public sealed partial class ImageBuilder
                 );
         var dockerfile = DockerfileReader.Read(files.Dockerfile);
         var stages = Stages.Of(dockerfile, options.Target, options.Labels);
-        using var build = new BuildRun(this, options, files, dockerfile, stages, MaxConcurrentSteps);
-        var id = await build.RunAsync(emit, cancellation);
+        using var builds = new PlatformBuilds(this, options, files, dockerfile, stages, MaxConcurrentSteps);
+        return await builds.RunAsync(emit, cancellation);
+    }
+
+    /// <summary>Builds and tags an image. Returns the image id.</summary>
+    /// <inheritdoc cref="BuildImagesAsync"/>
+    public async Task<string> BuildAsync(
+        BuildOptions options,
+        Stream context,
+        Func<BuildLine, ValueTask> emit,
+        CancellationToken cancellation
+    )
+    {
+        var tags = options.Tags.Select(Tag).DistinctBy(tag => tag.Canonical).ToList();
+        using var built = await BuildImagesAsync(options, context, emit, cancellation);
+        var id = built.Images[0].Id;
         await emit(new BuildLine($"Successfully built {id["sha256:".Length..][..12]}\n"));
         foreach (var tag in tags)
         {
@@ -126,6 +143,34 @@ public sealed partial class ImageBuilder
     {
         var root = new BuildRoot(Local.Rootfs, Local.Images.Find(image) ?? throw ImageStore.NoSuchImage(image));
         return new BuildFiles(root.Path, root, Local.Layers.Ids);
+    }
+
+    /// <summary>Opens the files of an image with one more file in the root directory. The image does not change.</summary>
+    /// <param name="create">Returns the content of the new file, given the files of the image.</param>
+    /// <exception cref="EngineException">404: the image does not exist. 409: it has a file of this name.</exception>
+    public BuildFiles OpenFiles(string image, string name, Func<BuildFiles, byte[]> create)
+    {
+        var root = new BuildRoot(Local.Rootfs, Local.Images.Find(image) ?? throw ImageStore.NoSuchImage(image));
+        var files = new BuildFiles(root.Path, root, Local.Layers.Ids);
+        try
+        {
+            var (content, path) = (create(files), Path.Combine(root.Path, name));
+            if (Path.Exists(path))
+            {
+                throw EngineException.Conflict($"cannot add {name} to the output: the image has a file of this name");
+            }
+
+            // CreateNew does not follow a symbolic link of the image.
+            using var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write);
+            RandomAccess.Write(file, content, 0);
+            FileCalls.ChangeOwner(file, Local.Layers.Ids.Root.Uid, Local.Layers.Ids.Root.Gid, "/"u8);
+            return files;
+        }
+        catch
+        {
+            files.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Fetches remote files, which exist until the result is disposed.</summary>

@@ -44,10 +44,13 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
 
     /// <summary>Downloads a file and returns its name in the directory.</summary>
     /// <exception cref="EngineException">400: the file cannot be fetched.</exception>
-    public Task<string> DownloadAsync(string url, string folder, Func<string, ValueTask> write, CancellationToken cancellation) =>
-        UrlDownload.IsUrl(url)
+    public Task<string> DownloadAsync(string url, string folder, Func<string, ValueTask> write, CancellationToken cancellation)
+    {
+        var download = UrlDownload.IsUrl(url)
             ? UrlDownload.GetAsync(builder.Http, url, folder, write, cancellation)
             : throw EngineException.BadRequest($"unsupported address {url}: expected a git repository or an HTTP(S) URL");
+        return options.Fetched?.AddDownloadAsync(url, folder, download, cancellation) ?? download;
+    }
 
     /// <summary>Checks out a commit into an empty directory. Returns the commit hash.</summary>
     /// <exception cref="EngineException">400: git failed. 501: git is not installed.</exception>
@@ -57,6 +60,7 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
         using var git = await GitProgram.FindAsync(address, builder.NewFolder(), builder.Proxies, options.Session, cancellation);
         var repository = new GitRepository(git, address.Repository, repositoryLease.Path);
         var commit = await repository.FetchAsync(address.ReferenceToFetch, cancellation);
+        options.Fetched?.AddCommit(address.ToString(), commit);
         if (!commit.StartsWith(address.Commit, StringComparison.Ordinal))
         {
             throw EngineException.BadRequest($"expected checksum to match {address.Commit}, got {commit}");

@@ -171,9 +171,12 @@ internal sealed partial class StageBuilder
     }
 
     /// <summary>Finds an image locally or pulls it.</summary>
-    private async Task<Image> FetchAsync(string name, CancellationToken cancellation)
+    private async Task<Image> FetchAsync(string name, CancellationToken cancellation) =>
+        _build.Images.AddImage(Images, name, await FindOrPullAsync(name, cancellation));
+
+    private async Task<Image> FindOrPullAsync(string name, CancellationToken cancellation)
     {
-        if (!_build.Options.Pull && Images.Find(name) is { } here && _platform?.Fits(here.Os, here.Architecture) != false)
+        if (!_build.Options.Pull && Images.Find(name, _platform) is { } here && _platform?.Fits(here.Os, here.Architecture) != false)
         {
             return here;
         }

@@ -17,11 +17,13 @@ internal sealed class StepCache
     private readonly ImageStore _images;
     private readonly bool _local;
     private readonly IReadOnlyList<StoredImage> _sources;
+    private readonly ImportedSteps _imported;
     private readonly ConcurrentDictionary<(string? Parent, string CreatedBy), SemaphoreSlim> _locks = new();
 
     public StepCache(ImageStore images, BuildOptions options)
     {
         _images = images;
+        _imported = new ImportedSteps(images, options.NoCache ? [] : options.CacheImports);
         _local = !options.NoCache && options.CacheFrom.Count == 0;
 
         // Missing images are ignored, like in Docker.
@@ -76,13 +78,13 @@ internal sealed class StepCache
         // A foreign image without a parent is not necessarily the result of a first step.
         var found = candidates
             .Where(image =>
-                parentImage is not null
-                || (image.Document.History!.Count == 1 && platform.Fits(image.Document.Os, image.Document.Architecture))
+                parentImage is not null || (image.Document.History!.Count == 1 && platform.IsSame(ImagePlatform.Of(image.Document)))
             )
             .MaxBy(image => image.Document.Created);
         return found is not null
             ? found.ToImage(state, _images.Layers)
-            : await FromHistoryAsync(parentImage, createdBy, config, wanted, cancellation);
+            : await FromHistoryAsync(parentImage, createdBy, config, wanted, cancellation)
+                ?? await _imported.FindAsync(parentImage, platform, createdBy, wanted, cancellation);
     }
 
     /// <summary>Takes a layer from a source that was built elsewhere, if its history matches.</summary>

@@ -43,7 +43,7 @@ public sealed partial class ContainerEngine
         LogOptions.Check(host.LogConfig!.Type!, host.LogConfig.Config);
         _options.Runtimes.Check(asked.Runtime);
         var reference = request.Image is { Length: > 0 } named ? named : throw EngineException.BadRequest("no command specified");
-        var image = _images.Find(reference) ?? throw ImageStore.NoSuchImage(reference);
+        var image = _images.Find(reference, platform) ?? throw ImageStore.NoSuchImage(reference);
         if (platform?.Runs(image.Os, image.Architecture) == false)
         {
             throw EngineException.NotFound(

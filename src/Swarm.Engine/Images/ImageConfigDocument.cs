@@ -146,7 +146,16 @@ internal sealed record IndexFile
 
     /// <summary>See <see cref="ImageState.RegistryTags"/>. <c>null</c> from versions that did not record them.</summary>
     public List<string>? RegistryTags { get; set; }
+
+    /// <summary>The OCI indexes that this node has completely. <c>null</c> if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<IndexEntry>? Indexes { get; set; }
 }
+
+/// <param name="Primary">Id of the image that has the names. Another processor might choose another one.</param>
+/// <param name="Names">See <see cref="ImageState.IndexNames"/>.</param>
+/// <param name="Pushed">See <see cref="StoredIndex.Pushed"/>.</param>
+internal sealed record IndexEntry(string Digest, string Primary, List<string> Names, string? Pushed = null);
 
 internal sealed record IndexImage(
     string Id,

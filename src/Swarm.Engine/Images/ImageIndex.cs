@@ -40,12 +40,34 @@ internal sealed class ImageIndex(string path)
             }
         }
 
+        var indexes = ImmutableDictionary.CreateBuilder<Digest, StoredIndex>();
+        var indexNames = ImmutableDictionary.CreateBuilder<string, Digest>();
+        foreach (var entry in file.Indexes ?? [])
+        {
+            try
+            {
+                var index = StoredIndex.Read(blobs, Digest.Parse(entry.Digest));
+                indexes[index.Digest] = index with
+                {
+                    Primary = Digest.Parse(entry.Primary),
+                    Pushed = entry.Pushed is null ? null : Digest.Parse(entry.Pushed),
+                };
+                entry.Names.ForEach(name => indexNames[name] = index.Digest);
+            }
+            catch (Exception e) when (e is InvalidDataException or FileNotFoundException)
+            {
+                unreadable(e, entry.Digest);
+            }
+        }
+
         return new ImageState(
             images.ToImmutable(),
             file.References.ToImmutableSortedDictionary(pair => pair.Key, pair => Digest.Parse(pair.Value), StringComparer.Ordinal)
         )
         {
             RegistryTags = [.. file.RegistryTags ?? TagsWithDigest(file.References)],
+            Indexes = indexes.ToImmutable(),
+            IndexNames = indexNames.ToImmutable(),
         };
     }
 
@@ -62,6 +84,19 @@ internal sealed class ImageIndex(string path)
         var file = new IndexFile
         {
             RegistryTags = [.. state.RegistryTags.Where(state.References.ContainsKey).Order(StringComparer.Ordinal)],
+            Indexes = state.IndexNames.IsEmpty
+                ? null
+                :
+                [
+                    .. state
+                        .IndexNames.GroupBy(pair => pair.Value, pair => pair.Key)
+                        .Select(names => new IndexEntry(
+                            names.Key.ToString(),
+                            state.Indexes[names.Key].Primary.ToString(),
+                            [.. names],
+                            state.Indexes[names.Key].Pushed?.ToString()
+                        )),
+                ],
         };
         file.Images.AddRange(
             state.Images.Values.Select(image => new IndexImage(

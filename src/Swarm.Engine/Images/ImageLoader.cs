@@ -7,11 +7,14 @@ namespace Swarm.Engine.Images;
 /// <param name="Renamed">Id of the image that lost this name; <c>null</c> if the name was free.</param>
 public sealed record LoadedImage(string Id, string? Reference, string? Renamed = null);
 
-/// <summary>Implements `docker load` for `docker save` archives (manifest.json) and OCI layouts (index.json).</summary>
+/// <summary>
+/// Implements `docker load` for `docker save` archives (manifest.json) and OCI layouts (index.json).
+/// An index is kept with all its platforms if the archive has them and the client asks for none.
+/// </summary>
 internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
 {
-    private const string RefName = "org.opencontainers.image.ref.name";
-    private const string ImageName = "io.containerd.image.name";
+    internal const string RefName = "org.opencontainers.image.ref.name";
+    internal const string ImageName = "io.containerd.image.name";
 
     /// <summary>Maximum size of manifest.json and index.json in bytes.</summary>
     private const int MaxIndexSize = 4 << 20;
@@ -24,13 +27,23 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
         try
         {
             await Task.Run(() => contents.Read(archive, cancellation), cancellation);
-            if (contents.Find("manifest.json") is { } manifest)
+            var layout = contents.Find("index.json") is { } index ? store.Blobs.Read(index, MaxIndexSize) : null;
+            var indexes = CompleteIndexes(contents, layout);
+
+            // manifest.json has only the primary image of an index, so another platform must come from the layout.
+            if (contents.Find("manifest.json") is { } manifest && (wanted is null || indexes.Count == 0))
             {
-                return await LoadSavedAsync(contents, store.Blobs.Read(manifest, MaxIndexSize), cancellation);
+                var saved = await LoadSavedAsync(contents, store.Blobs.Read(manifest, MaxIndexSize), cancellation);
+                foreach (var (entry, stored) in indexes)
+                {
+                    await InstallIndexAsync(stored, NamesOf(entry), cancellation);
+                }
+
+                return saved;
             }
 
-            return contents.Find("index.json") is { } index
-                ? await LoadLayoutAsync(contents, store.Blobs.Read(index, MaxIndexSize), cancellation)
+            return layout is not null
+                ? await LoadLayoutAsync(contents, layout, wanted is null ? indexes : [], cancellation)
                 : throw new InvalidDataException("invalid archive: manifest.json and index.json are both missing");
         }
         catch (Exception e) when (e is InvalidDataException or JsonException or FileNotFoundException)
@@ -75,7 +88,12 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
         return loaded;
     }
 
-    private async Task<IReadOnlyList<LoadedImage>> LoadLayoutAsync(ArchiveContents contents, byte[] index, CancellationToken cancellation)
+    private async Task<IReadOnlyList<LoadedImage>> LoadLayoutAsync(
+        ArchiveContents contents,
+        byte[] index,
+        List<(Descriptor Entry, StoredIndex Index)> complete,
+        CancellationToken cancellation
+    )
     {
         var loaded = new List<LoadedImage>();
         foreach (var entry in (Manifest.Parse(index, MediaTypes.OciIndex).Manifests ?? []).Take(MaxImages))
@@ -91,9 +109,63 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
             }
 
             loaded.AddRange(await InstallAsync(digest, NamesOf(entry), cancellation));
+            if (complete.Find(one => one.Entry.Digest == entry.Digest).Index is { } stored)
+            {
+                await InstallIndexAsync(stored, NamesOf(entry), cancellation);
+            }
         }
 
         return loaded;
+    }
+
+    /// <summary>Returns the entries of index.json that are indexes of Linux images with all their blobs in the archive.</summary>
+    private List<(Descriptor Entry, StoredIndex Index)> CompleteIndexes(ArchiveContents contents, byte[]? layout)
+    {
+        var present = contents.Blobs.Select(blob => blob.ToString()).ToHashSet();
+        try
+        {
+            var entries = layout is null ? [] : Manifest.Parse(layout, MediaTypes.OciIndex).Manifests ?? [];
+            return
+            [
+                .. entries
+                    .Take(MaxImages)
+                    .Where(IsComplete)
+                    .Select(entry => (entry, StoredIndex.Read(store.Blobs, Digest.Parse(entry.Digest)))),
+            ];
+        }
+        catch (InvalidDataException)
+        {
+            // One image for each name is loaded instead. That reports the fault again if it concerns this image.
+            return [];
+        }
+
+        bool IsComplete(Descriptor entry) =>
+            MediaTypes.IsIndex(entry.MediaType)
+            && present.Contains(entry.Digest)
+            && (ManifestTree.Read(store.Blobs, entry).Manifests ?? []).TrueForAll(IsLoadable)
+            && ManifestTree.Blobs(store.Blobs, entry).TrueForAll(blob => present.Contains(blob.Digest));
+
+        bool IsLoadable(Descriptor member) =>
+            present.Contains(member.Digest)
+            && (
+                Attestation.IsAttestation(member)
+                || (
+                    ManifestTree.Read(store.Blobs, member).Config is { } config
+                    && present.Contains(config.Digest)
+                    && ImagePlatform.Of(StoredImage.Read(store.Blobs, Digest.Parse(member.Digest)).Document).Os == ImagePull.Os
+                )
+            );
+    }
+
+    /// <summary>Installs the missing images of an index, and then the index.</summary>
+    private async Task InstallIndexAsync(StoredIndex index, IReadOnlyList<ImageReference> names, CancellationToken cancellation)
+    {
+        foreach (var manifest in index.Members.Where(member => !store.State.Images.ContainsKey(member.Value)))
+        {
+            await InstallAsync(Digest.Parse(manifest.Key), [], cancellation);
+        }
+
+        store.InstallIndex(index, [.. names.Select(name => name.WithDefaultTag()).Where(name => !name.HasDigest)]);
     }
 
     private async Task<IEnumerable<LoadedImage>> InstallAsync(

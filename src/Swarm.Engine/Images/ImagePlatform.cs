@@ -50,6 +50,14 @@ public sealed record ImagePlatform(string Os, string Architecture, string Varian
         && CompatiblePlatforms.Normalize(architecture ?? "", "").Architecture is var name
         && CompatiblePlatforms.Of(Architecture, Variant).Any(compatible => compatible.Architecture == name);
 
+    /// <summary>Returns whether both name the same platform, such as arm64 and arm64/v8.</summary>
+    public bool IsSame(ImagePlatform other) =>
+        Os == other.Os
+        && CompatiblePlatforms.Normalize(Architecture, Variant) == CompatiblePlatforms.Normalize(other.Architecture, other.Variant);
+
+    internal static ImagePlatform Of(ImageConfigDocument image) =>
+        new(image.Os is { Length: > 0 } os ? os : ImagePull.Os, image.Architecture ?? "", image.Variant ?? "");
+
     /// <summary>Returns the best image of an index for this platform, or <c>null</c> if none runs on it.</summary>
     public Descriptor? Choose(Manifest index) => index.For(Os, Architecture, Variant);
 

@@ -219,7 +219,7 @@ internal sealed class ImagePull(
                 throw new InvalidDataException($"image configuration has {config.Size} bytes; the limit is {ImageConfigDocument.MaxSize}");
             }
 
-            await DownloadAsync(repository, config, null, cancellation);
+            await store.DownloadAsync(repository, config, null, cancellation);
             var stored = StoredImage.Read(store.Blobs, fetched.Digest) with { Index = top.Manifest.IsIndex ? top.Digest : null };
             CheckPlatform(stored.Document);
             return Done(await UnpackAsync(repository, stored, names, cancellation), top.Digest, isUpToDate);
@@ -337,12 +337,12 @@ internal sealed class ImagePull(
         var source = sources[index % sources.Count];
         try
         {
-            await DownloadAsync(source, layer, ReportBytes, cancellation);
+            await store.DownloadAsync(source, layer, ReportBytes, cancellation);
         }
         catch (RegistryException) when (source != sources[0])
         {
             // The first source has just provided the manifest, so it is the most likely to have the layer.
-            await DownloadAsync(sources[0], layer, ReportBytes, cancellation);
+            await store.DownloadAsync(sources[0], layer, ReportBytes, cancellation);
         }
 
         Report(new PullProgress("Download complete", Short(layer)));
@@ -355,27 +355,6 @@ internal sealed class ImagePull(
                 Report(new PullProgress("Downloading", Short(layer), bytes, layer.Size));
             }
         }
-    }
-
-    private Task DownloadAsync(RegistryRepository repository, Descriptor blob, Action<long>? report, CancellationToken cancellation)
-    {
-        var digest = Digest.Parse(blob.Digest);
-        return store.Blobs.Contains(digest)
-            ? Task.CompletedTask
-            : store.Registry.Downloads.RunAsync(
-                digest,
-                async (bytes, stop) =>
-                {
-                    if (!store.Blobs.Contains(digest))
-                    {
-                        store.Layers.CreateReserve("a download").Take(blob.Size);
-                        await repository.DownloadBlobAsync(blob, store.Blobs.PartialPath(digest), bytes, stop);
-                        store.Blobs.CommitPartial(digest);
-                    }
-                },
-                report,
-                cancellation
-            );
     }
 
     private void ReportStart() =>

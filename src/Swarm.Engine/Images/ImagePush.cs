@@ -1,6 +1,3 @@
-using System.IO.Compression;
-using System.Text;
-using Swarm.Engine.Layers;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Images;
@@ -12,44 +9,47 @@ public sealed record PushProgress(string Status, string Id = "", long Current = 
 public sealed record PushedTag(string Tag, string Digest, int Size);
 
 /// <summary>
-/// Pushes one image: mounts missing layers from other repositories of the registry or uploads them, then uploads the
-/// configuration and the manifest. Uncompressed layers are compressed deterministically.
+/// Pushes images and indexes: mounts missing layers from other repositories of the registry or uploads them, then uploads the
+/// configurations and the manifests. Uncompressed layers are compressed deterministically. A manifest whose layers are
+/// already compressed keeps its digest.
 /// </summary>
-internal sealed class ImagePush(ImageStore store, ImageReference reference, bool allTags, string? auth, Action<PushProgress>? progress)
+/// <param name="content">Holds the leases of the push.</param>
+internal sealed class ImagePush(
+    ImageStore store,
+    ImageExport content,
+    ImageReference reference,
+    string? auth,
+    Action<PushProgress>? progress
+)
 {
     private const int ShortId = 12;
     private const int MinReportBytes = 256 * 1024;
     private const int ReportsPerLayer = 100;
-    private const long MaxLayerSize = 256L << 30;
-    private const int MaxCompressedLayers = 10_000;
 
     private readonly Lock _reporting = new();
-    private readonly List<Digest> _leased = [];
 
+    /// <summary>Pushes what the reference names on this node.</summary>
     /// <exception cref="EngineException">Status and text are those of Docker.</exception>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(bool allTags, CancellationToken cancellation)
     {
         Report(new PushProgress($"The push refers to repository [{reference.Name}]"));
-        var tags = Tags();
-        try
+        foreach (var (name, root) in Tags(allTags))
         {
-            foreach (var (name, image) in tags)
-            {
-                await PushAsync(name, image, cancellation);
-            }
-        }
-        catch (RegistryException e)
-        {
-            throw Explain(e);
-        }
-        finally
-        {
-            store.Blobs.Release(_leased);
-            store.DeleteUnneeded(_leased);
+            var pushed = await PushAsync(name, root, isLocal: true, cancellation);
+            Report(
+                new PushProgress(
+                    $"{name.Tag}: digest: {pushed.Digest} size: {pushed.Size}",
+                    Tag: new PushedTag(name.Tag!, pushed.Digest, (int)pushed.Size)
+                )
+            );
         }
     }
 
-    private List<(ImageReference Name, StoredImage Image)> Tags()
+    /// <inheritdoc cref="ImageExport.PushAsync"/>
+    public Task<Descriptor> RunAsync(Descriptor root, bool isLocal, CancellationToken cancellation) =>
+        PushAsync(reference, root, isLocal, cancellation);
+
+    private List<(ImageReference Name, Descriptor Root)> Tags(bool allTags)
     {
         var state = store.State;
         var names = state
@@ -71,46 +71,70 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
             }
         }
 
-        return names.ConvertAll(name => (name, state.Images[state.References[name.Canonical]]));
+        return names.ConvertAll(name =>
+        {
+            var index = state.FindIndex(name.Canonical);
+            content.Lease(index?.Blobs ?? []);
+            return (name, index?.Root ?? content.AddImage(state.References[name.Canonical].ToString()));
+        });
     }
 
-    private async Task PushAsync(ImageReference name, StoredImage image, CancellationToken cancellation)
+    /// <summary>Pushes an image or an index. Returns the descriptor of what the registry has.</summary>
+    /// <param name="isLocal">Records the digest as a name of the local image.</param>
+    private async Task<Descriptor> PushAsync(ImageReference name, Descriptor root, bool isLocal, CancellationToken cancellation)
     {
-        store.Blobs.Lease(image.Blobs);
+        var index = MediaTypes.IsIndex(root.MediaType) ? StoredIndex.Read(store.Blobs, Digest.Parse(root.Digest)) : null;
+        var images = (index?.Members.Keys ?? [root.Digest])
+            .Select(manifest => StoredImage.Read(store.Blobs, Digest.Parse(manifest)))
+            .ToList();
+        var mountCandidates = MountCandidates(images);
         try
         {
-            var mountCandidates = MountCandidates(image);
             var repository = store.Registry.Writable(name.Host, name.Path, RegistryAuth.Parse(auth), mountCandidates);
             await repository.PingAsync(cancellation);
-            var layers = image.Manifest.Layers!;
-            var diffIds = image.Document.DiffIds;
-            foreach (var diffId in diffIds)
+            var layers = await SendLayersAsync(repository, images, mountCandidates, cancellation);
+            var pushed = await new LayerReplacement(store.Blobs, content, image =>
+                Task.FromResult(image.Document.DiffIds.Select(diffId => layers[diffId]).ToList())
+            ).RunAsync(root);
+            await SendManifestsAsync(repository, pushed, name.Tag, cancellation);
+            if (isLocal)
             {
-                Report(new PushProgress("Preparing", diffId.Hex[..ShortId]));
+                store.AddPushed(index?.Primary ?? images[0].Id, name, Digest.Parse(pushed.Digest), index?.Digest);
+                store.Publish("push", name.Familiar, name.FamiliarName);
             }
 
-            // Repeated layers are uploaded once.
-            var work = new Dictionary<Digest, Task<Descriptor>>();
-            using var slots = new SemaphoreSlim(store.Registry.Options.ConcurrentUploads);
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            foreach (var (layer, diffId) in layers.Zip(diffIds).DistinctBy(pair => pair.Second))
-            {
-                work.Add(diffId, LayerAsync(repository, layer, diffId, mountCandidates, slots, stop));
-            }
-
-            await WaitAllAsync(work.Values, stop);
-            List<Descriptor> sent = [.. await Task.WhenAll(diffIds.Select(diffId => work[diffId]))];
-            if (!await repository.HasBlobAsync(image.Id, cancellation))
-            {
-                await repository.UploadBlobAsync(image.Id, [], () => store.Blobs.OpenRead(image.Id), null, cancellation);
-            }
-
-            await FinishAsync(repository, name, image, sent, cancellation);
+            return pushed;
         }
-        finally
+        catch (RegistryException e)
         {
-            store.Blobs.Release(image.Blobs);
+            throw Explain(e);
         }
+    }
+
+    /// <summary>Uploads each layer once. Returns the layers that the registry has, by diff ID.</summary>
+    private async Task<Dictionary<Digest, Descriptor>> SendLayersAsync(
+        RegistryRepository repository,
+        List<StoredImage> images,
+        IReadOnlyList<string> mountCandidates,
+        CancellationToken cancellation
+    )
+    {
+        var layers = images.SelectMany(image => image.Manifest.Layers!.Zip(image.Document.DiffIds)).ToList();
+        foreach (var (_, diffId) in layers)
+        {
+            Report(new PushProgress("Preparing", diffId.Hex[..ShortId]));
+        }
+
+        var work = new Dictionary<Digest, Task<Descriptor>>();
+        using var slots = new SemaphoreSlim(store.Registry.Options.ConcurrentUploads);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        foreach (var (layer, diffId) in layers.DistinctBy(pair => pair.Second))
+        {
+            work.Add(diffId, LayerAsync(repository, layer, diffId, mountCandidates, slots, stop));
+        }
+
+        await WaitAllAsync(work.Values, stop);
+        return work.Keys.Zip(await Task.WhenAll(work.Values)).ToDictionary();
     }
 
     /// <summary>Waits for all layers. The first failure cancels the others and is rethrown.</summary>
@@ -133,33 +157,37 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
         }
     }
 
-    private async Task FinishAsync(
-        RegistryRepository repository,
-        ImageReference name,
-        StoredImage image,
-        List<Descriptor> layers,
-        CancellationToken cancellation
-    )
+    /// <summary>Uploads the manifests of an index or the one of an image, after the blobs that are not layers of an image.</summary>
+    private async Task SendManifestsAsync(RegistryRepository repository, Descriptor root, string? tag, CancellationToken cancellation)
     {
-        // Keep the original manifest of a pulled image, so that its digest does not change. Earlier versions made manifests
-        // with mixed types, which are converted.
-        var unchanged =
-            layers.Select(layer => layer.Digest).SequenceEqual(image.Manifest.Layers!.Select(layer => layer.Digest))
-            && !(image.MadeHere && image.Manifest.HasMixedTypes());
-        var content = unchanged
-            ? store.Blobs.Read(image.ManifestDigest, Manifest.MaxSize)
-            : (image.Manifest with { Layers = layers }).ToOci().ToJson();
-        var type = unchanged ? image.Manifest.ContentType : MediaTypes.OciManifest;
-        await repository.PutManifestAsync(name.Tag!, content, type, cancellation);
-        var digest = Digest.Of(content);
-        store.AddPushed(image.Id, name, digest);
-        store.Publish("push", name.Familiar, name.FamiliarName);
-        Report(
-            new PushProgress(
-                $"{name.Tag}: digest: {digest} size: {content.Length}",
-                Tag: new PushedTag(name.Tag!, digest.ToString(), content.Length)
-            )
-        );
+        var entries = ManifestTree.Read(store.Blobs, root).Manifests;
+        foreach (var entry in entries ?? [root])
+        {
+            var manifest = ManifestTree.Read(store.Blobs, entry);
+            var statements = Attestation.IsAttestation(entry) ? manifest.Layers! : [];
+            foreach (var blob in statements.Append(manifest.Config!).Select(blob => Digest.Parse(blob.Digest)))
+            {
+                if (!await repository.HasBlobAsync(blob, cancellation))
+                {
+                    await repository.UploadBlobAsync(blob, [], () => store.Blobs.OpenRead(blob), null, cancellation);
+                }
+            }
+
+            if (entries is not null)
+            {
+                await PutAsync(entry.Digest, entry);
+            }
+        }
+
+        await PutAsync(tag ?? root.Digest, root);
+
+        Task PutAsync(string name, Descriptor manifest) =>
+            repository.PutManifestAsync(
+                name,
+                store.Blobs.Read(Digest.Parse(manifest.Digest), Manifest.MaxSize),
+                manifest.MediaType,
+                cancellation
+            );
     }
 
     private async Task<Descriptor> LayerAsync(
@@ -186,7 +214,7 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
                 return known;
             }
 
-            var sent = await CompressedAsync(layer, diffId, stop.Token);
+            var sent = await LayerCompression.CompressAsync(store, layer, diffId, content.Lease, stop.Token);
             if (await ExistsAsync(sent))
             {
                 return sent;
@@ -228,54 +256,12 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
         }
     }
 
-    /// <summary>Returns the compressed layer for the registry: gzip or zstd.</summary>
-    private async Task<Descriptor> CompressedAsync(Descriptor layer, Digest diffId, CancellationToken cancellation)
-    {
-        if (Digest.Parse(layer.Digest) != diffId)
-        {
-            return layer;
-        }
-
-        var digest = await Task.Run(() => Compress(diffId, cancellation), cancellation);
-        if (store.CompressedLayers.Count >= MaxCompressedLayers)
-        {
-            store.CompressedLayers.Clear();
-        }
-
-        return store.CompressedLayers[diffId] = new Descriptor
-        {
-            MediaType = MediaTypes.OciLayerGzip,
-            Digest = digest.ToString(),
-            Size = store.Blobs.SizeOf(digest),
-        };
-    }
-
-    private Digest Compress(Digest diffId, CancellationToken cancellation)
-    {
-        using var ingest = store.Blobs.Begin(MaxLayerSize);
-        using (var target = new IngestStream(ingest, cancellation))
-        using (var gzip = new GZipStream(target, CompressionLevel.Optimal))
-        using (var plain = store.Blobs.OpenRead(diffId))
-        {
-            plain.CopyTo(gzip);
-        }
-
-        return ingest.Commit(digest =>
-        {
-            store.Blobs.Lease([digest]);
-            lock (_leased)
-            {
-                _leased.Add(digest);
-            }
-        });
-    }
-
     /// <summary>Returns other repositories of the same registry that probably have some of the layers.</summary>
-    private List<string> MountCandidates(StoredImage image)
+    private List<string> MountCandidates(IEnumerable<StoredImage> images)
     {
         const int maxRepositories = 4;
         var state = store.State;
-        var layers = image.Document.DiffIds.ToHashSet();
+        var layers = images.SelectMany(image => image.Document.DiffIds).ToHashSet();
         return
         [
             .. state

@@ -12,7 +12,7 @@ internal sealed record RemovalPlan(ImageState After, IReadOnlyList<string> Untag
 /// Plans a `docker rmi` by Docker's rules. Removing one of several names only untags the image; removing the last name
 /// deletes it. Removing an id removes all names if they belong to one repository. Images with children cannot be
 /// deleted; containers that use the image prevent its deletion, running ones even with --force. Unnamed and unused
-/// parents are deleted as well.
+/// parents are deleted as well, and so are the other platforms of an index that loses its last name.
 /// </summary>
 internal sealed class ImageRemoval(ImageState state, StoredImage image, string requested, bool force, bool prune, IImageUse use)
 {
@@ -20,6 +20,26 @@ internal sealed class ImageRemoval(ImageState state, StoredImage image, string r
 
     /// <exception cref="EngineException">409: the image is in use.</exception>
     public RemovalPlan Plan()
+    {
+        var plan = PlanImage();
+        var left = plan.After.NamedIndexes.Select(index => index.Digest);
+        foreach (var id in state.NamedIndexes.ExceptBy(left, index => index.Digest).SelectMany(index => index.Members.Values))
+        {
+            var after = plan.After;
+            if (id != image.Id && after.Images.ContainsKey(id) && IsUnneeded(after, id, use))
+            {
+                var member = Delete(after, id, prune ? use : null);
+                plan = new RemovalPlan(member.After, plan.Untagged, [.. plan.Deleted, .. member.Deleted]);
+            }
+        }
+
+        return plan;
+    }
+
+    private static bool IsUnneeded(ImageState state, Digest id, IImageUse use) =>
+        !state.HasChildren(id) && state.NamesOf(id).Count == 0 && use.UsersOf(id.ToString()).Count == 0;
+
+    private RemovalPlan PlanImage()
     {
         var names = state.NamesOf(image.Id);
         if (!image.Id.Hex.StartsWith(requested.Replace("sha256:", "", StringComparison.Ordinal), StringComparison.Ordinal))
@@ -56,9 +76,7 @@ internal sealed class ImageRemoval(ImageState state, StoredImage image, string r
             parentUse is not null
             && deleted[^1].Parent is { } parent
             && after.Images.GetValueOrDefault(parent) is { } parentImage
-            && !after.HasChildren(parent)
-            && after.NamesOf(parent).Count == 0
-            && parentUse.UsersOf(parent.ToString()).Count == 0
+            && IsUnneeded(after, parent, parentUse)
         )
         {
             after = after with { Images = after.Images.Remove(parent) };

@@ -1,17 +1,19 @@
-using System.Text;
-using System.Text.Json;
-using Swarm.Engine.Archives;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Images;
 
-/// <summary>Implements `docker save`: writes an OCI layout that also includes Docker's manifest.json.</summary>
+/// <summary>
+/// Implements `docker save`: writes an OCI layout that also includes Docker's manifest.json. An index is saved completely, and
+/// manifest.json lists its primary image.
+/// </summary>
 public sealed class ImageSaver
 {
-    private const int ChunkSize = 256 * 1024;
-
     private readonly ImageStore _store;
     private readonly Dictionary<Digest, (StoredImage Image, List<ImageReference> Names)> _images = [];
+    private readonly Dictionary<Digest, (StoredIndex Index, List<ImageReference> Names)> _indexes = [];
+
+    /// <summary>The images that were requested by another name than that of an index.</summary>
+    private readonly HashSet<Digest> _alone = [];
 
     internal ImageSaver(ImageStore store, IEnumerable<string> names)
     {
@@ -26,6 +28,9 @@ public sealed class ImageSaver
                 _images.Add(image.Id, entry);
             }
 
+            var index = state.FindIndex(name);
+            _ = index is null ? _alone.Add(image.Id) : _indexes.TryAdd(index.Digest, (index, []));
+
             // An image selected by id is saved without a name.
             if (
                 ImageReference.TryParse(name, out _)?.WithDefaultTag() is { Digest: null } reference
@@ -35,6 +40,10 @@ public sealed class ImageSaver
             )
             {
                 entry.Names.Add(reference);
+                if (index is not null)
+                {
+                    _indexes[index.Digest].Names.Add(reference);
+                }
             }
         }
     }
@@ -55,99 +64,29 @@ public sealed class ImageSaver
     /// <summary>Writes the archive. The blobs are leased meanwhile.</summary>
     public void WriteTo(Stream output, CancellationToken cancellation)
     {
-        // Like Docker, use the creation time of the image for its configuration and 0 for all other files.
-        var created = _images.Values.ToDictionary(
-            entry => entry.Image.Id,
-            entry => new TarTime(entry.Image.Document.Created?.ToUnixTimeSeconds() ?? 0)
-        );
-        var blobs = _images.Values.SelectMany(entry => entry.Image.Blobs).Distinct().ToList();
-        _store.Blobs.Lease(blobs);
-        try
+        using var content = new ImageExport(_store);
+        content.Lease(_images.Values.SelectMany(entry => entry.Image.Blobs).Concat(_indexes.Values.SelectMany(entry => entry.Index.Blobs)));
+        var archive = new LayoutArchive(_store.Blobs);
+        foreach (var (index, names) in _indexes.Values)
         {
-            var writer = new TarWriter(output);
-            WriteFolder(writer, "blobs");
-            WriteFolder(writer, "blobs/sha256");
-            foreach (var blob in blobs)
+            archive.Add(index.Root, names);
+        }
+
+        var indexNames = _indexes.Values.SelectMany(entry => entry.Names).ToHashSet();
+        foreach (var (image, names) in _images.Values)
+        {
+            if (_alone.Contains(image.Id))
             {
-                WriteBlob(writer, blob, created.GetValueOrDefault(blob), cancellation);
+                archive.Add(ManifestTree.Describe(_store.Blobs, image.ManifestDigest), [.. names.Except(indexNames)]);
             }
 
-            WriteFile(writer, "index.json", Index().ToJson());
-            WriteFile(writer, "manifest.json", JsonSerializer.SerializeToUtf8Bytes(Entries(), ImageJson.Default.ListArchiveImage));
-            WriteFile(writer, "oci-layout", JsonSerializer.SerializeToUtf8Bytes(new LayoutMarker("1.0.0"), ImageJson.Default.LayoutMarker));
-            writer.Finish();
-            foreach (var id in _images.Keys.Select(id => id.ToString()))
-            {
-                _store.Publish("save", id, id);
-            }
+            archive.AddForDocker(image, names, image.Parent is { } parent && _images.ContainsKey(parent) ? parent : null);
         }
-        finally
+
+        archive.WriteTo(output, cancellation);
+        foreach (var id in _images.Keys.Select(id => id.ToString()))
         {
-            _store.Blobs.Release(blobs);
+            _store.Publish("save", id, id);
         }
     }
-
-    private Manifest Index() =>
-        new()
-        {
-            SchemaVersion = 2,
-            MediaType = MediaTypes.OciIndex,
-            Manifests =
-            [
-                .. _images.Values.SelectMany(entry =>
-                    entry.Names is [] ? [Describe(entry.Image, null)] : entry.Names.Select(name => Describe(entry.Image, name))
-                ),
-            ],
-        };
-
-    private Descriptor Describe(StoredImage image, ImageReference? name) =>
-        new()
-        {
-            MediaType = image.Manifest.MediaType,
-            Digest = image.ManifestDigest.ToString(),
-            Size = _store.Blobs.SizeOf(image.ManifestDigest),
-            Annotations = name is null
-                ? null
-                : new Dictionary<string, string>
-                {
-                    ["io.containerd.image.name"] = name.Canonical,
-                    ["org.opencontainers.image.ref.name"] = name.Tag!,
-                },
-        };
-
-    private List<ArchiveImage> Entries() =>
-        [
-            .. _images.Values.Select(entry => new ArchiveImage
-            {
-                Config = ImageLoader.BlobName(entry.Image.Id),
-                RepoTags = [.. entry.Names.Select(name => name.Familiar)],
-                Layers = [.. entry.Image.Manifest.Layers!.Select(layer => ImageLoader.BlobName(Digest.Parse(layer.Digest)))],
-                Parent = entry.Image.Parent is { } parent && _images.ContainsKey(parent) ? parent.ToString() : null,
-            }),
-        ];
-
-    private void WriteBlob(TarWriter writer, Digest blob, TarTime modified, CancellationToken cancellation)
-    {
-        using var file = _store.Blobs.OpenRead(blob);
-        writer.Write(Entry(ImageLoader.BlobName(blob)) with { Size = file.Length, Modified = modified });
-        var chunk = new byte[ChunkSize];
-        for (int length; (length = file.Read(chunk)) > 0; )
-        {
-            cancellation.ThrowIfCancellationRequested();
-            writer.WriteContent(chunk.AsSpan(0, length));
-        }
-    }
-
-    private static void WriteFolder(TarWriter writer, string name) =>
-        writer.Write(Entry(name) with { Type = TarEntryType.Directory, Mode = 0b111_101_101 });
-
-    private static void WriteFile(TarWriter writer, string name, byte[] content) => writer.Write(Entry(name), content);
-
-    private static TarEntry Entry(string name) =>
-        new()
-        {
-            Type = TarEntryType.File,
-            Name = Encoding.ASCII.GetBytes(name),
-            Mode = 0b110_100_100,
-        };
 }

@@ -20,7 +20,8 @@ public sealed partial class ImageStore
         lock (_gate)
         {
             var image = Required(idOrReference);
-            var removal = new ImageRemoval(_state, image, idOrReference, force, prune, new UsersAndPins(this, use));
+            var requested = Digest.TryParse(idOrReference, out _) ? image.Id.ToString() : idOrReference;
+            var removal = new ImageRemoval(_state, image, requested, force, prune, new UsersAndPins(this, use));
             return Apply(removal.Plan(), image.Id.ToString());
         }
     }
@@ -52,6 +53,17 @@ public sealed partial class ImageStore
     private RemovalPlan PlanPrune(bool all, Func<Image, bool> matches, UsersAndPins inUse)
     {
         var (state, deleted, parents) = (_state, new List<StoredImage>(), new HashSet<Digest>());
+
+        // An index without a tag is dangling, also if its primary image has a tag from another build.
+        state = state with
+        {
+            IndexNames = state.IndexNames.RemoveRange(
+                state
+                    .NamedIndexes.Select(index => state.Images[index.Primary].ToImage(state, Layers))
+                    .Where(image => matches(image) && inUse.UsersOf(image.Id).Count == 0)
+                    .Select(image => image.Id)
+            ),
+        };
         while (true)
         {
             // Delete all images without children in one round, to avoid quadratic runtime.
@@ -83,7 +95,7 @@ public sealed partial class ImageStore
 
     private List<ImageDeletion> DeleteAll(RemovalPlan plan)
     {
-        if (plan.Deleted.Count == 0)
+        if (plan.Deleted.Count == 0 && plan.After.IndexNames.Count == _state.IndexNames.Count)
         {
             return [];
         }
@@ -119,7 +131,7 @@ public sealed partial class ImageStore
 
     private IEnumerable<BlobFile> Leftovers(ImageState state, DateTimeOffset before)
     {
-        var needed = state.Images.Values.SelectMany(image => image.Blobs).ToHashSet();
+        var needed = state.NeededBlobs();
         return Blobs.Unleased().Where(file => (file.IsPartial || !needed.Contains(file.Digest)) && file.Written < before);
     }
 
@@ -224,7 +236,7 @@ public sealed partial class ImageStore
 
     private void DeleteBlobs(IEnumerable<Digest> blobs, ImageState state)
     {
-        var needed = state.Images.Values.SelectMany(image => image.Blobs).ToHashSet();
+        var needed = state.NeededBlobs();
         foreach (var blob in blobs.Where(blob => !needed.Contains(blob)))
         {
             Blobs.TryDelete(blob);

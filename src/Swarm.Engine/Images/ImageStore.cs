@@ -173,13 +173,17 @@ public sealed partial class ImageStore : IImageStore
     /// <exception cref="EngineException">
     /// 404: the tag does not exist. 401, 403: access was denied. 500: the registry is unreachable.
     /// </exception>
-    public Task PushAsync(
+    public async Task PushAsync(
         ImageReference reference,
         bool allTags,
         string? registryAuth,
         Action<PushProgress>? progress,
         CancellationToken cancellation
-    ) => new ImagePush(this, reference, allTags, registryAuth, progress).RunAsync(cancellation);
+    )
+    {
+        using var content = new ImageExport(this);
+        await new ImagePush(this, content, reference, registryAuth, progress).RunAsync(allTags, cancellation);
+    }
 
     /// <summary>Creates an image from a parent image and changes: `docker commit`, and each step of a build.</summary>
     /// <exception cref="EngineException">404: the parent image does not exist.</exception>
@@ -218,18 +222,6 @@ public sealed partial class ImageStore : IImageStore
     /// <summary>Prepares a `docker save`. Resolves the names now, so that errors are reported before any output.</summary>
     /// <exception cref="EngineException">404: an image does not exist.</exception>
     public ImageSaver Save(IEnumerable<string> names) => new(this, names);
-
-    /// <exception cref="EngineException">404: the image does not exist. 400: invalid name.</exception>
-    public void Tag(string source, ImageReference target)
-    {
-        lock (_gate)
-        {
-            var image = Required(source);
-            var state = _state with { Images = _state.Images.SetItem(image.Id, image with { Tagged = _time.GetUtcNow() }) };
-            Commit(state.WithNames(image.Id, [target.WithDefaultTag()]));
-            Publish("tag", image.Id.ToString(), target.WithDefaultTag().Familiar);
-        }
-    }
 
     /// <summary>Returns the history of an image, newest entry first.</summary>
     /// <exception cref="EngineException">404: the image does not exist.</exception>
@@ -277,6 +269,28 @@ public sealed partial class ImageStore : IImageStore
             id,
             (Find(id)?.Config.Labels.ToImmutableDictionary() ?? ImmutableDictionary<string, string>.Empty).SetItem("name", name)
         );
+
+    /// <summary>Downloads a blob unless it exists. The caller has leased it.</summary>
+    internal Task DownloadAsync(RegistryRepository repository, Descriptor blob, Action<long>? report, CancellationToken cancellation)
+    {
+        var digest = Digest.Parse(blob.Digest);
+        return Blobs.Contains(digest)
+            ? Task.CompletedTask
+            : Registry.Downloads.RunAsync(
+                digest,
+                async (bytes, stop) =>
+                {
+                    if (!Blobs.Contains(digest))
+                    {
+                        Layers.CreateReserve("a download").Take(blob.Size);
+                        await repository.DownloadBlobAsync(blob, Blobs.PartialPath(digest), bytes, stop);
+                        Blobs.CommitPartial(digest);
+                    }
+                },
+                report,
+                cancellation
+            );
+    }
 
     /// <summary>Extracts missing layers of an image, lowest first. The caller holds leases on its blobs.</summary>
     /// <param name="before">Awaited before each layer, by index. Completes when the layer's blob is available.</param>
@@ -336,40 +350,6 @@ public sealed partial class ImageStore : IImageStore
         }
     }
 
-    /// <summary>Adds names to a complete local image. Returns <c>null</c> if the image is missing or incomplete.</summary>
-    /// <param name="check">Throws if the image is unsuitable.</param>
-    internal Image? TryName(Digest id, Action<ImageConfigDocument> check, IReadOnlyList<ImageReference> names)
-    {
-        lock (_gate)
-        {
-            if (
-                _state.Images.GetValueOrDefault(id) is not { } image
-                || !image.Blobs.All(Blobs.Contains)
-                || !image.Chain.All(layer => Layers.Find(layer) is not null)
-            )
-            {
-                return null;
-            }
-
-            check(image.Document);
-            Commit(_state.WithNames(id, names));
-            return image.ToImage(_state, Layers);
-        }
-    }
-
-    /// <summary>Records that an image was pushed, with the digest that the registry has for it.</summary>
-    internal void AddPushed(Digest id, ImageReference tag, Digest digest)
-    {
-        lock (_gate)
-        {
-            if (_state.Images.ContainsKey(id))
-            {
-                var isTagged = _state.References.TryGetValue(tag.Canonical, out var current) && current == id;
-                Commit(_state.WithNames(id, isTagged ? [tag, tag.WithDigest(digest)] : [tag.WithDigest(digest)]));
-            }
-        }
-    }
-
     private async Task RepairAsync(StoredImage image)
     {
         Repairing(image.Id.ToString());
@@ -392,7 +372,9 @@ public sealed partial class ImageStore : IImageStore
 
     private void Commit(ImageState state)
     {
-        _index.Write(state);
-        _state = state;
+        var (before, after) = (_state, state.WithoutUnnamedIndexes());
+        _index.Write(after);
+        _state = after;
+        DeleteIndexes(before, after);
     }
 }

@@ -85,7 +85,10 @@ internal sealed record StoredImage
 }
 
 /// <summary>A snapshot of all images and names, replaced atomically.</summary>
-internal sealed record ImageState(ImmutableDictionary<Digest, StoredImage> Images, ImmutableSortedDictionary<string, Digest> References)
+internal sealed partial record ImageState(
+    ImmutableDictionary<Digest, StoredImage> Images,
+    ImmutableSortedDictionary<string, Digest> References
+)
 {
     // Lookups are built on demand, because listing images needs them for every image.
     private ILookup<Digest, string>? _names;
@@ -93,8 +96,11 @@ internal sealed record ImageState(ImmutableDictionary<Digest, StoredImage> Image
     private Dictionary<Digest, int>? _layerUses;
 
     /// <summary>Copies only the data, so that a modified copy builds its own lookups.</summary>
-    private ImageState(ImageState original) =>
+    private ImageState(ImageState original)
+    {
         (Images, References, RegistryTags) = (original.Images, original.References, original.RegistryTags);
+        (Indexes, IndexNames) = (original.Indexes, original.IndexNames);
+    }
 
     /// <summary>
     /// Tags that were pulled from a registry or pushed to one. The others were built, loaded or tagged on this node. May
@@ -117,24 +123,32 @@ internal sealed record ImageState(ImmutableDictionary<Digest, StoredImage> Image
         {
             References = References.SetItems(names.Select(name => KeyValuePair.Create(name.Canonical, id))),
             RegistryTags = names.Any(name => name.Digest is not null) ? RegistryTags.Union(tags) : RegistryTags.Except(tags),
+            IndexNames = IndexNames.RemoveRange(ReplacedIndexNames(names)),
         };
     }
 
     public IReadOnlyList<ImageReference> NamesOf(Digest id) =>
         [.. (_names ??= References.ToLookup(pair => pair.Value, pair => pair.Key))[id].Select(ImageReference.Parse)];
 
-    public bool HasChildren(Digest id) => (_parents ??= [.. Images.Values.Select(image => image.Parent).OfType<Digest>()]).Contains(id);
+    /// <summary>Returns whether another image needs this one: as its parent, or for another platform of its index.</summary>
+    public bool HasChildren(Digest id) =>
+        (
+            _parents ??= [
+                .. Images.Values.Select(image => image.Parent).OfType<Digest>(),
+                .. NamedIndexes.SelectMany(index => index.Members.Values.Except([index.Primary])),
+            ]
+        ).Contains(id);
 
     /// <summary>Returns whether several images use a layer.</summary>
     public bool IsShared(Digest layer) =>
         (_layerUses ??= Images.Values.SelectMany(image => image.Chain).CountBy(chain => chain).ToDictionary()).GetValueOrDefault(layer) > 1;
 
-    /// <summary>Finds an image by reference, id or unique id prefix.</summary>
+    /// <summary>Finds an image by reference, id or unique id prefix, or by the digest of its index or of a push.</summary>
     public StoredImage? Find(string idOrReference)
     {
         if (Digest.TryParse(idOrReference, out var digest))
         {
-            return Images.GetValueOrDefault(digest);
+            return Images.GetValueOrDefault(digest) ?? FindByDigest(digest);
         }
 
         if (ImageReference.TryParse(idOrReference, out _)?.WithDefaultTag() is { } reference && FindByName(reference) is { } named)
