@@ -7,6 +7,7 @@ namespace Swarm.BuildKit;
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
 [JsonSerializable(typeof(RegistryLogin))]
+[JsonSerializable(typeof(Registry.Descriptor))]
 [JsonSerializable(typeof(SourceDetail))]
 [JsonSerializable(typeof(IReadOnlyList<SubrequestInfo>))]
 [JsonSerializable(typeof(LintResult))]

@@ -30,7 +30,7 @@ public sealed class ArrowsTests
         ],
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Api"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Manager", "Swarm.Engine"],
-        ["Swarm.BuildKit"] = ["Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
+        ["Swarm.BuildKit"] = ["Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
         ["Swarm.Compose"] = ["Swarm.Model", "Swarm.Engine", "Swarm.Api"],
         ["Swarm.Cli"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api", "Swarm.BuildKit", "Swarm.Compose"],
         ["Swarm.Lab"] = ["Swarm.Linux", "Swarm.Networking", "Swarm.Api", "Swarm.Engine"],

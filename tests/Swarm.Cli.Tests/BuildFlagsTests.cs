@@ -26,7 +26,9 @@ public sealed class BuildFlagsTests : IDisposable
     [InlineData("-o type=tar,dest=no-such-folder/a.tar /", "cannot write no-such-folder/a.tar: its folder does not exist")]
     [InlineData("-t a:b:c /", "invalid tag \"a:b:c\": invalid reference format")]
     [InlineData("--push /", "tag is needed when pushing to registry")]
-    [InlineData("--provenance mode=max /", "--provenance=mode=max is not supported: images have no attestations, use --provenance=false")]
+    [InlineData("--provenance mode=max --attest type=provenance /", "duplicate attestation of type provenance")]
+    [InlineData("--attest mode=max /", "type is required for an attestation")]
+    [InlineData("--cache-to type=local /", "dest is required for a local cache")]
     [InlineData("--no-cache --no-cache-filter a /", "--no-cache and --no-cache-filter cannot currently be used together")]
     [InlineData("--call other /", "invalid call \"other\": use build, check or targets")]
     public async Task Invalid_flag_fails_before_the_first_request(string line, string message)

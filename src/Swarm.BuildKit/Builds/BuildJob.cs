@@ -13,6 +13,7 @@ internal sealed class BuildJob(string name, TimeProvider time)
     private const string SourcePrefix = "source-";
 
     private readonly List<BuildFiles> _sources = [];
+    private readonly List<(BuildOutcome Outcome, IDisposable Images)> _outcomes = [];
     private readonly TaskCompletionSource<SolveRequest> _request = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ReturnRequest> _returned = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -47,7 +48,7 @@ internal sealed class BuildJob(string name, TimeProvider time)
         }
     }
 
-    /// <summary>Returns the files, or <c>null</c> if the name is not a reference from <see cref="Keep"/>.</summary>
+    /// <summary>Returns the files, or <c>null</c> if the name is not a reference from <see cref="Keep(BuildFiles)"/>.</summary>
     public BuildFiles? Find(string name)
     {
         lock (_sources)
@@ -60,6 +61,31 @@ internal sealed class BuildJob(string name, TimeProvider time)
         }
     }
 
+    /// <summary>Keeps an outcome until the build ends, and then releases its images.</summary>
+    public BuildOutcome Keep(BuildOutcome outcome, IDisposable images)
+    {
+        lock (_sources)
+        {
+            if (_hasEnded)
+            {
+                images.Dispose();
+                throw EngineException.BadRequest("the build has already ended");
+            }
+
+            _outcomes.Add((outcome, images));
+            return outcome;
+        }
+    }
+
+    /// <summary>Returns the latest outcome that has exactly these images, or <c>null</c> if there is none.</summary>
+    public BuildOutcome? FindOutcome(HashSet<string> images)
+    {
+        lock (_sources)
+        {
+            return _outcomes.FindLast(kept => images.SetEquals(kept.Outcome.Images.Select(image => image.Id))).Outcome;
+        }
+    }
+
     public void End()
     {
         Progress.End();
@@ -68,6 +94,8 @@ internal sealed class BuildJob(string name, TimeProvider time)
             _hasEnded = true;
             _sources.ForEach(files => files.Dispose());
             _sources.Clear();
+            _outcomes.ForEach(kept => kept.Images.Dispose());
+            _outcomes.Clear();
         }
     }
 }

@@ -20,6 +20,15 @@ internal sealed class BuildJobs(TimeProvider time)
         }
     }
 
+    /// <summary>Returns a build, or <c>null</c> if no call has referred to it recently.</summary>
+    public BuildJob? Find(string name)
+    {
+        lock (_gate)
+        {
+            return _jobs.GetValueOrDefault(name);
+        }
+    }
+
     public void End(string name)
     {
         lock (_gate)

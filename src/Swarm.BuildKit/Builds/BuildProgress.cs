@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Swarm.BuildKit.Protocol;
+using Swarm.Engine;
 using Swarm.Engine.Images;
 using Swarm.Registry;
 
@@ -26,6 +27,13 @@ internal sealed class BuildProgress(string build, TimeProvider time)
 
     private readonly Channel<StatusResponse> _updates = Channel.CreateBounded<StatusResponse>(MaxQueued);
     private volatile bool _hasListener;
+    private volatile bool _hadListener;
+
+    /// <summary>Whether somebody has begun to listen. Updates go to that listener only.</summary>
+    public bool HadListener => _hadListener;
+
+    /// <summary>The progress so far, for the history. It is empty again after <see cref="End"/>, to free its memory.</summary>
+    public BuildLog Log { get; private set; } = new();
 
     /// <summary>
     /// Sends updates until the build ends. Updates that arrive during a pause are merged into the next message. Without the
@@ -33,7 +41,7 @@ internal sealed class BuildProgress(string build, TimeProvider time)
     /// </summary>
     public async Task ListenAsync(Func<StatusResponse, Task> send, CancellationToken cancellation)
     {
-        _hasListener = true;
+        _hasListener = _hadListener = true;
         try
         {
             var reader = _updates.Reader;
@@ -59,7 +67,29 @@ internal sealed class BuildProgress(string build, TimeProvider time)
         }
     }
 
-    public void End() => _updates.Writer.TryComplete();
+    public void End()
+    {
+        _updates.Writer.TryComplete();
+        Log.End();
+        Log = new BuildLog();
+    }
+
+    /// <summary>Runs an operation that the build can do without. Its line shows a failure, which goes no further.</summary>
+    public async Task TryAsync(string name, Func<Action<string, long>, Task> work)
+    {
+        try
+        {
+            await ShowAsync(name, async report =>
+            {
+                await work(report);
+                return true;
+            });
+        }
+        catch (Exception e) when (e is EngineException or RegistryException or InvalidDataException or IOException)
+        {
+            // The line has the message.
+        }
+    }
 
     /// <summary>Runs an operation that clients show as one line.</summary>
     public async Task<T> ShowAsync<T>(string name, Func<Action<string, long>, Task<T>> work)
@@ -157,6 +187,7 @@ internal sealed class BuildProgress(string build, TimeProvider time)
 
     private async ValueTask SendAsync(StatusResponse update)
     {
+        Log.Add(update);
         if (!_updates.Writer.TryWrite(update) && _hasListener)
         {
             await _updates.Writer.WriteAsync(update);

@@ -3,11 +3,12 @@ using Swarm.BuildKit.Sessions;
 using Swarm.Engine;
 using Swarm.Engine.Build;
 using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Engine.Images;
 
 namespace Swarm.BuildKit.Builds;
 
 /// <summary>Fetches a Dockerfile and its context from the client and runs the image builder.</summary>
-internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessions)
+internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, ClientSessions sessions, TimeProvider time)
 {
     /// <summary>Size of an empty tar archive in bytes.</summary>
     private const int EmptyArchive = 1024;
@@ -16,12 +17,12 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         IgnoreFile = ".dockerignore",
         UploadAddress = "http://buildkit-session/";
 
-    /// <summary>Builds an image and returns its id.</summary>
+    /// <summary>Builds an image for each requested platform.</summary>
     /// <param name="values">Options of the frontend.</param>
     /// <param name="inputs">Results of the client's other builds, by name.</param>
     /// <exception cref="EngineException">The request is invalid or not supported.</exception>
     /// <exception cref="StepFailure">A step of the Dockerfile failed.</exception>
-    public async Task<string> RunAsync(
+    public async Task<BuildOutcome> RunAsync(
         BuildJob job,
         string frontend,
         IReadOnlyDictionary<string, string> values,
@@ -99,7 +100,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
     /// <param name="writeContext">Writes the context as an archive. If <c>null</c>, the context is read from the client's session.</param>
     /// <inheritdoc cref="RunAsync(BuildJob, string, IReadOnlyDictionary{string, string}, IReadOnlyDictionary{string,
     /// Definition}, CancellationToken)"/>
-    public async Task<string> RunAsync(
+    public async Task<BuildOutcome> RunAsync(
         BuildJob job,
         FrontendOptions options,
         Func<ClientSession, IBuildSession, BuildOptions> read,
@@ -108,7 +109,8 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         CancellationToken cancellation
     )
     {
-        var session = (await job.Request).Session;
+        var (started, request) = (time.GetUtcNow(), await job.Request);
+        var session = request.Session;
         var client = await sessions.GetAsync(session, cancellation);
         var steps = new SessionBuild(job.Progress, client) { FileName = options.FileName };
         var build = read(client, steps);
@@ -123,6 +125,11 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         var (dockerfile, ignoreFile) =
             isFolder || options.HasOwnDockerfile ? await DefinitionAsync(job, options, session, cancellation) : (null, "");
         steps.Text = dockerfile ?? "";
+        if (request.Cache is { Imports: { Count: > 0 } caches } && !build.NoCache)
+        {
+            build = build with { CacheImports = await new CacheImports(images, job.Progress, client).OpenAsync(caches, cancellation) };
+        }
+
         build = build with
         {
             DockerfileText = dockerfile,
@@ -132,7 +139,16 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         try
         {
             await using var archive = writeContext is null ? new MemoryStream(new byte[EmptyArchive]) : ArchivePipe.Open(writeContext);
-            return await builder.BuildAsync(build, archive, static _ => ValueTask.CompletedTask, cancellation);
+            var built = await builder.BuildImagesAsync(build, archive, static _ => ValueTask.CompletedTask, cancellation);
+            var outcome = new BuildOutcome(built.Images)
+            {
+                IsMultiPlatform = built.Images.Count > 1 || options.ForcesIndex,
+                Options = options.All,
+                Dockerfile = built.Dockerfile,
+                Started = started,
+                Finished = time.GetUtcNow(),
+            };
+            return job.Keep(outcome, built);
         }
         catch (Exception e) when (e is EngineException or BuildFailedException && LinesOf(e, steps.Failed) is { } lines)
         {

@@ -11,6 +11,13 @@ namespace Swarm.BuildKit.Builds;
 /// <summary>The options that a client passes to the Dockerfile frontend, a map of strings.</summary>
 internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values)
 {
+    private const int MaxPlatforms = 32;
+
+    public IReadOnlyDictionary<string, string> All => values;
+
+    /// <summary>Whether the client wants an index, also for a single platform.</summary>
+    public bool ForcesIndex => (Find("multi-platform") ?? Find("build-arg:BUILDKIT_MULTI_PLATFORM")) is "1" or "true";
+
     /// <summary>The name of a subrequest about the Dockerfile, or empty for a build.</summary>
     public string Request => Find("requestid") ?? "";
 
@@ -29,10 +36,7 @@ internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values
     /// <exception cref="EngineException">400: an option is malformed. 501: an option is not supported.</exception>
     public BuildOptions Read(ClientSession client, IBuildSession session)
     {
-        if (Find("platform") is { } platform && platform.Contains(','))
-        {
-            throw EngineException.NotImplemented($"multi-platform builds ({platform}) are not supported: build each platform separately");
-        }
+        var platforms = Platforms();
 
         // The names of stages, or an empty value for all stages.
         var uncached = Find("no-cache");
@@ -41,7 +45,8 @@ internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values
             Dockerfile = FileName,
             Address = Find("context") ?? "",
             Target = Find("target") ?? "",
-            Platform = Find("platform") is { Length: > 0 } one ? ImagePlatform.Parse(one) : null,
+            Platform = platforms.FirstOrDefault(),
+            Platforms = platforms,
             Arguments = Arguments(),
             Hostname = Find("hostname") ?? Find("build-arg:BUILDKIT_SANDBOX_HOSTNAME"),
             Labels = WithPrefix("label:"),
@@ -73,7 +78,7 @@ internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values
     ) =>
         WithPrefix("context:")
             .ToDictionary(
-                context => context.Key.Split("::")[0],
+                context => context.Key,
                 context =>
                     context.Value.Split(':', 2) switch
                     {
@@ -101,6 +106,19 @@ internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values
         }
 
         return arguments;
+    }
+
+    /// <summary>Returns the target platforms, each once.</summary>
+    private List<ImagePlatform> Platforms()
+    {
+        var names = (Find("platform") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (names.Length > MaxPlatforms)
+        {
+            throw EngineException.BadRequest($"the build has {names.Length} platforms; the limit is {MaxPlatforms}");
+        }
+
+        var all = names.Select(ImagePlatform.Parse).ToList();
+        return [.. all.Where((platform, index) => all.FindIndex(platform.IsSame) == index)];
     }
 
     private string? Find(string name) => values.GetValueOrDefault(name);

@@ -27,6 +27,9 @@ internal static class SourceDefinition
         "constraints",
         "meta.description",
         "platform",
+        "exporter.multiple",
+        "exporter.image.annotations",
+        "exporter.image.attestations",
     ];
 
     private const string Image = "docker-image://",

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
 using Swarm.BuildKit.Connections;
+using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
@@ -33,7 +34,7 @@ internal static class OutputService
             .CreateBuilder()
             .AddMethod(ClientSession.SendFile, (requests, _, context) => Failures.RunAsync(async () =>
                 {
-                    var number = context.RequestHeaders.GetValue(BuildOutputs.OutputHeader) ?? "0";
+                    var number = context.RequestHeaders.GetValue(ExportContext.OutputHeader) ?? "0";
                     var read =
                         int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
                         && outputs.TryGetValue(index, out var found)

@@ -60,6 +60,7 @@ internal sealed class BuildClient : IAsyncDisposable
                 routes.MapGrpcService(SSH.BindService(new AgentService(resources.Agents)));
                 routes.MapGrpcService(Upload.BindService(new InputService(resources.Input)));
                 routes.MapGrpcService(OutputService.Of(resources.Outputs));
+                routes.MapGrpcService(Content.BindService(new ContentService(resources.CacheSources, resources.CacheTargets)));
             },
             NullLoggerFactory.Instance
         );
@@ -88,6 +89,7 @@ internal sealed class BuildClient : IAsyncDisposable
     public Task<IReadOnlyDictionary<string, string>> BuildAsync(
         IReadOnlyDictionary<string, string> options,
         IEnumerable<Exporter> outputs,
+        CacheOptions caches,
         IEnumerable<string> allowed,
         Action<StatusResponse> show,
         CancellationToken cancellation
@@ -102,6 +104,7 @@ internal sealed class BuildClient : IAsyncDisposable
                     Frontend = Dockerfiles,
                     FrontendAttrs = { options.ToDictionary() },
                     Exporters = { outputs },
+                    Cache = caches,
                     Entitlements = { allowed },
                 };
                 return (await control.SolveAsync(request, cancellationToken: cancellation)).ExporterResponse;
@@ -125,7 +128,15 @@ internal sealed class BuildClient : IAsyncDisposable
             {
                 // The response to Solve cannot contain the result, so the gateway API is used as well. The build ends
                 // when this client returns a result.
-                var solving = control.SolveAsync(new SolveRequest { Ref = build, Session = _session }, cancellationToken: cancellation);
+                var solving = control.SolveAsync(
+                    new SolveRequest
+                    {
+                        Ref = build,
+                        Session = _session,
+                        Internal = true,
+                    },
+                    cancellationToken: cancellation
+                );
                 var bridge = new LLBBridge.LLBBridgeClient(_engine);
                 var headers = new Metadata { { BridgeService.BuildHeader, build } };
                 await bridge.PingAsync(new PingRequest(), headers, cancellationToken: cancellation);
@@ -167,6 +178,7 @@ internal sealed class BuildClient : IAsyncDisposable
             Secrets.Descriptor,
             SSH.Descriptor,
             Upload.Descriptor,
+            Content.Descriptor,
         ];
         return
         [

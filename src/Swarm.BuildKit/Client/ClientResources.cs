@@ -21,6 +21,12 @@ internal sealed record ClientResources
     /// <summary>Functions that read the archive of an output, by the output's number.</summary>
     public required IReadOnlyDictionary<int, Func<Stream, Task>> Outputs { get; init; }
 
+    /// <summary>Paths of the local caches that the daemon may read.</summary>
+    public IReadOnlyList<string> CacheSources { get; init; } = [];
+
+    /// <summary>Paths of the local caches that the daemon may write.</summary>
+    public IReadOnlyList<string> CacheTargets { get; init; } = [];
+
     /// <summary>An archive that is the build context, or <c>null</c>.</summary>
     public Stream? Input { get; init; }
 }

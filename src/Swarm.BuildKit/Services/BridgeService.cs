@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
+using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol.Gateway;
 using Swarm.BuildKit.Sessions;
 using Swarm.Engine;
@@ -64,20 +65,24 @@ internal sealed class BridgeService(BuildJobs jobs, DockerfileBuild dockerfiles,
                 return new SolveResponse { Result = response };
             }
 
-            var source =
-                request.Frontend.Length > 0
-                    ? new NamedContext(
-                        Image: await dockerfiles.RunAsync(
-                            job,
-                            request.Frontend,
-                            request.FrontendOpt,
-                            request.FrontendInputs,
-                            context.CancellationToken
-                        )
-                    )
-                    : SourceDefinition.Read(
-                        request.Definition ?? throw EngineException.BadRequest("the request has neither a frontend nor a definition")
-                    );
+            if (request.Frontend.Length > 0)
+            {
+                // Invalid exports are refused before the build, not after it.
+                ExportRequest.Read(await job.Request.WaitAsync(context.CancellationToken));
+                ProvenanceRequest.Read(request.FrontendOpt);
+                var outcome = await dockerfiles.RunAsync(
+                    job,
+                    request.Frontend,
+                    request.FrontendOpt,
+                    request.FrontendInputs,
+                    context.CancellationToken
+                );
+                return new SolveResponse { Result = GatewayResults.Of(outcome, images) };
+            }
+
+            var source = SourceDefinition.Read(
+                request.Definition ?? throw EngineException.BadRequest("the request has neither a frontend nor a definition")
+            );
             if (source.Image is not { } image)
             {
                 var name = job.Keep(await dockerfiles.OpenAsync(job, source, context.CancellationToken));
@@ -90,16 +95,11 @@ internal sealed class BridgeService(BuildJobs jobs, DockerfileBuild dockerfiles,
                 };
             }
 
-            var result = new Result
+            return new SolveResponse
             {
-                Ref = new Ref { Id = image, Def = SourceDefinition.Of(image) },
+                Result =
+                    image.Length > 0 ? GatewayResults.Of(BuildOutcome.Of(image), images) : new Result { Ref = GatewayResults.RefOf(image) },
             };
-            if (image.Length > 0)
-            {
-                result.Metadata["containerimage.config"] = ByteString.CopyFrom(images.ReadConfig(image));
-            }
-
-            return new SolveResponse { Result = result };
         });
 
     public override Task<ReadFileResponse> ReadFile(ReadFileRequest request, ServerCallContext context) =>
@@ -140,7 +140,7 @@ internal sealed class BridgeService(BuildJobs jobs, DockerfileBuild dockerfiles,
         return Task.FromResult(new ReturnResponse());
     }
 
-    /// <param name="name">An image, or a reference from <see cref="BuildJob.Keep"/>.</param>
+    /// <param name="name">An image, or a reference from <see cref="BuildJob.Keep(BuildFiles)"/>.</param>
     private Task<T> ReadAsync<T>(string name, ServerCallContext context, Func<BuildFiles, Task<T>> read) =>
         Failures.RunAsync(async () =>
         {

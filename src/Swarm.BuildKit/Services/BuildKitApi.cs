@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Api.Http;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
+using Swarm.BuildKit.History;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Protocol.Gateway;
 using Swarm.BuildKit.Sessions;
@@ -26,6 +27,7 @@ public sealed class BuildKitApi : IAsyncDisposable
     private readonly BuildOutputs _outputs;
     private readonly PostedBuilds _posted;
     private readonly ImageStore _images;
+    private readonly string _historyFolder;
     private readonly Func<string> _hostGateway;
     private readonly TimeProvider _time;
     private readonly ILoggerFactory _loggers;
@@ -39,7 +41,8 @@ public sealed class BuildKitApi : IAsyncDisposable
         (_images, _hostGateway, _time, _loggers) = (images, hostGateway, time, loggers);
         _sessions = new ClientSessions(time);
         _jobs = new BuildJobs(time);
-        _dockerfiles = new DockerfileBuild(builder, _sessions);
+        _dockerfiles = new DockerfileBuild(builder, images, _sessions, time);
+        _historyFolder = builder.HistoryFolder;
         _outputs = new BuildOutputs(builder, images, _sessions);
         _posted = new PostedBuilds(_dockerfiles, _outputs, time);
     }
@@ -90,10 +93,21 @@ public sealed class BuildKitApi : IAsyncDisposable
             return _server ??= GrpcServer.StartAsync(
                 routes =>
                 {
+                    var history = new BuildHistory(_historyFolder, _loggers.CreateLogger<BuildHistory>());
+                    routes.MapGrpcService(Content.BindService(new AttachmentService(history)));
                     routes.MapGrpcService(LLBBridge.BindService(new BridgeService(_jobs, _dockerfiles, _images)));
                     routes.MapGrpcService(
                         Control.BindService(
-                            new ControlService(_jobs, _dockerfiles, _sessions, _outputs, new CacheRecords(cache, _time), _hostGateway())
+                            new ControlService(
+                                _jobs,
+                                _dockerfiles,
+                                _sessions,
+                                _outputs,
+                                new CacheRecords(cache, _time),
+                                history,
+                                _time,
+                                _hostGateway()
+                            )
                         )
                     );
                 },

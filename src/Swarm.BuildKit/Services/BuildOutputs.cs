@@ -1,88 +1,45 @@
-using System.Globalization;
-using Grpc.Core;
 using Swarm.BuildKit.Builds;
+using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
 using Swarm.Engine.Build;
 using Swarm.Engine.Images;
 
 namespace Swarm.BuildKit.Services;
 
-/// <summary>Exports the image of a build: tags it locally, or sends its files to the client.</summary>
+/// <summary>Writes all outputs of a build, and then its caches.</summary>
 internal sealed class BuildOutputs(ImageBuilder builder, ImageStore images, ClientSessions sessions)
 {
-    /// <summary>Header that tells the client which output the files belong to.</summary>
-    public const string OutputHeader = "buildkit-attachable-exporter-id";
-
-    /// <param name="image">The image id, or empty if the client returned no result.</param>
-    public async Task<SolveResponse> WriteAsync(BuildJob job, SolveRequest request, string image, CancellationToken cancellation)
+    /// <param name="outcome"><c>null</c> if the client returned no result.</param>
+    public async Task<SolveResponse> WriteAsync(BuildJob job, SolveRequest request, BuildOutcome? outcome, CancellationToken cancellation)
     {
-        var response = new SolveResponse();
-        var outputs = Requested(request);
-        for (var number = 0; number < outputs.Count && image.Length > 0; number++)
+        if (outcome is null)
         {
-            var output = outputs[number];
-            var header = new Metadata { { OutputHeader, number.ToString(CultureInfo.InvariantCulture) } };
-            switch (output.Type)
-            {
-                case "moby" or "image":
-                    await job.Progress.ShowAsync("exporting to image", _ =>
-                        Task.FromResult(Tag(image, output.Attrs.GetValueOrDefault("name", "")))
-                    );
-                    response.ExporterResponse["containerimage.config.digest"] = image;
-                    response.ExporterResponse["containerimage.digest"] = image;
-                    if (output.Attrs.GetValueOrDefault("name", "") is { Length: > 0 } names)
-                    {
-                        response.ExporterResponse["image.name"] = names;
-                    }
-
-                    break;
-                case "local":
-                    await SendAsync("exporting to client directory", (client, root, sent) =>
-                        FolderSender.SendAsync(client, header, root, sent, cancellation)
-                    );
-                    break;
-                case "tar":
-                    await SendAsync("exporting to client tarball", (client, root, sent) =>
-                        client.SendFileAsync(header, root.WriteArchive, sent, cancellation)
-                    );
-                    break;
-                default:
-                    throw EngineException.NotImplemented($"unsupported output type \"{output.Type}\": use image, local or tar");
-            }
+            return new SolveResponse();
         }
 
-        return response;
+        var exports = ExportRequest.Read(request);
+        var provenance = ProvenanceRequest.Read(outcome.Options) is { } wanted ? new Provenance(wanted, request.Ref, outcome) : null;
+        using var content = new ImageExport(images);
+        var context = new ExportContext(outcome, job.Progress, content, provenance, async () =>
+            await sessions.GetAsync(request.Session, cancellation)
+        );
 
-        async Task SendAsync(string title, Func<ClientSession, BuildFiles, Action<long>, Task> send)
+        // The response describes the last image. The client needs the one in its folder, to write the folder's index.json.
+        foreach (var output in exports.Outputs.OrderBy(output => output.IsFolder))
         {
-            var client = await sessions.GetAsync(request.Session, cancellation);
-            await job.Progress.ShowAsync(title, async report =>
-            {
-                using var root = builder.OpenFiles(image);
-                await send(client, root, bytes => report("copying files", bytes));
-                return true;
-            });
-        }
-    }
-
-    /// <summary>
-    /// Returns the requested outputs. Clients before BuildKit 0.13 request a single one, in fields of its own. Later clients
-    /// repeat their first output there.
-    /// </summary>
-    private static List<Exporter> Requested(SolveRequest request) =>
-        request is { Exporters.Count: 0, ExporterDeprecated.Length: > 0 }
-            ? [new Exporter { Type = request.ExporterDeprecated, Attrs = { request.ExporterAttrsDeprecated } }]
-            : [.. request.Exporters];
-
-    private bool Tag(string image, string names)
-    {
-        foreach (var name in names.Split(',', StringSplitOptions.RemoveEmptyEntries))
-        {
-            images.Tag(image, ImageReference.Parse(name).WithDefaultTag());
+            await (
+                output.Type switch
+                {
+                    "local" => new FileOutputs(builder, context).SendFolderAsync(output, cancellation),
+                    "tar" => new FileOutputs(builder, context).SendArchiveAsync(output, cancellation),
+                    "oci" or "docker" => new ImageOutputs(images, context).SendAsync(output, cancellation),
+                    _ => new ImageOutputs(images, context).StoreAsync(output, cancellation),
+                }
+            );
         }
 
-        return true;
+        await new CacheExports(context).WriteAsync(exports.Caches, cancellation);
+        return new SolveResponse { ExporterResponse = { context.Response } };
     }
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
 using Swarm.BuildKit.Builds;
+using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
 using Swarm.Engine;
@@ -75,7 +76,8 @@ internal sealed class PostedBuilds(DockerfileBuild dockerfiles, BuildOutputs out
         var last = new PostedLine();
         try
         {
-            var image = await dockerfiles.RunAsync(
+            ExportRequest.Read(request);
+            var outcome = await dockerfiles.RunAsync(
                 job,
                 new FrontendOptions(new Dictionary<string, string> { ["filename"] = options.Dockerfile }),
                 (client, steps) =>
@@ -90,7 +92,8 @@ internal sealed class PostedBuilds(DockerfileBuild dockerfiles, BuildOutputs out
                 body is null ? null : archive => body.CopyToAsync(archive, cancellation),
                 cancellation
             );
-            await outputs.WriteAsync(job, request, image, cancellation);
+            await outputs.WriteAsync(job, request, outcome, cancellation);
+            var image = outcome.Images[0].Id;
             last = isQuiet
                 ? new PostedLine { Stream = image + "\n" }
                 : new PostedLine { Id = "moby.image.id", Aux = new PostedImage(image) };
@@ -105,7 +108,7 @@ internal sealed class PostedBuilds(DockerfileBuild dockerfiles, BuildOutputs out
         }
         finally
         {
-            job.Progress.End();
+            job.End();
             await progress.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -13,11 +13,16 @@ internal sealed class BuildFlags(FlagSet flags)
 
     public Flag<IReadOnlyList<string>> Arguments { get; } = flags.List("build-arg", null, "Set build arguments");
 
+    public Flag<IReadOnlyList<string>> Attestations { get; } =
+        flags.List("attest", null, "Attach an attestation, as type=provenance,mode=max", "stringArray");
+
     public Flag<IReadOnlyList<string>> Contexts { get; } =
         flags.List("build-context", null, "Additional context, as NAME=PATH, NAME=URL or NAME=docker-image://IMAGE", "stringArray");
 
-    public Flag<IReadOnlyList<string>> CacheFrom { get; } = flags.List("cache-from", null, "Images to take steps from", "strings");
-    public Flag<IReadOnlyList<string>> CacheTo { get; } = flags.List("cache-to", null, "Accepted for compatibility", "strings");
+    public Flag<IReadOnlyList<string>> CacheFrom { get; } =
+        flags.List("cache-from", null, "Take steps from an image, from type=registry,ref=NAME or from type=local,src=FOLDER", "strings");
+    public Flag<IReadOnlyList<string>> CacheTo { get; } =
+        flags.List("cache-to", null, "Export the steps to type=inline, type=registry,ref=NAME or type=local,dest=FOLDER", "strings");
 
     public Flag<string> Call { get; } =
         flags.Text("call", null, "What to do with the Dockerfile: build, check or targets; as JSON with ,format=json", "build");
@@ -52,7 +57,8 @@ internal sealed class BuildFlags(FlagSet flags)
     public Flag<IReadOnlyList<string>> Outputs { get; } =
         flags.List("output", 'o', "Where the result goes: a folder, - for an archive, or type=TYPE,dest=PATH", "stringArray");
 
-    public Flag<string> Platform { get; } = flags.Text("platform", null, "Platform of the image, such as linux/arm64");
+    public Flag<IReadOnlyList<string>> Platforms { get; } =
+        flags.List("platform", null, "Platforms of the image, such as linux/amd64,linux/arm64", "strings");
 
     public Flag<string> Progress { get; } =
         flags.Text(
@@ -62,12 +68,12 @@ internal sealed class BuildFlags(FlagSet flags)
             GlobalOptions.Variable("BUILDKIT_PROGRESS") ?? "auto"
         );
 
-    public Flag<string> Provenance { get; } = flags.Text("provenance", null, "Only false is supported: images have no attestations");
+    public Flag<string> Provenance { get; } = flags.Text("provenance", null, "Attach provenance: true, false, mode=min or mode=max");
     public Flag<bool> Pull { get; } = flags.Switch("pull", null, "Pull newer versions of the base images");
     public Flag<bool> Push { get; } = flags.Switch("push", null, "Push the image to its registry (short for --output=type=registry)");
     public Flag<bool> Quiet { get; } = flags.Switch("quiet", 'q', "Show only the image's ID");
     public Flag<bool> Remove { get; } = flags.Switch("rm", null, "Remove the containers of the steps" + ClassicOnly, initial: true);
-    public Flag<string> Sbom { get; } = flags.Text("sbom", null, "Only false is supported: images have no attestations");
+    public Flag<string> Sbom { get; } = flags.Text("sbom", null, "Only false is supported: images get no SBOM");
 
     public Flag<IReadOnlyList<string>> Secrets { get; } =
         flags.List("secret", null, "Secret for the steps, as id=ID,src=FILE or id=ID,env=VARIABLE", "stringArray");
@@ -88,6 +94,7 @@ internal sealed class BuildFlags(FlagSet flags)
     private IEnumerable<Flag> BuildKitOnly =>
         [
             Allowed,
+            Attestations,
             Contexts,
             CacheTo,
             Call,

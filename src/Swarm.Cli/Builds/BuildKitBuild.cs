@@ -23,6 +23,7 @@ internal static class BuildKitBuild
         var outputs = BuildOutput.Parse(flags, session.Streams);
         var secrets = BuildSecrets.Parse(flags.Secrets.Value);
         var options = FrontendFlags.Read(flags, session);
+        var caches = BuildCaches.Parse(flags, flags.Quiet.Value ? TextWriter.Null : session.Error);
         using var agents = BuildAgents.Open(
             flags.Ssh.Value,
             [call.Arguments[0], .. flags.Contexts.Value.Select(context => context.Split('=')[^1])]
@@ -63,6 +64,8 @@ internal static class BuildKitBuild
                     pair => pair.Index,
                     pair => (Func<Stream, Task>)(archive => pair.Item.Output.WriteAsync(archive, session.Streams, cancellation))
                 ),
+            CacheSources = caches.Sources,
+            CacheTargets = caches.Targets,
             Input = inputs.Archive,
         };
         try
@@ -74,7 +77,16 @@ internal static class BuildKitBuild
                 return dockerfileCall.Write(await client.AskAsync(options, cancellation), session.Out);
             }
 
-            var result = await BuildAsync(session, flags, resources, options, exporters.Select(pair => pair.Exporter!), cancellation);
+            var result = await BuildAsync(
+                session,
+                flags,
+                resources,
+                options,
+                exporters.Select(pair => pair.Exporter!),
+                caches.Options,
+                cancellation
+            );
+            caches.Finish(result);
             await BuildResult.FinishAsync(session, flags, outputs, result, cancellation);
             return 0;
         }
@@ -95,6 +107,7 @@ internal static class BuildKitBuild
         ClientResources resources,
         Dictionary<string, string> options,
         IEnumerable<Exporter> exporters,
+        CacheOptions caches,
         CancellationToken cancellation
     )
     {
@@ -104,7 +117,7 @@ internal static class BuildKitBuild
         {
             await using var progress = NewProgress(mode, session, trace);
             await using var client = await BuildClient.ConnectAsync(session.Engine, resources, session.Time, cancellation);
-            return await client.BuildAsync(options, exporters, flags.Allowed.Value, progress.Show, cancellation);
+            return await client.BuildAsync(options, exporters, caches, flags.Allowed.Value, progress.Show, cancellation);
         }
         finally
         {

@@ -63,7 +63,7 @@ internal sealed record BuildOutput(OutputType Type, string Destination, string N
         {
             OutputType.Folder or OutputType.Files => new Exporter { Type = "tar" },
             OutputType.None => null,
-            _ => new Exporter { Type = "moby", Attrs = { ["name"] = Names } },
+            _ => new Exporter { Type = "moby", Attrs = { ["name"] = Names, ["push"] = Pushes ? "true" : "false" } },
         };
 
     /// <summary>Writes the archive that the engine sends.</summary>

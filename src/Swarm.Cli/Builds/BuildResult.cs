@@ -1,16 +1,16 @@
+using System.Text.Json;
 using Swarm.Api.Client;
+using Swarm.BuildKit.Exports;
 using Swarm.Cli.Images;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Builds;
 
-/// <summary>Completes a build on the client: saves and pushes images, and reports the result.</summary>
+/// <summary>Completes a build on the client: saves images, and reports the result.</summary>
 internal static class BuildResult
 {
     /// <summary>An empty JSON object in Base64. The API requires credentials even if there are none.</summary>
     private const string NoCredentials = "e30=";
-
-    private const string ImageId = "containerimage.config.digest";
 
     /// <param name="result">The exporter's response.</param>
     public static async Task FinishAsync(
@@ -21,7 +21,10 @@ internal static class BuildResult
         CancellationToken cancellation
     )
     {
-        var id = result.GetValueOrDefault(ImageId, "");
+        var id = result.GetValueOrDefault(ImageOutputs.IdKey) ?? result.GetValueOrDefault(ImageOutputs.DigestKey, "");
+
+        // Earlier engines ignore the request to push, and describe no result.
+        var isPushed = result.ContainsKey(ImageOutputs.DescriptorKey);
         foreach (var output in outputs)
         {
             var names = output.Names.Split(',', StringSplitOptions.RemoveEmptyEntries);
@@ -37,7 +40,7 @@ internal static class BuildResult
                 await output.WriteAsync(await response.Content.ReadAsStreamAsync(cancellation), session.Streams, cancellation);
             }
 
-            foreach (var name in output.Pushes ? names : [])
+            foreach (var name in output.Pushes && !isPushed ? names : [])
             {
                 var (repository, tag) = ImageName.Split(ImageName.WithTag(name));
                 await new ProgressDisplay(flags.Quiet.Value ? TextWriter.Null : session.Error, columns: null).ShowAsync(
@@ -63,8 +66,13 @@ internal static class BuildResult
 
         if (flags.MetadataFile.IsSet)
         {
-            var sorted = result.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToDictionary();
-            await File.WriteAllTextAsync(flags.MetadataFile.Value, JsonText.Indent(JsonText.Of(JsonText.Map(sorted)), "  "), cancellation);
+            var metadata = JsonText.Map(result.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToDictionary());
+            if (result.GetValueOrDefault(ImageOutputs.DescriptorKey) is { } descriptor)
+            {
+                metadata[ImageOutputs.DescriptorKey] = JsonElement.Parse(Convert.FromBase64String(descriptor));
+            }
+
+            await File.WriteAllTextAsync(flags.MetadataFile.Value, JsonText.Indent(JsonText.Of(metadata), "  "), cancellation);
         }
     }
 }

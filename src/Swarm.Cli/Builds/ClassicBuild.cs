@@ -26,7 +26,7 @@ internal static class ClassicBuild
             .Add("memory", flags.Memory.Value?.ToString(CultureInfo.InvariantCulture))
             .Add("networkmode", flags.Network.Value)
             .Add("nocache", flags.NoCache.Value)
-            .Add("platform", flags.Platform.IsSet ? flags.Platform.Value : null)
+            .Add("platform", flags.Platforms.Value is [.., var platform] ? platform : null)
             .Add("pull", flags.Pull.Value)
             .Add("rm", flags.Remove.Value ? "1" : "0")
             .Add("shmsize", flags.ShmSize.Value?.ToString(CultureInfo.InvariantCulture))

@@ -49,13 +49,18 @@ public sealed class BuildKitClientTests
         var busybox = images.Find("busybox")!.Id;
         var outputs = new BuildOutputs(fixture.Builder(), images, new ClientSessions(TimeProvider.System));
         var request = new SolveRequest { ExporterDeprecated = "moby", ExporterAttrsDeprecated = { ["name"] = "old:1" } };
-        var response = await outputs.WriteAsync(new BuildJob("a", TimeProvider.System), request, busybox, CancellationToken.None);
+        var response = await outputs.WriteAsync(
+            new BuildJob("a", TimeProvider.System),
+            request,
+            BuildOutcome.Of(busybox),
+            CancellationToken.None
+        );
         Assert.Equal("old:1", response.ExporterResponse["image.name"]);
         Assert.Equal(busybox, images.Find("old:1")?.Id);
 
         request.ExporterAttrsDeprecated["name"] = "old:2";
         request.Exporters.Add(new Exporter { Type = "moby", Attrs = { ["name"] = "new:1" } });
-        await outputs.WriteAsync(new BuildJob("b", TimeProvider.System), request, busybox, CancellationToken.None);
+        await outputs.WriteAsync(new BuildJob("b", TimeProvider.System), request, BuildOutcome.Of(busybox), CancellationToken.None);
         Assert.Equal(busybox, images.Find("new:1")?.Id);
         Assert.Null(images.Find("old:2"));
     }

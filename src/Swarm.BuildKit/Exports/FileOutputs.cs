@@ -1,0 +1,199 @@
+using System.Security.Cryptography;
+using System.Text;
+using Grpc.Core;
+using Swarm.BuildKit.Protocol;
+using Swarm.BuildKit.Sessions;
+using Swarm.Engine;
+using Swarm.Engine.Archives;
+using Swarm.Engine.Build;
+using Swarm.Registry;
+
+namespace Swarm.BuildKit.Exports;
+
+/// <summary>
+/// Sends the files of the images to the client, as a folder or as a tar archive. Several platforms get a folder each, such
+/// as linux_arm64. Requested provenance is a file among those of its image.
+/// </summary>
+internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
+{
+    private const UnixFileMode FolderMode = (UnixFileMode)0b111_101_101;
+
+    public async Task SendFolderAsync(OutputRequest output, CancellationToken cancellation)
+    {
+        var client = await context.Client();
+        await context.Progress.ShowAsync("exporting to client directory", async report =>
+        {
+            CheckMerge(output);
+            foreach (var image in context.Outcome.Images)
+            {
+                using var root = Open(image);
+                await (
+                    Splits(output)
+                        ? SendBelowAsync(client, ExportContext.HeadersOf(output), root, FolderOf(image), Sent, cancellation)
+                        : FolderSender.SendAsync(client, ExportContext.HeadersOf(output), root, Sent, cancellation)
+                );
+            }
+
+            return true;
+
+            void Sent(long bytes) => report("copying files", bytes);
+        });
+    }
+
+    public async Task SendArchiveAsync(OutputRequest output, CancellationToken cancellation)
+    {
+        var client = await context.Client();
+        await context.Progress.ShowAsync("exporting to client tarball", async report =>
+        {
+            CheckMerge(output);
+            await client.SendFileAsync(ExportContext.HeadersOf(output), Write, bytes => report("copying files", bytes), cancellation);
+            return true;
+        });
+
+        void Write(Stream archive)
+        {
+            if (context.Outcome.Images is [var only] && !Splits(output))
+            {
+                using var root = Open(only);
+                root.WriteArchive(archive);
+                return;
+            }
+
+            var writer = new TarWriter(archive);
+            foreach (var image in context.Outcome.Images)
+            {
+                Append(writer, image, Splits(output) ? FolderOf(image) : "");
+            }
+
+            writer.Finish();
+        }
+    }
+
+    private bool Splits(OutputRequest output) => output.SplitsPlatforms ?? context.Outcome.IsMultiPlatform;
+
+    private static string FolderOf(BuiltImage image) => image.Platform.ToString().Replace('/', '_');
+
+    /// <exception cref="EngineException">409: the platforms share one folder, and one would overwrite a file of another.</exception>
+    private void CheckMerge(OutputRequest output)
+    {
+        var owners = new Dictionary<string, BuiltImage>();
+        foreach (var image in Splits(output) || context.Outcome.Images.Count == 1 ? [] : context.Outcome.Images)
+        {
+            using var root = builder.OpenFiles(image.Id);
+            foreach (var file in root.List().Where(file => !file.IsFolder && !owners.TryAdd(file.Path, image)))
+            {
+                throw EngineException.Conflict(
+                    $"{owners[file.Path].Platform} and {image.Platform} both have the file {file.Path}: remove platform-split=false"
+                );
+            }
+        }
+    }
+
+    private BuildFiles Open(BuiltImage image)
+    {
+        if (context.Provenance is not { Request: { IsDefault: false } request } provenance)
+        {
+            return builder.OpenFiles(image.Id);
+        }
+
+        // Platforms may share a folder, so the name tells them apart.
+        var name =
+            context.Outcome.Images.Count > 1
+                ? Path.ChangeExtension(request.FileName, FolderOf(image) + Path.GetExtension(request.FileName))
+                : request.FileName;
+        return builder.OpenFiles(image.Id, name, root => provenance.Of(image).ToStatement(Hashes(root)));
+    }
+
+    private static IEnumerable<(string, Digest)> Hashes(BuildFiles root)
+    {
+        foreach (var file in root.List().Where(file => file is { IsFolder: false, Link: null }))
+        {
+            using var content = root.Open(file.Path);
+            yield return (file.Path, Digest.FromHash(SHA256.HashData(content)));
+        }
+    }
+
+    /// <summary>Copies the members of an image's archive, and puts them below a folder unless its name is empty.</summary>
+    private void Append(TarWriter writer, BuiltImage image, string folder)
+    {
+        var prefix = Encoding.UTF8.GetBytes(folder.Length > 0 ? folder + "/" : "");
+        if (folder.Length > 0)
+        {
+            writer.Write(
+                new TarEntry
+                {
+                    Type = TarEntryType.Directory,
+                    Name = Encoding.UTF8.GetBytes(folder),
+                    Mode = (int)FolderMode,
+                    Modified = new TarTime(context.Outcome.Finished.ToUnixTimeSeconds()),
+                }
+            );
+        }
+
+        using var archive = ArchivePipe.Open(output =>
+            Task.Run(() =>
+            {
+                using var root = Open(image);
+                root.WriteArchive(output);
+            })
+        );
+        var reader = new TarReader(archive);
+        while (reader.Next() is { } entry)
+        {
+            var link = entry.Type == TarEntryType.HardLink ? [.. prefix, .. entry.LinkName] : entry.LinkName;
+            writer.Write(entry with { Name = [.. prefix, .. entry.Name], LinkName = link });
+            for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
+            {
+                writer.WriteContent(chunk);
+            }
+        }
+
+        // The stream ends when the image has been unmounted.
+        archive.CopyTo(Stream.Null);
+    }
+
+    private async Task SendBelowAsync(
+        ClientSession client,
+        Metadata headers,
+        BuildFiles root,
+        string folder,
+        Action<long> sent,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            using var call = new FileSend.FileSendClient(client.Invoker).DiffCopy(headers, cancellationToken: cancellation);
+            var files = root.List().Prepend(new BuildFile("", FolderMode, 0, context.Outcome.Finished, IsFolder: true, Link: null));
+            await FolderSender.SendAsync(root, files, call.ResponseStream, new BelowFolder(call.RequestStream, folder), sent, cancellation);
+            await call.RequestStream.CompleteAsync();
+            await call.ResponseStream.MoveNext(cancellation);
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
+        {
+            throw new EngineException(400, e.Status.Detail, e);
+        }
+    }
+
+    /// <summary>Moves the listed files into a folder. The empty path becomes the folder itself.</summary>
+    private sealed class BelowFolder(IAsyncStreamWriter<Packet> packets, string folder) : IAsyncStreamWriter<Packet>
+    {
+        public WriteOptions? WriteOptions
+        {
+            get => packets.WriteOptions;
+            set => packets.WriteOptions = value;
+        }
+
+        public Task WriteAsync(Packet message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(Packet message, CancellationToken cancellationToken)
+        {
+            if (message.Stat is { } stat)
+            {
+                stat.Path = stat.Path.Length > 0 ? $"{folder}/{stat.Path}" : folder;
+            }
+
+            return packets.WriteAsync(message, cancellationToken);
+        }
+    }
+}
