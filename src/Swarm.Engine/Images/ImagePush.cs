@@ -1,5 +1,5 @@
-using System.IO.Compression;
 using System.Text;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Layers;
 using Swarm.Registry;
 
@@ -236,7 +236,7 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
             return layer;
         }
 
-        var digest = await Task.Run(() => Compress(diffId, cancellation), cancellation);
+        var digest = await Task.Run(() => CompressAsync(diffId, cancellation), cancellation);
         if (store.CompressedLayers.Count >= MaxCompressedLayers)
         {
             store.CompressedLayers.Clear();
@@ -250,14 +250,13 @@ internal sealed class ImagePush(ImageStore store, ImageReference reference, bool
         };
     }
 
-    private Digest Compress(Digest diffId, CancellationToken cancellation)
+    private async Task<Digest> CompressAsync(Digest diffId, CancellationToken cancellation)
     {
         using var ingest = store.Blobs.Begin(MaxLayerSize);
         using (var target = new IngestStream(ingest, cancellation))
-        using (var gzip = new GZipStream(target, CompressionLevel.Optimal))
         using (var plain = store.Blobs.OpenRead(diffId))
         {
-            plain.CopyTo(gzip);
+            await ParallelGzip.CompressAsync(plain, target);
         }
 
         return ingest.Commit(digest =>

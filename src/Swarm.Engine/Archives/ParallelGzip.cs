@@ -1,0 +1,54 @@
+using System.Buffers;
+using System.IO.Compression;
+
+namespace Swarm.Engine.Archives;
+
+/// <summary>
+/// Compresses on several processors. Each part of the input becomes a member of one gzip file (RFC 1952, section 2.2).
+/// The output does not depend on the number of processors.
+/// </summary>
+internal static class ParallelGzip
+{
+    /// <summary>Size of a part in bytes. A change gives every larger layer another digest.</summary>
+    public const int PartSize = 1 << 20;
+
+    /// <summary>Number of parts in memory. The others are compressed while one is read or written.</summary>
+    private static readonly int MaxParts = Math.Min(Environment.ProcessorCount, 8) + 2;
+
+    /// <param name="input">Must not be empty.</param>
+    public static async Task CompressAsync(Stream input, Stream output)
+    {
+        var parts = new Queue<Task<MemoryStream>>();
+        var unused = new Stack<MemoryStream>();
+        for (var length = PartSize; length == PartSize; )
+        {
+            var part = ArrayPool<byte>.Shared.Rent(PartSize);
+            var count = length = input.ReadAtLeast(part.AsSpan(0, PartSize), PartSize, throwOnEndOfStream: false);
+            if (count > 0)
+            {
+                var member = unused.TryPop(out var free) ? free : new MemoryStream();
+                parts.Enqueue(Task.Run(() => Compress(part, count, member)));
+            }
+
+            while (parts.Count >= (length == PartSize ? MaxParts : 1))
+            {
+                var member = await parts.Dequeue();
+                member.WriteTo(output);
+                member.SetLength(0);
+                unused.Push(member);
+            }
+        }
+    }
+
+    /// <param name="part">Returned to the pool.</param>
+    private static MemoryStream Compress(byte[] part, int length, MemoryStream member)
+    {
+        using (var gzip = new GZipStream(member, CompressionLevel.Optimal, leaveOpen: true))
+        {
+            gzip.Write(part, 0, length);
+        }
+
+        ArrayPool<byte>.Shared.Return(part);
+        return member;
+    }
+}
