@@ -5,18 +5,29 @@ namespace Swarm.Engine.Archives;
 /// <summary>Copies a tree by writing and reading an archive concurrently. Both ends run in this process.</summary>
 internal static class ArchiveTransfer
 {
+    /// <summary>Bytes that the writer hands over at a time. Each handover may wake a thread.</summary>
+    private const int ChunkSize = 64 * 1024,
+        Ahead = 32 * ChunkSize;
+
+    private static readonly PipeOptions Options = new(
+        pauseWriterThreshold: Ahead,
+        resumeWriterThreshold: Ahead / 2,
+        minimumSegmentSize: ChunkSize,
+        useSynchronizationContext: false
+    );
+
     /// <param name="write">Writes the archive. Its exceptions are rethrown to the reader.</param>
     /// <param name="read">Extracts the archive on the caller's thread.</param>
     public static void Run(Action<Stream> write, Action<Stream> read, CancellationToken cancellation)
     {
-        var pipe = new Pipe();
+        var pipe = new Pipe(Options);
         using var cancelled = cancellation.UnsafeRegister(static state => ((PipeReader)state!).CancelPendingRead(), pipe.Reader);
         var writing = Task.Run(
             () =>
             {
                 try
                 {
-                    using var output = pipe.Writer.AsStream(leaveOpen: true);
+                    var output = new BufferedStream(pipe.Writer.AsStream(leaveOpen: true), ChunkSize);
                     write(output);
                     output.Flush();
                     pipe.Writer.Complete();

@@ -38,63 +38,53 @@ internal static unsafe partial class ExtendedAttributeCalls
     public static List<string> NamesAt(SafeFileHandle folder, ReadOnlySpan<byte> fileName)
     {
         var path = Path(folder, fileName);
-        var buffer = new byte[MaxSize];
-        fixed (
-            byte* pathBytes = path,
-                bytes = buffer
-        )
-        {
-            var length = llistxattr(pathBytes, bytes, MaxSize);
-            if (length < 0)
-            {
-                return Marshal.GetLastPInvokeError() == DirectoryCalls.EOPNOTSUPP
-                    ? []
-                    : throw DirectoryCalls.Failure("listxattr", fileName);
-            }
-
-            return [.. Encoding.UTF8.GetString(buffer, 0, (int)length).Split('\0', StringSplitOptions.RemoveEmptyEntries)];
-        }
+        return Split(Read((bytes, size) => llistxattr(path, bytes, size), "listxattr", fileName));
     }
+
+    /// <summary>Returns the names of the attributes of an open file.</summary>
+    public static List<string> NamesOf(SafeFileHandle file, ReadOnlySpan<byte> fileName) =>
+        Split(Read((bytes, size) => flistxattr(file, bytes, size), "listxattr", fileName));
 
     /// <summary>Returns an attribute of an open file; <c>null</c> if it is not set.</summary>
-    public static byte[]? GetOf(SafeFileHandle file, string name)
-    {
-        var buffer = new byte[MaxSize];
-        fixed (byte* bytes = buffer)
-        {
-            var length = fgetxattr(file, name, bytes, MaxSize);
-            if (length >= 0)
-            {
-                return buffer[..(int)length];
-            }
-
-            return Marshal.GetLastPInvokeError() is DirectoryCalls.ENODATA or DirectoryCalls.EOPNOTSUPP
-                ? null
-                : throw DirectoryCalls.Failure($"getxattr {name} of", default);
-        }
-    }
+    public static byte[]? GetOf(SafeFileHandle file, string name) =>
+        Read((bytes, size) => fgetxattr(file, name, bytes, size), $"getxattr {name} of", default);
 
     /// <summary>Returns <c>null</c> if the attribute is not set.</summary>
     public static byte[]? GetAt(SafeFileHandle folder, ReadOnlySpan<byte> fileName, string name)
     {
         var path = Path(folder, fileName);
-        var buffer = new byte[MaxSize];
-        fixed (
-            byte* pathBytes = path,
-                bytes = buffer
-        )
-        {
-            var length = lgetxattr(pathBytes, name, bytes, MaxSize);
-            if (length < 0)
-            {
-                return Marshal.GetLastPInvokeError() is DirectoryCalls.ENODATA or DirectoryCalls.EOPNOTSUPP
-                    ? null
-                    : throw DirectoryCalls.Failure($"getxattr {name}", fileName);
-            }
-
-            return buffer[..(int)length];
-        }
+        return Read((bytes, size) => lgetxattr(path, name, bytes, size), $"getxattr {name}", fileName);
     }
+
+    /// <summary>
+    /// Returns a value or a list of names; <c>null</c> if there is none. It asks for the size first, because most files have
+    /// no attributes, and the kernel allocates as much as the caller offers.
+    /// </summary>
+    private static byte[]? Read(Func<byte[]?, nint, nint> call, string what, ReadOnlySpan<byte> fileName)
+    {
+        var length = call(null, 0);
+        if (length == 0)
+        {
+            return [];
+        }
+
+        if (length > 0)
+        {
+            // The attribute may have grown since.
+            var buffer = GC.AllocateUninitializedArray<byte>(MaxSize);
+            if ((length = call(buffer, MaxSize)) >= 0)
+            {
+                return buffer[..(int)length];
+            }
+        }
+
+        return Marshal.GetLastPInvokeError() is DirectoryCalls.ENODATA or DirectoryCalls.EOPNOTSUPP
+            ? null
+            : throw DirectoryCalls.Failure(what, fileName);
+    }
+
+    private static List<string> Split(byte[]? names) =>
+        names is null or [] ? [] : [.. Encoding.UTF8.GetString(names).Split('\0', StringSplitOptions.RemoveEmptyEntries)];
 
     private static byte[] Path(SafeFileHandle folder, ReadOnlySpan<byte> fileName) =>
         [.. Encoding.ASCII.GetBytes(DirectoryCalls.DescriptorPath(folder)), (byte)'/', .. fileName, 0];
@@ -118,11 +108,14 @@ internal static unsafe partial class ExtendedAttributeCalls
     private static partial int lsetxattr(byte* path, string name, byte* value, nint size, int flags);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial nint llistxattr(byte* path, byte* list, nint size);
+    private static partial nint llistxattr(byte[] path, [Out] byte[]? list, nint size);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial nint flistxattr(SafeFileHandle file, [Out] byte[]? list, nint size);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial nint lgetxattr(byte* path, string name, byte* value, nint size);
+    private static partial nint lgetxattr(byte[] path, string name, [Out] byte[]? value, nint size);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial nint fgetxattr(SafeFileHandle file, string name, byte* value, nint size);
+    private static partial nint fgetxattr(SafeFileHandle file, string name, [Out] byte[]? value, nint size);
 }

@@ -135,7 +135,9 @@ public sealed class TreeArchiver
             Mode = stat.Mode & 0b111_111_111_111,
             DeviceMajor = stat.DeviceMajor,
             DeviceMinor = stat.DeviceMinor,
-            ExtendedAttributes = Attributes(folder, name),
+
+            // Those of a regular file are read through its descriptor, which saves the resolution of a path.
+            ExtendedAttributes = type == TarEntryType.File ? [] : Attributes(ExtendedAttributeCalls.NamesAt(folder, name), folder, name),
         };
         if (stat.Links > 1 && type != TarEntryType.Directory)
         {
@@ -199,7 +201,13 @@ public sealed class TreeArchiver
         }
 
         var left = (long)stat.Size;
-        _writer.Write(entry with { Size = left });
+        _writer.Write(
+            entry with
+            {
+                Size = left,
+                ExtendedAttributes = Attributes(ExtendedAttributeCalls.NamesOf(file, name), folder, name),
+            }
+        );
         while (left > 0)
         {
             var length = Read(file, _chunk.AsSpan(0, (int)Math.Min(left, _chunk.Length)), name);
@@ -230,10 +238,15 @@ public sealed class TreeArchiver
     /// Returns file capabilities and user attributes. All others are specific to this host (overlay, ACLs with local
     /// ids, labels).
     /// </summary>
-    private ImmutableArray<TarAttribute> Attributes(SafeFileHandle folder, byte[] name)
+    private ImmutableArray<TarAttribute> Attributes(List<string> keys, SafeFileHandle folder, byte[] name)
     {
+        if (keys.Count == 0)
+        {
+            return [];
+        }
+
         var attributes = ImmutableArray.CreateBuilder<TarAttribute>();
-        foreach (var key in ExtendedAttributeCalls.NamesAt(folder, name))
+        foreach (var key in keys)
         {
             if (
                 (

@@ -6,17 +6,24 @@ using Swarm.Registry;
 
 namespace Swarm.Engine.Layers;
 
-/// <summary>A blob being written to a <see cref="BlobStore"/>. Not thread-safe.</summary>
+/// <summary>
+/// A blob being written to a <see cref="BlobStore"/>. Another thread hashes a full buffer while the next one is filled.
+/// Not thread-safe.
+/// </summary>
 public sealed class BlobIngest : IDisposable
 {
-    private const int BufferSize = 256 * 1024;
+    private const int BufferSize = 512 * 1024;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly SafeFileHandle _file;
-    private readonly byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferSize);
     private readonly string _path;
     private readonly string _folder;
     private readonly long _limit;
+    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferSize);
+
+    /// <summary>The previous buffer, which <see cref="_hashing"/> reads.</summary>
+    private byte[]? _full;
+    private Task _hashing = Task.CompletedTask;
     private int _buffered;
     private long _written;
     private bool _committed;
@@ -40,7 +47,6 @@ public sealed class BlobIngest : IDisposable
             throw new InvalidDataException($"blob exceeds {_limit} bytes");
         }
 
-        _hash.AppendData(chunk);
         while (!chunk.IsEmpty)
         {
             var count = Math.Min(chunk.Length, BufferSize - _buffered);
@@ -49,7 +55,7 @@ public sealed class BlobIngest : IDisposable
             chunk = chunk[count..];
             if (_buffered == BufferSize)
             {
-                Flush();
+                HandOver();
             }
         }
     }
@@ -72,9 +78,11 @@ public sealed class BlobIngest : IDisposable
     /// </param>
     public Digest Commit(Action<Digest> before)
     {
+        _hashing.Wait();
+        _hash.AppendData(_buffer, 0, _buffered);
         var digest = Digest.FromHash(_hash.GetHashAndReset());
         before(digest);
-        Flush();
+        RandomAccess.Write(_file, _buffer.AsSpan(0, _buffered), _written);
         DurableFile.Sync(_file);
         BlobStore.Place(_path, Path.Combine(_folder, digest.Hex));
         _committed = true;
@@ -84,19 +92,28 @@ public sealed class BlobIngest : IDisposable
     /// <summary>Deletes an uncommitted blob. Writes nothing, so it also works on a full disk.</summary>
     public void Dispose()
     {
+        _hashing.Wait();
         _file.Dispose();
         _hash.Dispose();
         ArrayPool<byte>.Shared.Return(_buffer);
+        if (_full is not null)
+        {
+            ArrayPool<byte>.Shared.Return(_full);
+        }
+
         if (!_committed)
         {
             File.Delete(_path);
         }
     }
 
-    private void Flush()
+    private void HandOver()
     {
-        RandomAccess.Write(_file, _buffer.AsSpan(0, _buffered), _written);
-        _written += _buffered;
-        _buffered = 0;
+        var full = _buffer;
+        RandomAccess.Write(_file, full.AsSpan(0, BufferSize), _written);
+        _written += BufferSize;
+        _hashing.Wait();
+        _hashing = Task.Run(() => _hash.AppendData(full, 0, BufferSize));
+        (_buffer, _full, _buffered) = (_full ?? ArrayPool<byte>.Shared.Rent(BufferSize), full, 0);
     }
 }
