@@ -140,20 +140,18 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         }
 
         LocalSource LocalSourceOf(string name) =>
-            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", known =>
-                ArchivePipe.Open(archive =>
-                    job.Progress.ShowAsync(
-                        name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
-                        async report =>
-                        {
-                            var folder = await FolderAsync(options, name, session, cancellation);
-                            var rules = IgnoreList.Parse(
-                                (name == ContextFolder ? ignoreFile : null) ?? await folder.ReadAsync(IgnoreFile, cancellation) ?? ""
-                            );
-                            await folder.ArchiveAsync(rules, known, archive, bytes => report($"transferring {name}:", bytes), cancellation);
-                            return true;
-                        }
-                    )
+            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", (receiver, stopped) =>
+                job.Progress.ShowAsync(
+                    name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
+                    async report =>
+                    {
+                        var folder = await FolderAsync(options, name, session, stopped);
+                        var rules = IgnoreList.Parse(
+                            (name == ContextFolder ? ignoreFile : null) ?? await folder.ReadAsync(IgnoreFile, stopped) ?? ""
+                        );
+                        await folder.SendAsync(rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
+                        return true;
+                    }
                 )
             );
     }

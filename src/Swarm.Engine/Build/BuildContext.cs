@@ -1,27 +1,43 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 using static Swarm.Engine.Archives.DirectoryCalls;
 using static Swarm.Engine.Archives.FileCalls;
 
 namespace Swarm.Engine.Build;
 
-/// <summary>
-/// A client's build context, extracted to a private directory that is deleted on disposal. Paths are resolved within
-/// it.
-/// </summary>
+/// <summary>The files of a build context, which exist until disposal. Paths are resolved within its directory.</summary>
 internal sealed class BuildContext : IDisposable
 {
-    private readonly string _folder;
+    private readonly Action _release;
 
-    private BuildContext(string folder, string root, string dockerfile) => (_folder, Root, Dockerfile) = (folder, root, dockerfile);
+    private BuildContext(Action release, string root, string dockerfile) => (_release, Root, Dockerfile) = (release, root, dockerfile);
 
     /// <summary>Directory with the files of the context.</summary>
     public string Root { get; }
 
     /// <summary>Content of the Dockerfile.</summary>
     public string Dockerfile { get; }
+
+    /// <summary>The digests of the files of a client's folder; <c>null</c> for other contexts.</summary>
+    public FileDigests? Digests { get; private init; }
+
+    /// <summary>Whether this is a client's folder. The image's root owns its files, and other builds may read them.</summary>
+    public bool IsClientFolder => Digests is not null;
+
+    /// <inheritdoc cref="FolderCopies.ReceiveAsync"/>
+    public static async Task<BuildContext> ReceiveAsync(
+        LocalSource source,
+        FolderCopies copies,
+        string temporary,
+        CancellationToken cancellation
+    )
+    {
+        var folder = await copies.ReceiveAsync(source.Key, source.SendAsync, temporary, cancellation);
+        return new BuildContext(folder.Use.Dispose, folder.Root, "") { Digests = folder.Digests };
+    }
 
     /// <param name="folder">Created by this method.</param>
     /// <param name="path">Path of the Dockerfile.</param>
@@ -57,10 +73,10 @@ internal sealed class BuildContext : IDisposable
         using var part = OpenInRoot(top, Encoding.UTF8.GetBytes(below), O_DIRECTORY, out _)
             ?? throw EngineException.BadRequest($"{below}: no such directory");
         var root = new FileInfo(DescriptorPath(part)).LinkTarget!;
-        return new BuildContext(folder, root, text ?? ReadDockerfile(root, path));
+        return new BuildContext(() => Tree.Delete(folder), root, text ?? ReadDockerfile(root, path));
     }
 
-    public void Dispose() => Tree.Delete(_folder);
+    public void Dispose() => _release();
 
     /// <summary>Reads the Dockerfile. Removes it and .dockerignore from the context if .dockerignore excludes them.</summary>
     private static string ReadDockerfile(string folder, string path)

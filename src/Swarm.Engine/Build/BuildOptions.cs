@@ -77,11 +77,8 @@ public sealed record NamedContext(string? Image = null, RemoteSource? Remote = n
 
 /// <summary>A directory on the client, which lists its files before sending them.</summary>
 /// <param name="Key">Identifies the directory across builds; empty to disable caching.</param>
-/// <param name="Open">
-/// Opens a tar archive. The callback receives every file in the directory and returns whether it is already cached;
-/// cached files are sent as hard links to themselves.
-/// </param>
-public sealed record LocalSource(string Key, Func<Func<BuildFile, bool>, Stream> Open);
+/// <param name="SendAsync">Sends the directory to a receiver.</param>
+public sealed record LocalSource(string Key, Func<ClientFolders.IFolderReceiver, CancellationToken, Task> SendAsync);
 
 /// <summary>Files to fetch from a remote location.</summary>
 /// <param name="Address">A git repository (URL#REF:DIRECTORY) or an HTTP(S) URL of a file.</param>

@@ -14,12 +14,15 @@ internal sealed class BuildRoot : IDisposable
 
     /// <param name="image"><c>null</c> for an empty root.</param>
     public BuildRoot(RootfsStore store, Image? image)
+        : this(store, image, null) { }
+
+    private BuildRoot(RootfsStore store, Image? image, string? folder)
     {
         _store = store;
         _store.Create(_id, image?.DiffIds ?? []);
         try
         {
-            Path = _store.MountBare(_id);
+            Path = _store.MountBare(_id, folder);
         }
         catch
         {
@@ -29,6 +32,9 @@ internal sealed class BuildRoot : IDisposable
     }
 
     public string Path { get; }
+
+    /// <summary>Mounts the files of a directory, which changes to the root leave as it is.</summary>
+    public static BuildRoot Over(RootfsStore store, string folder) => new(store, null, folder);
 
     /// <summary>Unmounts the root and returns the directory with the changes.</summary>
     public string Finish()

@@ -11,7 +11,7 @@ internal sealed class BuildRun : IDisposable
 {
     private readonly Stages _stages;
     private readonly List<IDisposable> _pins = [];
-    private readonly Dictionary<NamedContext, Task<string>> _folders = [];
+    private readonly Dictionary<NamedContext, Task<BuildContext>> _folders = [];
     private readonly Lock _gate = new();
     private readonly StageOutput[] _outputs;
     private readonly Lazy<Task<StageResult>>[] _results;
@@ -115,24 +115,24 @@ internal sealed class BuildRun : IDisposable
         );
 
     /// <summary>Returns a directory with the files of a named context. It exists until the build ends.</summary>
-    public Task<string> FolderAsync(NamedContext context)
+    public Task<BuildContext> FolderAsync(NamedContext context)
     {
         lock (_gate)
         {
             return _folders.TryGetValue(context, out var folder) ? folder : _folders[context] = Task.Run(UnpackAsync);
         }
 
-        async Task<string> UnpackAsync()
+        async Task<BuildContext> UnpackAsync()
         {
             var files = context.Remote is { } remote
                 ? await Remotes.FolderAsync(remote, _stop.Token)
-                : await new LocalSourceCache(Builder.Contexts).ReceiveAsync(context.Local!, Builder.NewFolder(), _stop.Token);
+                : await BuildContext.ReceiveAsync(context.Local!, Builder.FolderCopies, Builder.NewFolder(), _stop.Token);
             lock (_gate)
             {
                 _pins.Add(files);
             }
 
-            return files.Root;
+            return files;
         }
     }
 

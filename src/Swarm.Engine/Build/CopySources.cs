@@ -211,7 +211,11 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
             !rules.Parents ? null
             : above.Length > 0 && path.StartsWith(above + "/", StringComparison.Ordinal) ? path[(above.Length + 1)..]
             : path;
-        var source = new CopySource(origin, path, KeepsOwner: rules.KeepsOwner, Below: below) { Excluded = rules.Excluded };
+        var source = new CopySource(origin, path, KeepsOwner: rules.KeepsOwner, Below: below)
+        {
+            Excluded = rules.Excluded,
+            Digests = rules.Digests,
+        };
 
         // An explicitly named directory is copied even if the exclusions match it.
         if (stat.Kind == S_IFDIR || !(rules.Excluded.Excludes(below ?? path) || rules.Excluded.Excludes(source.Name)))

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Build.Checks;
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Containers.Wire;
@@ -33,6 +34,7 @@ public sealed partial class ImageBuilder
         Caches = new CacheDirectories(folder + "-cache", local.Layers.Ids);
         Repositories = new CacheDirectories(folder + "-git", IdMap.None);
         Contexts = new CacheDirectories(folder + "-contexts", IdMap.None);
+        FolderCopies = new FolderCopies(Contexts, local.Layers.Ids.Root);
         Directory.CreateDirectory(folder);
         foreach (var leftover in Directory.EnumerateDirectories(folder))
         {
@@ -60,6 +62,8 @@ public sealed partial class ImageBuilder
 
     /// <summary>Build contexts of clients.</summary>
     public CacheDirectories Contexts { get; }
+
+    internal FolderCopies FolderCopies { get; }
 
     /// <summary>HTTP client for downloads that do not come from a registry.</summary>
     public HttpClient Http { get; }

@@ -56,13 +56,14 @@ internal sealed partial class StageBuilder
         using var origin =
             flags.ContainsKey("from") || copiesPaths
                 ? await OriginAsync(flags.GetValueOrDefault("from"), cancellation)
-                : new Origin(_build.Context.Root, null, null);
+                : new Origin(_build.Context);
         var folder = Builder.NewFolder();
         var rules = new CopyRules(name, flags.ContainsKey("from"), origin.Root is not null && chown.Length == 0)
         {
             IsLenient = _build.Options.Session is not null,
             Parents = InstructionFlags.IsOn(flags, "parents") ?? false,
             Excluded = IgnoreList.Parse(string.Join('\n', InstructionFlags.All(instruction, "exclude").Select(_editor.Expand))),
+            Digests = origin.Context?.Digests,
             Checksum = _editor.Expand(flags.GetValueOrDefault("checksum", "")),
             WithHistory = InstructionFlags.IsOn(flags, "keep-git-dir") ?? false,
         };
@@ -140,7 +141,7 @@ internal sealed partial class StageBuilder
     {
         if (from is null)
         {
-            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files) : _build.Context.Root, null, null);
+            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files) : _build.Context);
         }
 
         if (from.Length == 0)
@@ -155,7 +156,7 @@ internal sealed partial class StageBuilder
 
         if (_build.FindContext(from) is { IsFolder: true } named)
         {
-            return new Origin(await _build.FolderAsync(named), null, null);
+            return new Origin(await _build.FolderAsync(named));
         }
 
         var image = await ResolveSourceAsync(from, cancellation);
@@ -203,6 +204,12 @@ internal sealed partial class StageBuilder
     /// <param name="Root"><c>null</c> for directories of the client.</param>
     private sealed record Origin(string Path, Image? Image, BuildRoot? Root) : IDisposable
     {
+        public Origin(BuildContext context)
+            : this(context.Root, null, null) => Context = context;
+
+        /// <summary><c>null</c> for stages and images.</summary>
+        public BuildContext? Context { get; }
+
         public void Dispose() => Root?.Dispose();
     }
 }

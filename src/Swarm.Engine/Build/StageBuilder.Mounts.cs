@@ -25,14 +25,13 @@ internal sealed partial class StageBuilder
             var origin = mounts.Hold(await OriginAsync(mount.From.Length > 0 ? mount.From : null, cancellation));
             var source = InstructionPath.Resolve("/", mount.Source)[1..];
             var bound = Within(origin.Path, source);
-            sources
-                .Append('\n')
-                .Append(
-                    origin.Root is null || source.Length > 0
-                        ? await Task.Run(() => TreeHash.Of(new CopySource(origin.Path, source), cancellation), cancellation)
-                        : origin.Image?.Id
-                );
-            if (origin.Root is null && mount.Writable)
+            sources.Append('\n').Append(await IdentifyAsync(origin, source, cancellation));
+            if (origin.Context is { IsClientFolder: true })
+            {
+                // The runtime creates mount points even in a read-only mount, and other builds must not see them.
+                bound = Within(mounts.Hold(BuildRoot.Over(Builder.Local.Rootfs, origin.Path)).Path, source);
+            }
+            else if (origin.Root is null && mount.Writable)
             {
                 // Copy the files, so that other steps see an unmodified context.
                 var copy = mounts.Hold(new BuildRoot(Builder.Local.Rootfs, null)).Path;
@@ -45,6 +44,15 @@ internal sealed partial class StageBuilder
 
         return Digest.Of(Encoding.UTF8.GetBytes(sources.ToString())).Hex;
     }
+
+    /// <summary>Returns a text that changes with the files at a path.</summary>
+    private static async Task<string?> IdentifyAsync(Origin origin, string path, CancellationToken cancellation) =>
+        origin.Root is null || path.Length > 0
+            ? await Task.Run(
+                () => TreeHash.Of(new CopySource(origin.Path, path) { Digests = origin.Context?.Digests }, cancellation),
+                cancellation
+            )
+            : origin.Image?.Id;
 
     /// <summary>Adds the mounts that are needed only if the step actually runs.</summary>
     private async Task MountAsync(IReadOnlyList<RunMount> wanted, StepMounts mounts, CancellationToken cancellation)

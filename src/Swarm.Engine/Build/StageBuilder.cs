@@ -140,10 +140,16 @@ internal sealed partial class StageBuilder
     }
 
     /// <summary>Creates a base image from a directory of the client.</summary>
-    private async Task CommitContextAsync(string folder, CancellationToken cancellation)
+    private async Task CommitContextAsync(BuildContext context, CancellationToken cancellation)
     {
-        var createdBy = $"context {await Task.Run(() => TreeHash.Of(new CopySource(folder, ""), cancellation), cancellation)}";
-        await StepAsync(createdBy, () => CommitAsync(createdBy, output => TreeArchiver.Write(folder, output), cancellation), cancellation);
+        var source = new CopySource(context.Root, "") { Digests = context.Digests };
+        var createdBy = $"context {await Task.Run(() => TreeHash.Of(source, cancellation), cancellation)}";
+        var ids = context.IsClientFolder ? Builder.Local.Layers.Ids : null;
+        await StepAsync(
+            createdBy,
+            () => CommitAsync(createdBy, output => TreeArchiver.Write(context.Root, output, ids: ids), cancellation),
+            cancellation
+        );
     }
 
     /// <summary>Runs the ONBUILD triggers of the base image.</summary>

@@ -18,6 +18,7 @@ internal static unsafe partial class OverlayMount
     private const long SYS_fsmount = 432;
     private const uint FSOPEN_CLOEXEC = 1;
     private const uint FSMOUNT_CLOEXEC = 1;
+    private const uint FSCONFIG_SET_FLAG = 0;
     private const uint FSCONFIG_SET_STRING = 1;
     private const uint FSCONFIG_CMD_CREATE = 6;
     private const uint MOVE_MOUNT_F_EMPTY_PATH = 4;
@@ -34,9 +35,13 @@ internal static unsafe partial class OverlayMount
     private const int MaxMountOptions = 4096;
 
     /// <param name="lowers">Topmost first, at least one.</param>
-    public static void Mount(IReadOnlyList<string> lowers, string upper, string work, string target)
+    /// <param name="isVolatile">
+    /// Omits the sync of the whole underlying file system at the unmount, on kernels that have "lowerdir+". The directories
+    /// cannot be mounted again.
+    /// </param>
+    public static void Mount(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile = false)
     {
-        if (!TryMountByDescriptor(lowers, upper, work, target))
+        if (!TryMountByDescriptor(lowers, upper, work, target, isVolatile))
         {
             MountByOptions(lowers, upper, work, target);
         }
@@ -59,7 +64,7 @@ internal static unsafe partial class OverlayMount
     }
 
     /// <summary>Returns false if the kernel does not support this method.</summary>
-    private static bool TryMountByDescriptor(IReadOnlyList<string> lowers, string upper, string work, string target)
+    private static bool TryMountByDescriptor(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile)
     {
         var descriptor = fsopen(SYS_fsopen, "overlay", FSOPEN_CLOEXEC);
         if (descriptor < 0)
@@ -92,6 +97,11 @@ internal static unsafe partial class OverlayMount
             {
                 throw Explain(context, $"overlay option {key}={value}");
             }
+        }
+
+        if (isVolatile && fsconfig(SYS_fsconfig, context, FSCONFIG_SET_FLAG, "volatile", null, 0) < 0)
+        {
+            throw Explain(context, "overlay option volatile");
         }
 
         if (fsconfig(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, null, null, 0) < 0)

@@ -90,12 +90,16 @@ public sealed class RootfsStore : IRootfsStore
         }
     }
 
-    public string Mount(string containerId) => Mount(containerId, InitLayerName);
+    public string Mount(string containerId) => Mount(containerId, InitLayerName, isVolatile: false);
 
-    /// <summary>Mounts the image layers without the init layer.</summary>
-    public string MountBare(string containerId) => Mount(containerId, EmptyLayerName);
+    /// <summary>
+    /// Mounts the image layers without the init layer, for a build. The root can be mounted only once, and its changes are
+    /// not synced.
+    /// </summary>
+    /// <param name="lowest">Full path of a directory to put below the layers; <c>null</c> for none.</param>
+    public string MountBare(string containerId, string? lowest = null) => Mount(containerId, lowest ?? EmptyLayerName, isVolatile: true);
 
-    private string Mount(string containerId, string baseLayer)
+    private string Mount(string containerId, string baseLayer, bool isVolatile)
     {
         var folder = FolderOf(containerId);
         var merged = Path.Combine(folder, "merged");
@@ -112,7 +116,8 @@ public sealed class RootfsStore : IRootfsStore
                     Lowers(containerId, chain, baseLayer),
                     Path.Combine(folder, "upper"),
                     Path.Combine(folder, "work"),
-                    merged
+                    merged,
+                    isVolatile
                 );
             }
         }

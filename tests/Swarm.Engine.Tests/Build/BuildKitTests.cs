@@ -92,11 +92,11 @@ public sealed class BuildKitTests
         var options = Options with
         {
             ContextFiles = new NamedContext(
-                Local: new LocalSource("", _ => throw new InvalidOperationException("this context is not used"))
+                Local: new LocalSource("", (_, _) => throw new InvalidOperationException("this context is not used"))
             ),
         };
         await fixture.BuildAsync("FROM scratch\nCOPY <<E /f\ntext\nE\nADD http://files/f /g\n", options);
-        options = options with { ContextFiles = new NamedContext(Local: new LocalSource("", _ => Archive("f", "late"))) };
+        options = options with { ContextFiles = new FakeFolder().With("f", "late").AsContext() };
         Assert.Equal("late", fixture.Run(await fixture.BuildAsync("FROM busybox\nCOPY f* none* /d/\n", options), "cat /d/f"));
     }
 
@@ -230,7 +230,7 @@ public sealed class BuildKitTests
                 Contexts = new Dictionary<string, NamedContext>
                 {
                     ["alpine"] = new(Image: other.Id),
-                    ["files"] = new(Local: new LocalSource("", _ => Archive("a", "folder\n"))),
+                    ["files"] = new FakeFolder().With("a", "folder\n").AsContext(),
                 },
             }
         );
@@ -246,10 +246,7 @@ public sealed class BuildKitTests
                 "FROM files\nLABEL a=b\n",
                 Options with
                 {
-                    Contexts = new Dictionary<string, NamedContext>
-                    {
-                        ["files"] = new(Local: new LocalSource("", _ => Archive("a", "folder\n"))),
-                    },
+                    Contexts = new Dictionary<string, NamedContext> { ["files"] = new FakeFolder().With("a", "folder\n").AsContext() },
                 }
             );
     }
@@ -264,23 +261,5 @@ public sealed class BuildKitTests
     {
         using var fixture = await BuildFixture.OpenAsync();
         Assert.Equal(message, (await fixture.GetErrorAsync($"FROM busybox\n{instruction}\n", Options)).Message);
-    }
-
-    private static MemoryStream Archive(string name, string content)
-    {
-        var archive = new MemoryStream();
-        var writer = new TarWriter(archive);
-        writer.Write(
-            new TarEntry
-            {
-                Type = TarEntryType.File,
-                Name = Encoding.UTF8.GetBytes(name),
-                Mode = 0b110_100_100,
-            },
-            Encoding.UTF8.GetBytes(content)
-        );
-        writer.Finish();
-        archive.Position = 0;
-        return archive;
     }
 }

@@ -1,3 +1,4 @@
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 
 namespace Swarm.Engine.Build.Copying;
@@ -17,6 +18,9 @@ internal sealed record CopyRules(string Instruction, bool OtherImage, bool Keeps
     public bool IsLenient { get; init; }
 
     public IgnoreList Excluded { get; init; } = IgnoreList.Empty;
+
+    /// <inheritdoc cref="CopySource.Digests"/>
+    public FileDigests? Digests { get; init; }
 
     /// <summary>Expected sha256:HEX digest of a download, or commit of a repository; empty to skip the check.</summary>
     public string Checksum { get; init; } = "";

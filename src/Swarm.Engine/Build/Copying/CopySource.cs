@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 
 namespace Swarm.Engine.Build.Copying;
@@ -22,6 +23,9 @@ internal sealed record CopySource(string Root, string Path, bool Downloaded = fa
     /// contain timestamps.
     /// </summary>
     public string? Identity { get; init; }
+
+    /// <summary>Known digests of files in the tree; <c>null</c> if there are none.</summary>
+    public FileDigests? Digests { get; init; }
 
     /// <param name="path">Path relative to this directory.</param>
     public bool Skips(byte[] path, bool isFolder) =>

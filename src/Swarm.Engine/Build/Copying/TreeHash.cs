@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
@@ -11,14 +12,27 @@ namespace Swarm.Engine.Build.Copying;
 
 /// <summary>
 /// Hashes what a copy of a file or directory would contain: names, types, modes, content, link targets, devices and
-/// capabilities. Excludes times, and includes owners only if the copy keeps them.
+/// capabilities. Excludes times, and includes owners only if the copy keeps them. A content counts by its own digest, so
+/// that a file with a known digest is not read.
 /// </summary>
 internal sealed class TreeHash : IDisposable
 {
     private const int MaxDepth = 512;
+    private const int ChunkSize = 256 * 1024,
+        MaxPending = 16 * 1024;
+
+    /// <summary>Separates these hashes from those of earlier versions, which contained the contents themselves.</summary>
+    private const int Version = -2;
+
+    /// <summary>Marks the end of a directory, and a capability. No length is negative.</summary>
+    private const int EndOfFolder = -1,
+        Capability = -3;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly byte[] _chunk = new byte[256 * 1024];
+    private readonly IncrementalHash _content = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
+    /// <summary>Collects small values, because each call of the hash function has a fixed cost.</summary>
+    private readonly ArrayBufferWriter<byte> _pending = new();
     private readonly CopySource _source;
     private readonly CancellationToken _cancellation;
 
@@ -35,6 +49,7 @@ internal sealed class TreeHash : IDisposable
 
         using var root = OpenRoot(source.Root);
         using var hash = new TreeHash(source, cancellation);
+        hash.AddNumber(Version);
         if (source.Downloaded)
         {
             hash.AddNumber(1); // archives are extracted from a context but not from a URL
@@ -55,19 +70,27 @@ internal sealed class TreeHash : IDisposable
             return "dir:" + hash.Finish();
         }
 
-        using var file = stat.Kind == S_IFREG ? OpenInRoot(root, path, O_NONBLOCK, out errno) ?? throw Failure("open", path, errno) : null;
         hash.AddHeader(Encoding.UTF8.GetBytes(source.Name), stat);
-        if (file is not null)
+        if (stat.Kind == S_IFREG)
         {
-            hash.AddContent(file, path);
+            using var file = OpenInRoot(root, path, O_NONBLOCK, out errno) ?? throw Failure("open", path, errno);
+            hash.AddBytes(source.Digests?.Find(stat) ?? hash.DigestOf(file, path));
         }
 
         return "file:" + hash.Finish();
     }
 
-    public void Dispose() => _hash.Dispose();
+    public void Dispose()
+    {
+        _hash.Dispose();
+        _content.Dispose();
+    }
 
-    private string Finish() => Convert.ToHexStringLower(_hash.GetHashAndReset());
+    private string Finish()
+    {
+        _hash.AppendData(_pending.WrittenSpan);
+        return Convert.ToHexStringLower(_hash.GetHashAndReset());
+    }
 
     private void AddFolder(SafeFileHandle folder, byte[] path, int depth)
     {
@@ -85,15 +108,24 @@ internal sealed class TreeHash : IDisposable
             }
         }
 
-        AddNumber(-1); // the end of the directory
+        AddNumber(EndOfFolder);
     }
 
     private void AddMember(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat, int depth)
     {
         _cancellation.ThrowIfCancellationRequested();
         AddHeader(name, stat);
+
+        // The files of a client's folder have no attributes.
+        if (stat.Kind == S_IFREG && _source.Digests?.Find(stat) is { } known)
+        {
+            AddBytes(known);
+            return;
+        }
+
         if (ExtendedAttributeCalls.GetAt(folder, name, "security.capability") is { } capability)
         {
+            AddNumber(Capability);
             AddBytes(capability);
         }
 
@@ -104,7 +136,7 @@ internal sealed class TreeHash : IDisposable
         else if (stat.Kind == S_IFREG)
         {
             using var file = OpenAt(folder, name, O_NONBLOCK, out var errno) ?? throw Failure("open", name, errno);
-            AddContent(file, name);
+            AddBytes(DigestOf(file, name));
         }
         else if (stat.Kind == S_IFDIR)
         {
@@ -125,25 +157,34 @@ internal sealed class TreeHash : IDisposable
         }
     }
 
-    private void AddContent(SafeFileHandle file, byte[] name)
+    private byte[] DigestOf(SafeFileHandle file, byte[] name)
     {
-        for (int read; (read = Read(file, _chunk, name)) > 0; )
+        var chunk = ArrayPool<byte>.Shared.Rent(ChunkSize);
+        for (int read; (read = Read(file, chunk, name)) > 0; )
         {
             _cancellation.ThrowIfCancellationRequested();
-            _hash.AppendData(_chunk, 0, read);
+            _content.AppendData(chunk, 0, read);
         }
+
+        ArrayPool<byte>.Shared.Return(chunk);
+        return _content.GetHashAndReset();
     }
 
     private void AddBytes(ReadOnlySpan<byte> bytes)
     {
         AddNumber(bytes.Length);
-        _hash.AppendData(bytes);
+        _pending.Write(bytes);
     }
 
     private void AddNumber(long number)
     {
-        Span<byte> bytes = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
-        _hash.AppendData(bytes);
+        if (_pending.WrittenCount >= MaxPending)
+        {
+            _hash.AppendData(_pending.WrittenSpan);
+            _pending.ResetWrittenCount();
+        }
+
+        BinaryPrimitives.WriteInt64BigEndian(_pending.GetSpan(sizeof(long)), number);
+        _pending.Advance(sizeof(long));
     }
 }

@@ -63,6 +63,9 @@ internal sealed record RunMount
             Mode = 0b111_000_000,
         };
 
+    /// <summary>A cache directory for the builder's own use, whose users take its lock when they need it.</summary>
+    public static RunMount Common { get; } = Exclusive with { Sharing = CacheSharing.Shared };
+
     public RunMountKind Kind { get; private set; }
 
     /// <summary>Empty for the working directory, or for the default path of secrets and SSH agents.</summary>
