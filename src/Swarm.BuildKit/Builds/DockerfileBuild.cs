@@ -31,7 +31,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
     {
         // The frontend images that Docker publishes are versions of the same language.
         var source = values.GetValueOrDefault("source", "");
-        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && source.Contains("docker/dockerfile", StringComparison.Ordinal)))
+        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && DockerfileSyntax.IsKnown(source)))
         {
             throw EngineException.NotImplemented(
                 $"unsupported frontend {frontend} {source}".TrimEnd() + ": only Dockerfiles are supported"
@@ -68,11 +68,16 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
             return DockerfileSubrequests.OfRequests();
         }
 
-        var text =
+        var (text, ignoreFile) =
             build.Address.Length > 0 && !options.HasOwnDockerfile
-                ? await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true))
-                : (await DefinitionAsync(job, options, session, cancellation)).Text!;
-        return DockerfileSubrequests.Of(options.Request, options.FileName, text, builder.Describe(build with { DockerfileText = text }));
+                ? (await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true)), "")
+                : await DefinitionAsync(job, options, session, cancellation);
+        if (build.Address.Length == 0)
+        {
+            build = build with { Ignored = await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) };
+        }
+
+        return DockerfileSubrequests.Of(options.Request, options.FileName, text!, builder.Describe(build with { DockerfileText = text }));
 
         async Task<string> ReadAsync(RemoteSource source)
         {
@@ -126,6 +131,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         build = build with
         {
             DockerfileText = dockerfile,
+            Ignored = isFolder ? await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) : IgnoreList.Empty,
             ContextFiles = isFolder ? new NamedContext(Local: LocalSourceOf(ContextFolder)) : null,
             Contexts = options.Contexts(inputs, LocalSourceOf),
         };
@@ -146,15 +152,25 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
                     async report =>
                     {
                         var folder = await FolderAsync(options, name, session, stopped);
-                        var rules = IgnoreList.Parse(
-                            (name == ContextFolder ? ignoreFile : null) ?? await folder.ReadAsync(IgnoreFile, stopped) ?? ""
-                        );
+                        var rules =
+                            name == ContextFolder && isFolder ? build.Ignored : await IgnoredAsync(options, name, null, session, stopped);
                         await folder.SendAsync(rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
                         return true;
                     }
                 )
             );
     }
+
+    /// <summary>Returns the ignored files of a folder of the client.</summary>
+    /// <param name="text">The Dockerfile's own ignore file, or <c>null</c> to read that of the folder.</param>
+    private async Task<IgnoreList> IgnoredAsync(
+        FrontendOptions options,
+        string name,
+        string? text,
+        string session,
+        CancellationToken cancellation
+    ) =>
+        IgnoreList.Parse(text ?? await (await FolderAsync(options, name, session, cancellation)).ReadAsync(IgnoreFile, cancellation) ?? "");
 
     /// <summary>Returns a folder of the client.</summary>
     /// <param name="session">The build's session, used unless the folder belongs to another one.</param>

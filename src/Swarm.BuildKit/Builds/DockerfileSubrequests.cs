@@ -8,13 +8,15 @@ using Swarm.Engine.Build.Checks;
 namespace Swarm.BuildKit.Builds;
 
 /// <summary>
-/// Answers BuildKit's subrequests about a Dockerfile (<c>docker build --check</c>, <c>--call=targets</c>) as JSON and as text.
+/// Answers BuildKit's subrequests about a Dockerfile (<c>docker build --check</c>, <c>--call=targets</c>,
+/// <c>--call=outline</c>) as JSON and as text.
 /// </summary>
 internal static class DockerfileSubrequests
 {
     public const string Describe = "frontend.subrequests.describe";
 
     public const string Checks = "frontend.lint",
+        Outline = "frontend.outline",
         Targets = "frontend.targets";
 
     private const string Version = "1.0.0";
@@ -24,6 +26,7 @@ internal static class DockerfileSubrequests
         IReadOnlyList<SubrequestInfo> requests =
         [
             new(Checks, Version, "Lint a Dockerfile"),
+            new(Outline, Version, "List all parameters current build target supports"),
             new(Targets, Version, "List all targets current build supports"),
             new(Describe, Version, "List available subrequest types"),
         ];
@@ -41,11 +44,16 @@ internal static class DockerfileSubrequests
     public static IReadOnlyDictionary<string, byte[]> Of(string request, string fileName, string text, DockerfileReport report) =>
         request switch
         {
+            _ when report.Failure is { Status: 501 } unsupported => throw unsupported,
+            Outline => OfOutline(OutlineResult.Of(report.Outline?.Invoke() ?? throw report.Failure!, text)),
             Checks => OfChecks(fileName, text, report),
             Targets when report is { Targets: [], Failure: { } failure } => throw failure,
             Targets => OfTargets(text, report.Targets),
-            _ => throw EngineException.NotImplemented($"unsupported subrequest {request}: use {Checks} or {Targets}"),
+            _ => throw EngineException.NotImplemented($"unsupported subrequest {request}: use {Checks}, {Outline} or {Targets}"),
         };
+
+    private static Dictionary<string, byte[]> OfOutline(OutlineResult outline) =>
+        Result(outline, OutlineJson.Default.OutlineResult, outline.ToText());
 
     private static Dictionary<string, byte[]> OfChecks(string fileName, string text, DockerfileReport report)
     {
@@ -102,7 +110,7 @@ internal static class DockerfileSubrequests
         );
     }
 
-    private static SourceLocation Location(int first, int last) =>
+    public static SourceLocation Location(int first, int last) =>
         new(first == 0 ? [] : [new SourceRange(new SourcePosition(first), new SourcePosition(last))]);
 
     private static Dictionary<string, byte[]> Result<T>(T value, JsonTypeInfo<T> type, string text) =>

@@ -20,7 +20,7 @@ internal sealed class BuildFlags(FlagSet flags)
     public Flag<IReadOnlyList<string>> CacheTo { get; } = flags.List("cache-to", null, "Accepted for compatibility", "strings");
 
     public Flag<string> Call { get; } =
-        flags.Text("call", null, "What to do with the Dockerfile: build, check or targets; as JSON with ,format=json", "build");
+        flags.Text("call", null, "What to do with the Dockerfile: build, check, outline or targets; as JSON with ,format=json", "build");
 
     public Flag<string> CgroupParent { get; } = flags.Text("cgroup-parent", null, "Parent control group of the steps");
     public Flag<bool> Check { get; } = flags.Switch("check", null, "Check the Dockerfile without building it (short for --call=check)");

@@ -20,9 +20,9 @@ internal sealed record DockerfileCall(string Request, bool IsJson)
             "build" or "" => null,
             "check" or "lint" => new DockerfileCall(DockerfileSubrequests.Checks, format == "json"),
             "targets" => new DockerfileCall(DockerfileSubrequests.Targets, format == "json"),
-            "outline" => new DockerfileCall("frontend.outline", format == "json"),
+            "outline" => new DockerfileCall(DockerfileSubrequests.Outline, format == "json"),
             "subrequests.describe" => new DockerfileCall(DockerfileSubrequests.Describe, format == "json"),
-            var other => throw new CommandException($"invalid call \"{other}\": use build, check or targets"),
+            var other => throw new CommandException($"invalid call \"{other}\": use build, check, outline or targets"),
         };
     }
 

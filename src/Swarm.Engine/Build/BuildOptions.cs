@@ -17,6 +17,9 @@ public sealed record BuildOptions
     /// <summary>A context that is fetched on first use; <c>null</c> if the context is sent with the request.</summary>
     public NamedContext? ContextFiles { get; init; }
 
+    /// <summary>The .dockerignore of a client's folder, for the checks of the Dockerfile.</summary>
+    public Dockerfiles.IgnoreList Ignored { get; init; } = Dockerfiles.IgnoreList.Empty;
+
     /// <summary>Remote context: a git repository, an archive or a Dockerfile. Empty if the context is sent with the request.</summary>
     public string Address { get; init; } = "";
 

@@ -94,7 +94,15 @@ internal sealed class BuildRun : IDisposable
     /// <exception cref="EngineException">400: there are warnings, and they are configured as errors.</exception>
     private async Task CheckAsync(IBuildSession session, IReadOnlyCollection<int> wanted)
     {
-        var checks = new DockerfileChecks(File, _stages, Options.Arguments, Options.Contexts.ContainsKey, Globals, Builder.ConfigOf);
+        var checks = new DockerfileChecks(
+            File,
+            _stages,
+            Options.Arguments,
+            Options.Contexts.ContainsKey,
+            Globals,
+            Builder.ConfigOf,
+            Options.Ignored
+        );
         checks.Run(wanted); // syntax errors are reported by the build itself
         foreach (var warning in checks.Found)
         {

@@ -91,7 +91,7 @@ public sealed partial class ImageBuilder
                     () => BuildContext.Unpack(context, NewFolder(), options.Dockerfile, options.DockerfileText, cancellation),
                     cancellation
                 );
-        var dockerfile = DockerfileReader.Read(files.Dockerfile);
+        var dockerfile = Read(files.Dockerfile, options);
         var stages = Stages.Of(dockerfile, options.Target, options.Labels);
         using var build = new BuildRun(this, options, files, dockerfile, stages, MaxConcurrentSteps);
         var id = await build.RunAsync(emit, cancellation);
@@ -111,12 +111,23 @@ public sealed partial class ImageBuilder
     {
         try
         {
-            var file = DockerfileReader.Read(options.DockerfileText!);
+            var file = Read(options.DockerfileText!, options);
             var stages = Stages.Of(file, options.Target, options.Labels);
             var globals = GlobalArguments.Of(stages, options, file.Escape);
-            var checks = new DockerfileChecks(file, stages, options.Arguments, options.Contexts.ContainsKey, globals, ConfigOf);
+            var checks = new DockerfileChecks(
+                file,
+                stages,
+                options.Arguments,
+                options.Contexts.ContainsKey,
+                globals,
+                ConfigOf,
+                options.Ignored
+            );
             var failure = checks.Run([.. stages.List.Select(stage => stage.Index)]) ?? checks.Violation;
-            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure);
+            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure)
+            {
+                Outline = () => new OutlineReader(file, stages, options.Arguments, globals, ConfigOf).Read(),
+            };
         }
         catch (EngineException e)
         {
@@ -187,6 +198,17 @@ public sealed partial class ImageBuilder
         {
             throw new EngineException(400, $"invalid configuration of image {image.Id}: {e.Message}", e);
         }
+    }
+
+    /// <summary>Parses a Dockerfile. For the classic builder, its syntax line is a comment.</summary>
+    private static Dockerfile Read(string text, BuildOptions options)
+    {
+        if (options.Session is not null)
+        {
+            DockerfileSyntax.Check(text, options.Arguments);
+        }
+
+        return DockerfileReader.Read(text);
     }
 
     private static ImageReference Tag(string text)

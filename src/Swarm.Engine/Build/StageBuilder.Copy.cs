@@ -40,13 +40,19 @@ internal sealed partial class StageBuilder
     {
         var name = instruction.Name;
         var flags = InstructionFlags.Read(instruction, ["chown", "chmod", "link", "exclude", .. name == "COPY" ? CopyOnly : AddOnly]);
-        var words = Words.JsonOrSplit(instruction, _build.File.Escape).ConvertAll(_editor.Expand);
+        var written = Words.Json(instruction.Arguments) ?? HereDocumentWords.Split(instruction.Arguments, _build.File.Escape);
+        var words = written.ConvertAll(word => DocumentOf(word) is null ? _editor.Expand(word) : word);
         if (words.Count < 2)
         {
             throw DockerfileReader.ErrorAt(
                 instruction.Line,
                 $"{name} requires at least two arguments, but only one was provided. Destination could not be determined."
             );
+        }
+
+        if (DocumentOf(words[^1]) is not null)
+        {
+            throw DockerfileReader.ErrorAt(instruction.Line, $"{name} cannot accept a heredoc as a destination");
         }
 
         var chown = _editor.Expand(flags.GetValueOrDefault("chown", ""));
@@ -103,9 +109,7 @@ internal sealed partial class StageBuilder
         );
 
         HereDocument? DocumentOf(string word) =>
-            instruction.Documents.FirstOrDefault(document =>
-                word.TrimStart('<', '-') == document.Name && word.StartsWith("<<", StringComparison.Ordinal)
-            );
+            HereDocumentWords.Parse(word) is { } opening ? instruction.Documents.LastOrDefault(one => one.Name == opening.Name) : null;
 
         void Copy(string root)
         {

@@ -87,12 +87,7 @@ internal sealed partial class StageBuilder
 
     private async Task SecretAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
     {
-        var id = mount.Id.Length > 0 ? mount.Id : Path.GetFileName(mount.Target.Length > 0 ? mount.Target : mount.Source);
-        if (id.Length == 0)
-        {
-            throw EngineException.BadRequest("one of source, target required");
-        }
-
+        var id = mount.SecretId();
         if ((_build.Options.Session is { } session ? await session.SecretAsync(id, cancellation) : null) is not { } content)
         {
             if (mount.Required)
@@ -118,7 +113,7 @@ internal sealed partial class StageBuilder
 
     private async Task ForwardAgentAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
     {
-        var id = mount.Id.Length > 0 ? mount.Id : "default";
+        var id = mount.AgentId();
         if (_build.Options.Session is not { } session || !await session.HasAgentAsync(id, cancellation))
         {
             if (mount.Required)

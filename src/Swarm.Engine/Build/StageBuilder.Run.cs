@@ -23,9 +23,15 @@ internal sealed partial class StageBuilder
         ConfigEditor.Required(instruction);
         var wanted = InstructionFlags.All(instruction, "mount").Select(text => RunMount.Parse(text, _editor.Expand)).ToList();
         using var mounts = new StepMounts();
-        var command = CommandOf(instruction);
+        var command = CommandOf(instruction, out var script);
         var shown = _editor.Arguments.NotOverriddenBy(_editor.Config.Env ?? [], visibleOnly: true);
         var createdBy = string.Join(' ', shown.Count > 0 ? [$"|{shown.Count}", .. shown, .. command] : command);
+        if (script is not null)
+        {
+            mounts.Files.Add(script);
+            createdBy += "\n" + Encoding.UTF8.GetString(script.Content);
+        }
+
         if (wanted.Count > 0)
         {
             createdBy += $" # {string.Join(' ', instruction.Flags)} {await BindAsync(wanted, mounts, cancellation)}";
@@ -135,15 +141,17 @@ internal sealed partial class StageBuilder
         await _output.WriteTextAsync(isError ? $"\u001b[91m{text}\u001b[0m" : text, cancellation);
     }
 
-    private IReadOnlyList<string> CommandOf(Instruction instruction)
+    /// <param name="script">The file that the command runs; <c>null</c> if it needs none.</param>
+    private IReadOnlyList<string> CommandOf(Instruction instruction, out StepFile? script)
     {
+        script = null;
         if (instruction.Documents is not [var first, ..])
         {
             return _editor.ShellOrExec(instruction.Arguments);
         }
 
         // A single here-document without a command is the script itself. Everything else is left to the shell.
-        var only = instruction.Documents.Count == 1 && Words.Split(instruction.Arguments, _build.File.Escape).Count == 1;
+        var only = instruction.Documents.Count == 1 && HereDocumentWords.Split(instruction.Arguments, _build.File.Escape).Count == 1;
         if (!only)
         {
             var text = new StringBuilder(instruction.Arguments);
@@ -155,15 +163,14 @@ internal sealed partial class StageBuilder
             return [.. _editor.Shell, text.ToString()];
         }
 
-        return first.Content.StartsWith("#!", StringComparison.Ordinal)
-            ? [.. _editor.Shell, Script(first)]
-            : [.. _editor.Shell, first.Content];
-    }
+        if (!first.Content.StartsWith("#!", StringComparison.Ordinal))
+        {
+            return [.. _editor.Shell, first.Content];
+        }
 
-    private static string Script(HereDocument document)
-    {
-        var end = "SWARM_" + Registry.Digest.Of(Encoding.UTF8.GetBytes(document.Content)).Hex;
-        var path = $"{ScriptFolder}/{document.Name.Replace('/', '_')}";
-        return $"mkdir -p {ScriptFolder} && cat > {path} <<'{end}' && chmod 755 {path} && exec {path}\n{document.Content}{end}\n";
+        // The name must be a single word for any shell.
+        var name = string.Concat(first.Name.Select((c, at) => char.IsAsciiLetterOrDigit(c) || c == '-' || (c == '.' && at > 0) ? c : '_'));
+        script = new StepFile($"{ScriptFolder}/{name}", Encoding.UTF8.GetBytes(first.Content), Uid: 0, Gid: 0, Mode: 0b111_101_101);
+        return [.. _editor.Shell, script.Path];
     }
 }

@@ -51,6 +51,34 @@ public sealed class BuildClientTests(BuildDaemon builder) : IClassFixture<BuildD
         Assert.Equal(3, (await OkAsync(build)).Error.Split("CACHED").Length - 1);
     }
 
+    [Fact]
+    public async Task Script_runs_for_any_user_and_its_outputs_keep_their_special_bits()
+    {
+        Write(
+            "Dockerfile",
+            """
+            FROM box AS made
+            # WHO is the user
+            ARG WHO=7
+            USER $WHO
+            WORKDIR /out
+            RUN --mount=type=secret,id=key <<EOF
+            #!/bin/sh
+            busybox id -u >su && busybox chmod 4755 su && busybox mkdir -m 1777 tmp
+            EOF
+            FROM scratch
+            COPY --from=made /out /
+            """
+        );
+        var output = Path.Combine(_folder, "output");
+        await OkAsync("--output", output, Context);
+        Assert.Equal("7\n4755\n1777", (await ShellAsync($"cd {output}; cat su; stat -c %a su tmp")).Output.Trim());
+        Assert.Equal(
+            "BUILD ARG   VALUE   DESCRIPTION\nWHO         7       is the user\n\nSECRET   REQUIRED\nkey",
+            (await OkAsync("--call=outline", Context)).Output.Trim()
+        );
+    }
+
     /// <summary>The classic builder loses the first file, and its user cannot create the second.</summary>
     [Fact]
     public async Task Steps_can_write_below_volumes_and_into_a_user_s_working_directory()

@@ -178,6 +178,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         Assert.Contains("JSONArgsRecommended", check.Output, StringComparison.Ordinal);
         Assert.Contains("   3 | >>> CMD exit 1", check.Output, StringComparison.Ordinal);
         Assert.Matches("made \\(default\\) +is what this makes", (await OkAsync("build", "--call=targets", Context)).Output);
+        Assert.Matches("TARGET: +made\nDESCRIPTION: is what this makes", (await OkAsync("build", "--call=outline", Context)).Output);
         Assert.Contains("1 warning found", (await OkAsync("build", "--progress=plain", Context)).Error, StringComparison.Ordinal);
     }
 

@@ -262,6 +262,7 @@ internal sealed class BuildFixture : IDisposable, IBuildContainers
             {
                 var content = fixture.Images.Folder[Guid.NewGuid().ToString("N")];
                 System.IO.File.WriteAllBytes(content, file.Content);
+                System.IO.File.SetUnixFileMode(content, (UnixFileMode)file.Mode);
                 commands.Append(
                     $"mkdir -p $(dirname {root}{file.Path}); touch {root}{file.Path}; mount --bind {content} {root}{file.Path}\n"
                 );

@@ -50,6 +50,21 @@ public sealed partial record CheckRule(string Name, string Description)
                 "IP address and host-port mapping should not be used in EXPOSE instruction. This will become an error in a future release"
             );
 
+    internal static readonly CheckRule CopyIgnoredFile =
+            new(nameof(CopyIgnoredFile), "Attempting to Copy file that is excluded by .dockerignore") { IsExperimental = true },
+        InvalidDefinitionDescription =
+            new(
+                nameof(InvalidDefinitionDescription),
+                "Comment for build stage or argument should follow the format: `# <arg/stage name> <description>`. If this is not "
+                    + "intended to be a description comment, add an empty line or comment between the instruction and the comment."
+            )
+            {
+                IsExperimental = true,
+            };
+
+    /// <summary>The rule applies only where `# check=experimental=` names it.</summary>
+    public bool IsExperimental { get; private init; }
+
     /// <summary>Documentation of the rule.</summary>
     public string Url => $"https://docs.docker.com/go/dockerfile/rule/{NewWord().Replace(Name, "-").ToLowerInvariant()}/";
 

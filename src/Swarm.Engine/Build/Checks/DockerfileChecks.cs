@@ -9,13 +9,15 @@ namespace Swarm.Engine.Build.Checks;
 /// <param name="isContext">Returns whether a named context of the client replaces the image.</param>
 /// <param name="globals">Values of predefined platform arguments and of the ARGs before the first FROM.</param>
 /// <param name="imageOf">Returns the configuration of a local image; <c>null</c> if it is not available.</param>
+/// <param name="ignored">The .dockerignore of the context.</param>
 internal sealed class DockerfileChecks(
     Dockerfile file,
     Stages stages,
     IReadOnlyDictionary<string, string?> arguments,
     Func<string, bool> isContext,
     IReadOnlyDictionary<string, string?> globals,
-    Func<string, ContainerConfig?> imageOf
+    Func<string, ContainerConfig?> imageOf,
+    IgnoreList ignored
 )
 {
     private const string OptionsArgument = "BUILDKIT_DOCKERFILE_CHECK";
@@ -24,8 +26,11 @@ internal sealed class DockerfileChecks(
 
     private readonly CheckOptions _options = CheckOptions.Parse(arguments.GetValueOrDefault(OptionsArgument) ?? file.Checks);
     private readonly List<BuildWarning> _found = [];
+    private readonly ILookup<int, string> _comments = file
+        .Instructions.SelectMany(instruction => instruction.Comment, (instruction, text) => (instruction.Line, Text: text))
+        .ToLookup(comment => comment.Line, comment => comment.Text);
 
-    public IReadOnlyList<BuildWarning> Found => _found.FindAll(warning => !_options.Skips(warning.Rule));
+    public IReadOnlyList<BuildWarning> Found => _found.FindAll(warning => _options.Applies(warning.Rule, [.. _comments[warning.Line]]));
 
     /// <summary>The error if warnings are configured to fail the build; <c>null</c> otherwise.</summary>
     public EngineException? Violation =>
@@ -45,6 +50,11 @@ internal sealed class DockerfileChecks(
         }
 
         CheckCasing();
+        foreach (var instruction in file.Instructions.Where(instruction => instruction.Name == "ARG"))
+        {
+            CheckDescription(instruction, Words.Split(instruction.Arguments, file.Escape).ConvertAll(word => word.Split('=', 2)[0]));
+        }
+
         var names = new HashSet<string>();
         var checks = new List<StageChecks>();
         try
@@ -63,6 +73,9 @@ internal sealed class DockerfileChecks(
                         isContext(name) ? null : imageOf(name),
                         wanted.Contains(stage.Index) ? _found : []
                     )
+                    {
+                        Ignored = ignored,
+                    }
                 );
                 checks[^1].Run(stage);
             }
@@ -126,8 +139,23 @@ internal sealed class DockerfileChecks(
             Add(CheckRule.DuplicateStageName, $"Duplicate stage name \"{stage.Name}\", stage names should be unique", stage.From);
         }
 
+        CheckDescription(stage.From, stage.Name.Length > 0 ? [stage.Name] : []);
         CheckBase(stage);
         CheckPlatform(stage);
+    }
+
+    /// <param name="names">The stage or the arguments that the instruction defines.</param>
+    private void CheckDescription(Instruction instruction, List<string> names)
+    {
+        var comment = instruction.Comment.LastOrDefault(line => !CheckOptions.IsComment(line));
+        if (comment is not null && names.Count > 0 && !names.Contains(comment.Split(' ')[0]))
+        {
+            Add(
+                CheckRule.InvalidDefinitionDescription,
+                $"Comment for {instruction.Name} should follow the format: `# {(names is [var only] ? only : "<arg_key>")} <description>`",
+                instruction
+            );
+        }
     }
 
     private void CheckBase(Stage stage)

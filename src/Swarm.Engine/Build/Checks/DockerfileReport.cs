@@ -6,6 +6,10 @@ namespace Swarm.Engine.Build.Checks;
 /// <param name="Failure">The error that prevents a build; <c>null</c> if there is none.</param>
 public sealed record DockerfileReport(IReadOnlyList<BuildTarget> Targets, IReadOnlyList<BuildWarning> Warnings, EngineException? Failure)
 {
+    /// <summary>Reads the parameters of the target; <c>null</c> if the file cannot be parsed.</summary>
+    /// <exception cref="EngineException">400: an instruction that the target needs is malformed.</exception>
+    public Func<BuildOutline>? Outline { get; init; }
+
     /// <summary>Line of the syntax error, starting at 1; 0 if it has no line.</summary>
     public int FailedLine => Failure?.InnerException is LineError { Line: var line } ? line : 0;
 }
@@ -19,12 +23,7 @@ public sealed record BuildTarget(string Name, string Description, string Base, s
     internal static BuildTarget Of(Stage stage) =>
         new(
             stage.Name,
-            stage.Name.Length == 0
-                ? ""
-                : stage
-                    .From.Comment.FirstOrDefault(line => line.StartsWith(stage.Name + " ", StringComparison.OrdinalIgnoreCase))
-                    ?[(stage.Name.Length + 1)..].Trim()
-                    ?? "",
+            stage.Name.Length == 0 ? "" : stage.From.DescriptionOf(stage.Name, StringComparison.OrdinalIgnoreCase),
             stage.Base,
             stage.Platform,
             stage.From.Line

@@ -39,6 +39,9 @@ internal sealed partial class StageChecks(
     private readonly bool _knowsBase = parent?._knowsBase ?? image is not null;
     private bool _hasWorkdir = parent?._hasWorkdir ?? false;
 
+    /// <summary>The .dockerignore of the context.</summary>
+    public required IgnoreList Ignored { get; init; }
+
     /// <exception cref="EngineException">400: an instruction is malformed.</exception>
     public void Run(Stage stage)
     {
@@ -100,6 +103,9 @@ internal sealed partial class StageChecks(
                 }
 
                 break;
+            case "ADD" or "COPY" when !InstructionFlags.All(instruction, "from").Any():
+                CheckSources(instruction);
+                break;
             case "HEALTHCHECK":
                 CheckRepeated(instruction);
                 break;
@@ -122,6 +128,31 @@ internal sealed partial class StageChecks(
             case "EXPOSE":
                 Words.Split(_editor.Expand(instruction.Arguments), file.Escape).ForEach(port => CheckPort(port, instruction));
                 break;
+        }
+    }
+
+    /// <summary>Warns about ignored sources. With a pattern that re-includes files, an ignored folder may still have some.</summary>
+    private void CheckSources(Instruction instruction)
+    {
+        if (Ignored.IsEmpty || Ignored.Lines.Any(line => line.StartsWith('!')))
+        {
+            return;
+        }
+
+        var words = Words.Json(instruction.Arguments) ?? HereDocumentWords.Split(instruction.Arguments, file.Escape);
+        foreach (var source in words.SkipLast(1).Where(word => HereDocumentWords.Parse(word) is null).Select(_editor.Expand))
+        {
+            var path = InstructionPath.Resolve("/", source)[1..];
+            var isIgnored = path.Length > 0 ? Ignored.Excludes(path) : Ignored.Lines.Any(line => line is "*" or "**" or "**/*");
+            if (isIgnored && !source.Contains(':'))
+            {
+                Add(
+                    CheckRule.CopyIgnoredFile,
+                    $"Attempting to {(instruction.Name == "ADD" ? "Add" : "Copy")} file \"{(path.Length > 0 ? path : ".")}\" that is "
+                        + "excluded by .dockerignore",
+                    instruction
+                );
+            }
         }
     }
 
@@ -157,7 +188,7 @@ internal sealed partial class StageChecks(
             var name in words
                 .Take(isLegacy ? 1 : words.Count)
                 .Select(word => word.Split('=', 2)[0])
-                .Where(name => instruction.Name != "LABEL" && Secret().IsMatch(name) && !Public().IsMatch(name))
+                .Where(name => instruction.Name != "LABEL" && Secret().IsMatch(name) && !Harmless().IsMatch(name))
         )
         {
             Add(
@@ -187,9 +218,9 @@ internal sealed partial class StageChecks(
 
     private void Add(CheckRule rule, string detail, Instruction at) => found.Add(new BuildWarning(rule, detail, at.Line, at.LastLine));
 
-    [GeneratedRegex("(?:_|^)(?:apikey|auth|credentials?|key|password|pword|passwd|secret|token)(?:_|$)", RegexOptions.IgnoreCase)]
+    [GeneratedRegex("(?:_|^)(?:apikey|auth|credentials?|key|password|pword|passwd|psw|secret|token)(?:_|$)", RegexOptions.IgnoreCase)]
     private static partial Regex Secret();
 
-    [GeneratedRegex("(?:_|^)public(?:_|$)", RegexOptions.IgnoreCase)]
-    private static partial Regex Public();
+    [GeneratedRegex("(?:_|^)(?:public|file|version)(?:_|$)", RegexOptions.IgnoreCase)]
+    private static partial Regex Harmless();
 }

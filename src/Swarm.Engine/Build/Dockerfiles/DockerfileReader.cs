@@ -15,6 +15,9 @@ internal sealed partial class DockerfileReader
     /// <summary>The format has no limit, but an image with this many history entries could not be used for containers.</summary>
     private const int MaxInstructions = 10_000;
 
+    /// <summary>Each of these costs a search to the end of the file.</summary>
+    private const int MaxUnterminated = 1000;
+
     private static readonly HashSet<string> Known =
     [
         "ADD",
@@ -45,6 +48,7 @@ internal sealed partial class DockerfileReader
     private char _escape = '\\';
     private string _checks = "";
     private int _at;
+    private int _unterminated;
 
     private DockerfileReader(string text) => _lines = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n');
 
@@ -113,7 +117,7 @@ internal sealed partial class DockerfileReader
         _comment.Clear();
         for (; _at < _lines.Length && IsBlankOrComment(_lines[_at]); _at++)
         {
-            if (_lines[_at].AsSpan().Trim().IsEmpty)
+            if (_lines[_at].AsSpan().Trim() is "" or "#")
             {
                 _comment.Clear();
             }
@@ -188,33 +192,25 @@ internal sealed partial class DockerfileReader
             return documents;
         }
 
-        foreach (var word in Words.Split(arguments, _escape))
+        foreach (var opening in HereDocumentWords.Split(arguments, _escape).Select(HereDocumentWords.Parse).OfType<HereDocumentOpening>())
         {
-            if (Here().Match(word) is not { Success: true } match)
+            var end = Array.FindIndex(_lines, _at, line => Strip(line) == opening.Name);
+            if (end >= 0)
             {
-                continue;
+                var content = string.Concat(_lines[_at..end].Select(line => Strip(line) + "\n"));
+                documents.Add(new HereDocument(opening.Name, content, opening.IsLiteral));
+                _at = end + 1;
+            }
+            else if (opening.IsCertain)
+            {
+                throw ErrorAt(start, "unterminated heredoc");
+            }
+            else if (++_unterminated > MaxUnterminated)
+            {
+                throw ErrorAt(start, $"more than {MaxUnterminated} << operators open no heredoc");
             }
 
-            var (chomp, name) = (match.Groups[1].Length > 0, match.Groups[3].Value);
-            var content = new StringBuilder();
-            while (true)
-            {
-                if (_at >= _lines.Length)
-                {
-                    throw ErrorAt(start, "unterminated heredoc");
-                }
-
-                var line = chomp ? _lines[_at].TrimStart('\t') : _lines[_at];
-                _at++;
-                if (line == name)
-                {
-                    break;
-                }
-
-                content.Append(line).Append('\n');
-            }
-
-            documents.Add(new HereDocument(name, content.ToString(), match.Groups[2].Length > 0));
+            string Strip(string line) => opening.StripsTabs ? line.TrimStart('\t') : line;
         }
 
         return documents;
@@ -244,7 +240,4 @@ internal sealed partial class DockerfileReader
 
     [GeneratedRegex(@"^\s*#\s*([a-zA-Z][a-zA-Z0-9]*)\s*=\s*(.+?)\s*$")]
     private static partial Regex Directive();
-
-    [GeneratedRegex(@"^\d*<<(-?)([""']?)([a-zA-Z0-9_./-]+)\2$")]
-    private static partial Regex Here();
 }

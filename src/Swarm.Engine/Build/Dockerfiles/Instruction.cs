@@ -19,6 +19,10 @@ internal sealed record Instruction(
 {
     /// <summary>Comment lines directly above the instruction, without the leading "#".</summary>
     public IReadOnlyList<string> Comment { get; init; } = [];
+
+    /// <summary>Returns the text of the comment `# NAME DESCRIPTION` about a stage or an argument; empty if there is none.</summary>
+    public string DescriptionOf(string name, StringComparison comparison) =>
+        Comment.FirstOrDefault(line => line.StartsWith(name + " ", comparison))?[(name.Length + 1)..].Trim() ?? "";
 }
 
 /// <param name="Literal">The delimiter was quoted, so the content is not expanded.</param>

@@ -97,6 +97,16 @@ internal sealed record RunMount
 
     public uint Gid { get; private set; }
 
+    /// <summary>Returns the name by which the client knows a secret.</summary>
+    /// <exception cref="EngineException">400: the option names no secret.</exception>
+    public string SecretId() =>
+        (Id.Length > 0 ? Id : Path.GetFileName(Target.Length > 0 ? Target : Source)) is { Length: > 0 } id
+            ? id
+            : throw EngineException.BadRequest("one of source, target required");
+
+    /// <summary>Returns the name by which the client knows an SSH agent.</summary>
+    public string AgentId() => Id.Length > 0 ? Id : "default";
+
     /// <exception cref="EngineException">400: malformed option.</exception>
     public static RunMount Parse(string text, Func<string, string> expand)
     {
