@@ -28,7 +28,7 @@ internal sealed partial class StageBuilder
             sources.Append('\n').Append(await IdentifyAsync(origin, source, cancellation));
             if (origin.Context is { IsClientFolder: true })
             {
-                // The runtime creates mount points even in a read-only mount, and other builds must not see them.
+                // Other builds must not see what the step writes, nor the mount points that a runtime may create.
                 bound = Within(mounts.Hold(BuildRoot.Over(Builder.Local.Rootfs, origin.Path)).Path, source);
             }
             else if (origin.Root is null && mount.Writable)
@@ -42,7 +42,38 @@ internal sealed partial class StageBuilder
             mounts.Bind(bound, TargetOf(mount), mount.Writable);
         }
 
+        foreach (var mount in wanted.Where(mount => mount is { Kind: RunMountKind.Cache, From.Length: > 0 }))
+        {
+            sources.Append('\n').Append((mounts.Seeds[mount] = await SeedAsync(mount, mounts, cancellation)).Identity);
+        }
+
         return Digest.Of(Encoding.UTF8.GetBytes(sources.ToString())).Hex;
+    }
+
+    /// <exception cref="EngineException">400: the source is not a directory.</exception>
+    private async Task<CacheSeed> SeedAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
+    {
+        var origin = mounts.Hold(await OriginAsync(mount.From, cancellation));
+        var source = InstructionPath.Resolve("/", mount.Source)[1..];
+        var folder = Within(origin.Path, source);
+        return Directory.Exists(folder)
+            ? new CacheSeed(folder, await IdentifyAsync(origin, source, cancellation) ?? "scratch", KeepsOwner: origin.Root is not null)
+            : throw EngineException.BadRequest($"the source \"/{source}\" of a cache mount is not a directory");
+    }
+
+    private Task<CacheDirectories.CacheLease> TakeCacheAsync(RunMount mount, CacheSeed? seed, CancellationToken cancellation)
+    {
+        var id = mount.Id.Length > 0 ? mount.Id : TargetOf(mount);
+        return seed is null
+            ? Builder.Caches.TakeAsync(mount, id, cancellation)
+            : Builder.Caches.TakeAsync(mount, $"{id} from {seed.Identity}", cancellation, () => Task.Run(Prepare, cancellation));
+
+        string Prepare()
+        {
+            var folder = Builder.NewFolder();
+            seed.CopyTo(folder, mount, Builder.Local.Layers.Ids, cancellation);
+            return folder;
+        }
     }
 
     /// <summary>Returns a text that changes with the files at a path.</summary>
@@ -62,7 +93,7 @@ internal sealed partial class StageBuilder
             switch (mount.Kind)
             {
                 case RunMountKind.Cache:
-                    var cache = await Builder.Caches.TakeAsync(mount, mount.Id.Length > 0 ? mount.Id : TargetOf(mount), cancellation);
+                    var cache = await TakeCacheAsync(mount, mounts.Seeds.GetValueOrDefault(mount), cancellation);
                     mounts.Bind(mounts.Hold(cache).Path, TargetOf(mount), mount.Writable);
                     break;
                 case RunMountKind.Tmpfs:

@@ -80,11 +80,16 @@ public sealed class CacheDirectories
     }
 
     /// <summary>Opens the directory of a mount until the result is disposed. Creates it if it does not exist.</summary>
-    internal async Task<CacheLease> TakeAsync(RunMount mount, string id, CancellationToken cancellation)
+    /// <param name="prepare">
+    /// Makes the first content of a new directory, on the same file system, and returns its path. It is moved or deleted.
+    /// <c>null</c> starts with an empty directory.
+    /// </param>
+    internal async Task<CacheLease> TakeAsync(RunMount mount, string id, CancellationToken cancellation, Func<Task<string>>? prepare = null)
     {
         for (var copy = 0; ; copy++)
         {
-            var lease = Open(mount, copy == 0 ? id : $"{id}#{copy}");
+            var name = copy == 0 ? id : $"{id}#{copy}";
+            var lease = prepare is null ? Open(name, data => CreateEmpty(mount, data))! : await OpenPreparedAsync(name, prepare);
             var isTaken = false;
             try
             {
@@ -106,7 +111,42 @@ public sealed class CacheDirectories
         }
     }
 
-    private CacheLease Open(RunMount mount, string id)
+    /// <summary>Prepares the content outside the lock, because that may take long. If two steps do so, the first one wins.</summary>
+    private async Task<CacheLease> OpenPreparedAsync(string id, Func<Task<string>> prepare)
+    {
+        if (Open(id, create: null) is { } existing)
+        {
+            return existing;
+        }
+
+        var prepared = await prepare();
+        try
+        {
+            return Open(id, data => Directory.Move(prepared, data))!;
+        }
+        finally
+        {
+            Tree.Delete(prepared);
+        }
+    }
+
+    /// <summary>Creates a directory under a temporary name, so that it becomes visible only when it is complete.</summary>
+    private void CreateEmpty(RunMount mount, string data)
+    {
+        var made = data + ".tmp";
+        Directory.CreateDirectory(made);
+        var (uid, gid) = _ids.ToHost(mount.Uid, mount.Gid);
+        using (var handle = DirectoryCalls.OpenRoot(made))
+        {
+            FileCalls.ChangeOwner(handle, uid, gid, "/"u8);
+            FileCalls.ChangeMode(handle, mount.Mode, "/"u8);
+        }
+
+        Directory.Move(made, data);
+    }
+
+    /// <param name="create">Creates a missing directory at a path; <c>null</c> to return <c>null</c> instead.</param>
+    private CacheLease? Open(string id, Action<string>? create)
     {
         var folder = Path.Combine(_root, Digest.Of(Encoding.UTF8.GetBytes(id)).Hex);
         var data = Path.Combine(folder, Data);
@@ -114,17 +154,13 @@ public sealed class CacheDirectories
         {
             if (!Directory.Exists(data))
             {
-                // Create it under a temporary name, so that it becomes visible only when it is complete.
-                var made = data + ".tmp";
-                Directory.CreateDirectory(made);
-                var (uid, gid) = _ids.ToHost(mount.Uid, mount.Gid);
-                using (var handle = DirectoryCalls.OpenRoot(made))
+                if (create is null)
                 {
-                    FileCalls.ChangeOwner(handle, uid, gid, "/"u8);
-                    FileCalls.ChangeMode(handle, mount.Mode, "/"u8);
+                    return null;
                 }
 
-                Directory.Move(made, data);
+                Directory.CreateDirectory(folder);
+                create(data);
             }
 
             // The modification time of this file is the time of the last use.

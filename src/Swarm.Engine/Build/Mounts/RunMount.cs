@@ -50,8 +50,9 @@ internal sealed record RunMount
         "gid",
     ];
 
-    private const int DefaultFolderMode = 0b111_101_101,
-        DefaultSecretMode = 0b100_000_000,
+    public const int DefaultFolderMode = 0b111_101_101;
+
+    private const int DefaultSecretMode = 0b100_000_000,
         DefaultSocketMode = 0b110_000_000;
 
     /// <summary>A cache directory for the builder's own use, locked by one user at a time.</summary>
@@ -73,7 +74,7 @@ internal sealed record RunMount
 
     public string Source { get; private set; } = "";
 
-    /// <summary>A stage or an image; empty for the context.</summary>
+    /// <summary>A stage, an image or a named context; empty for the context, or for a cache that starts empty.</summary>
     public string From { get; private set; } = "";
 
     /// <summary>Empty for the target's path, or for the SSH agent "default".</summary>

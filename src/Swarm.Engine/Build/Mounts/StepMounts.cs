@@ -11,6 +11,9 @@ internal sealed class StepMounts : IDisposable
 
     public List<StepFile> Files { get; } = [];
 
+    /// <summary>The first content of the cache mounts that have one.</summary>
+    public Dictionary<RunMount, CacheSeed> Seeds { get; } = [];
+
     /// <summary>Variables as NAME=value.</summary>
     public List<string> Environment { get; } = [];
 
