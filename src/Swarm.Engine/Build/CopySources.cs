@@ -113,14 +113,8 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
                     Commit = rules.Checksum.Length > 0 ? rules.Checksum : git.Commit,
                     WithHistory = rules.WithHistory || git.WithHistory,
                 };
-                var commit = await remotes.CheckOutAsync(git, into, cancellation);
-                _list.Add(
-                    new CopySource(into, git.Folder)
-                    {
-                        Identity = $"{commit} {git.WithSubmodules} {git.WithHistory}",
-                        Excluded = rules.Excluded,
-                    }
-                );
+                var identity = await remotes.CheckOutAsync(git, into, cancellation);
+                _list.Add(new CopySource(into, git.Folder) { Identity = identity, Excluded = rules.Excluded });
                 return;
             }
 

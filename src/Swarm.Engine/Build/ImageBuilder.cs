@@ -147,7 +147,10 @@ public sealed partial class ImageBuilder
     /// <exception cref="EngineException">400: the files cannot be fetched.</exception>
     public async Task<BuildFiles> FetchAsync(RemoteSource source, IBuildSession session, CancellationToken cancellation)
     {
-        var files = await new RemoteFiles(this, new BuildOptions { Session = session }).FolderAsync(source, cancellation);
+        var files = await new RemoteFiles(this, new BuildOptions { Session = session }) { KeepsLfsPointers = true }.FolderAsync(
+            source,
+            cancellation
+        );
         return new BuildFiles(files.Root, files, Local.Layers.Ids);
     }
 

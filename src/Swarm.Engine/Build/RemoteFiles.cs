@@ -10,6 +10,9 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
     private const string KeepHistory = "BUILDKIT_CONTEXT_KEEP_GIT_DIR",
         PlainName = "context";
 
+    /// <summary>Leaves the files of Git LFS as they are in the repository, for callers that read only definitions.</summary>
+    public bool KeepsLfsPointers { get; init; } = options.Arguments.GetValueOrDefault(LfsCheckout.SkipArgument) is "1" or "true";
+
     private bool KeepsHistory => options.Arguments.GetValueOrDefault(KeepHistory) is "1" or "true";
 
     /// <summary>Returns whether a source is a URL rather than a path in the context.</summary>
@@ -49,7 +52,7 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
             ? UrlDownload.GetAsync(builder.Http, url, folder, write, cancellation)
             : throw EngineException.BadRequest($"unsupported address {url}: expected a git repository or an HTTP(S) URL");
 
-    /// <summary>Checks out a commit into an empty directory. Returns the commit hash.</summary>
+    /// <summary>Checks out a commit into an empty directory. Returns a text that identifies its files.</summary>
     /// <exception cref="EngineException">400: git failed. 501: git is not installed.</exception>
     public async Task<string> CheckOutAsync(GitAddress address, string folder, CancellationToken cancellation)
     {
@@ -62,9 +65,12 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
             throw EngineException.BadRequest($"expected checksum to match {address.Commit}, got {commit}");
         }
 
-        await repository.CheckOutAsync(commit, folder, address.WithSubmodules, address.WithHistory, cancellation);
+        var lfs = KeepsLfsPointers
+            ? null
+            : new LfsCheckout(git, builder.Http, Path.Combine(repositoryLease.Path, "lfs"), builder.Local.Layers.CreateReserve("Git LFS"));
+        await repository.CheckOutAsync(commit, folder, address, lfs, cancellation);
         builder.Repositories.PruneUnused();
-        return commit;
+        return $"{commit} {address.WithSubmodules} {address.WithHistory}{(lfs?.Count > 0 ? " lfs" : "")}";
     }
 
     private Task<BuildContext> RepositoryAsync(GitAddress address, string dockerfile, string? text, CancellationToken cancellation) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Swarm.Engine.Tests.Layers;
 using Swarm.Registry.Tests;
 
@@ -17,6 +18,16 @@ internal sealed class GitServer : IDisposable
             {
                 var file = _folder["served" + request.Url!.AbsolutePath];
                 var isAllowed = authorization is null || request.Headers["Authorization"] == authorization;
+                if (
+                    isAllowed
+                    && Lfs is not null
+                    && request.Url.AbsolutePath.EndsWith(".git/info/lfs/objects/batch", StringComparison.Ordinal)
+                )
+                {
+                    await Lfs(request, response);
+                    return;
+                }
+
                 await (
                     isAllowed && System.IO.File.Exists(file)
                         ? ScriptedRegistry.SendAsync(response, await System.IO.File.ReadAllBytesAsync(file))
@@ -24,6 +35,9 @@ internal sealed class GitServer : IDisposable
                 );
             }
         );
+
+    /// <summary>Answers the batch requests of Git LFS; <c>null</c> if the server has none.</summary>
+    public Func<HttpListenerRequest, HttpListenerResponse, Task>? Lfs { get; init; }
 
     /// <summary>HOST:PORT of the server.</summary>
     public string Host => _web.Host;

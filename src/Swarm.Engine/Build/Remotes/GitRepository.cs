@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
 using Swarm.Registry;
 
@@ -43,9 +44,9 @@ internal sealed class GitRepository(GitProgram git, string remote, string folder
     }
 
     /// <param name="target">An empty directory.</param>
-    /// <param name="withHistory">Keeps the .git directory.</param>
+    /// <param name="lfs"><c>null</c> to keep the pointers of Git LFS.</param>
     /// <exception cref="EngineException">400: git failed.</exception>
-    public async Task CheckOutAsync(string commit, string target, bool withSubmodules, bool withHistory, CancellationToken cancellation)
+    public async Task CheckOutAsync(string commit, string target, GitAddress address, LfsCheckout? lfs, CancellationToken cancellation)
     {
         var metadata = Path.Combine(target, Metadata);
         var alternates = Path.Combine(metadata, Objects, "info", "alternates");
@@ -59,13 +60,24 @@ internal sealed class GitRepository(GitProgram git, string remote, string folder
         }
 
         await git.RunAsync(target, cancellation, "checkout", "--quiet", "--detach", commit);
-        var hasSubmodules = withSubmodules && File.Exists(Path.Combine(target, ".gitmodules"));
+        var hasSubmodules = address.WithSubmodules && File.Exists(Path.Combine(target, ".gitmodules"));
         if (hasSubmodules)
         {
             await git.RunShallowAsync(target, cancellation, "submodule", "--quiet", "update", "--init", "--recursive");
         }
 
-        if (withHistory)
+        // Each submodule has a file of this name, which points to its repository.
+        var links = hasSubmodules ? Directory.EnumerateFiles(target, Metadata, Everywhere).ToList() : [];
+        if (lfs is not null)
+        {
+            var wanted = Resolve(target, address.Folder);
+            foreach (var tree in links.Select(link => Path.GetDirectoryName(link)!).Prepend(target))
+            {
+                await lfs.RunAsync(tree, path => $"{tree}/{path}/".StartsWith(wanted, StringComparison.Ordinal), cancellation);
+            }
+        }
+
+        if (address.WithHistory)
         {
             await git.RunAsync(target, cancellation, "repack", "-a", "-d", "--quiet");
             File.Delete(alternates);
@@ -73,10 +85,17 @@ internal sealed class GitRepository(GitProgram git, string remote, string folder
         }
 
         Tree.Delete(metadata);
-        if (hasSubmodules)
-        {
-            Directory.EnumerateFiles(target, Metadata, Everywhere).ToList().ForEach(File.Delete);
-        }
+        links.ForEach(File.Delete);
+    }
+
+    /// <summary>Returns the path that a part of the working tree has without symbolic links, with a slash at its end.</summary>
+    private static string Resolve(string target, string part)
+    {
+        using var root = DirectoryCalls.OpenRoot(target);
+        using var found = DirectoryCalls.OpenInRoot(root, Encoding.UTF8.GetBytes(part), DirectoryCalls.O_PATH, out _);
+        return found is null ? $"{target}/{part}/" : $"{target}{PathOf(found)[PathOf(root).Length..]}/";
+
+        static string PathOf(SafeFileHandle file) => new FileInfo(DirectoryCalls.DescriptorPath(file)).LinkTarget!;
     }
 
     private async Task<string> TryFetchAsync(string reference, CancellationToken cancellation)
