@@ -78,7 +78,8 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
     private async Task<IReadOnlyList<LoadedImage>> LoadLayoutAsync(ArchiveContents contents, byte[] index, CancellationToken cancellation)
     {
         var loaded = new List<LoadedImage>();
-        foreach (var entry in (Manifest.Parse(index, MediaTypes.OciIndex).Manifests ?? []).Take(MaxImages))
+        var entries = LayoutEntries.Of(Manifest.Parse(index, MediaTypes.OciIndex), wanted, one => NamesOf(one).FirstOrDefault()?.Canonical);
+        foreach (var entry in entries.Take(MaxImages))
         {
             var digest = contents.Required(BlobName(Digest.Parse(entry.Digest)));
             var manifest = Manifest.Parse(store.Blobs.Read(digest, Manifest.MaxSize), entry.MediaType);
