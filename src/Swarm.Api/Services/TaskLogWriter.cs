@@ -14,7 +14,7 @@ internal sealed class TaskLogWriter(bool isRaw, bool timestamps, bool details)
     private const byte Stdout = 1,
         Stderr = 2,
         SystemError = 3;
-    private readonly Dictionary<string, byte[]> _details = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Task, string Attributes), byte[]> _details = [];
 
     internal bool IsRaw => isRaw;
 
@@ -57,18 +57,28 @@ internal sealed class TaskLogWriter(bool isRaw, bool timestamps, bool details)
         }
     }
 
-    /// <summary>Returns the attributes that the docker client uses to look up the names of the task and its node.</summary>
+    /// <summary>
+    /// Returns the attributes of the log, and those that the docker client uses to look up the names of the task and its
+    /// node. They are sorted by name, as in Docker.
+    /// </summary>
     private byte[] DetailsOf(in TaskLogLine line)
     {
-        if (!_details.TryGetValue(line.Task.Id, out var bytes))
+        if (!_details.TryGetValue((line.Task.Id, line.Attributes), out var bytes))
         {
             const string prefix = "com.docker.swarm.";
-            bytes = Encoding.UTF8.GetBytes(
-                $"{prefix}node.id={line.Task.NodeId},{prefix}service.id={line.Task.ServiceId},{prefix}task.id={line.Task.Id} "
-            );
-            _details[line.Task.Id] = bytes;
+            string[] own =
+            [
+                $"{prefix}node.id={line.Task.NodeId}",
+                $"{prefix}service.id={line.Task.ServiceId}",
+                $"{prefix}task.id={line.Task.Id}",
+            ];
+            var pairs = own.Concat(line.Attributes.Split(',', StringSplitOptions.RemoveEmptyEntries)).DistinctBy(NameOf);
+            bytes = Encoding.UTF8.GetBytes(string.Join(',', pairs.OrderBy(NameOf, StringComparer.Ordinal)) + " ");
+            _details[(line.Task.Id, line.Attributes)] = bytes;
         }
 
         return bytes;
+
+        static string NameOf(string pair) => pair.Split('=', 2)[0];
     }
 }

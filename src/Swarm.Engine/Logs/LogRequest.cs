@@ -20,24 +20,23 @@ public readonly record struct LogLine(bool IsStderr, DateTimeOffset Time, ReadOn
     /// <summary>A JSON object with string values; empty if there are no attributes.</summary>
     public ReadOnlyMemory<byte> Attributes { get; init; }
 
-    /// <summary>Prepends the attributes, with names and values URL-encoded, as `docker logs --details` prints them.</summary>
-    public LogLine WithDetails()
+    /// <summary>Prepends the attributes, as `docker logs --details` prints them.</summary>
+    public LogLine WithDetails() => this with { Text = (byte[])[.. Encoding.UTF8.GetBytes(Details() + " "), .. Text.Span] };
+
+    /// <summary>Returns the attributes as URL-encoded NAME=VALUE pairs with commas between them.</summary>
+    public string Details()
     {
-        var details = "";
-        if (!Attributes.IsEmpty)
+        if (Attributes.IsEmpty)
         {
-            using var document = JsonDocument.Parse(Attributes);
-            details = string.Join(
-                ',',
-                document
-                    .RootElement.EnumerateObject()
-                    .Select(pair => $"{Uri.EscapeDataString(pair.Name)}={Uri.EscapeDataString(pair.Value.GetString() ?? "")}")
-            );
+            return "";
         }
 
-        return this with
-        {
-            Text = (byte[])[.. Encoding.UTF8.GetBytes(details + " "), .. Text.Span],
-        };
+        using var document = JsonDocument.Parse(Attributes);
+        return string.Join(
+            ',',
+            document
+                .RootElement.EnumerateObject()
+                .Select(pair => $"{Uri.EscapeDataString(pair.Name)}={Uri.EscapeDataString(pair.Value.GetString() ?? "")}")
+        );
     }
 }

@@ -34,6 +34,9 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
     /// <summary>Why the log or its end is missing, or <c>null</c> if it is complete.</summary>
     internal string? Failure { get; private set; }
 
+    /// <inheritdoc cref="TaskLogLine.Attributes"/>
+    internal string Attributes { get; private set; } = "";
+
     internal ChannelReader<LogBatch> Later => _batches.Reader;
 
     /// <summary>
@@ -121,6 +124,7 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
             await foreach (var batch in client.LogsAsync(address, task.NodeId, request, cancellation))
             {
                 last = batch.LastTime ?? last;
+                Attributes = batch.Attributes ?? Attributes;
                 await _batches.Writer.WriteAsync(batch, cancellation);
             }
 

@@ -78,7 +78,7 @@ public sealed class TaskLogs(IObjectStore store, INodeWorkClient client, TimePro
 
             while (heads.TryDequeue(out var pump, out var at))
             {
-                yield return LineOf(pump.Task, pump.Current);
+                yield return LineOf(pump, pump.Current);
                 if (await pump.NextAsync(cancellation))
                 {
                     heads.Enqueue(pump, (pump.Current.Ticks, at.Order));
@@ -93,7 +93,7 @@ public sealed class TaskLogs(IObjectStore store, INodeWorkClient client, TimePro
                     ReadOnlyMemory<byte> lines = batch.Lines;
                     while (LogLines.TryRead(ref lines, out var line))
                     {
-                        yield return LineOf(pump.Task, line);
+                        yield return LineOf(pump, line);
                     }
                 }
             }
@@ -121,7 +121,8 @@ public sealed class TaskLogs(IObjectStore store, INodeWorkClient client, TimePro
         }
     }
 
-    private static TaskLogLine LineOf(SwarmTask task, in WorkLogLine line) => new(task, line.IsStderr, line.TimeText, line.Text);
+    private static TaskLogLine LineOf(LogPump pump, in WorkLogLine line) =>
+        new(pump.Task, line.IsStderr, line.TimeText, line.Text) { Attributes = pump.Attributes };
 }
 
 /// <summary>Selects the tasks whose logs are read.</summary>

@@ -45,4 +45,11 @@ public sealed record LogBatch
     /// <summary>Time of the last line, or <c>null</c> if the batch contains none.</summary>
     [Key(2)]
     public DateTimeOffset? LastTime { get; init; }
+
+    /// <summary>
+    /// The labels and variables in the container's log records, as URL-encoded NAME=VALUE pairs with commas between them. They
+    /// are the same for all lines, so only the first batch with such a line has them; <c>null</c> in other batches.
+    /// </summary>
+    [Key(3)]
+    public string? Attributes { get; init; }
 }
