@@ -109,7 +109,7 @@ internal static class AttachEndpoints
 
             if (session is not null)
             {
-                if (await session.RunAsync(client, closed))
+                if (await session.RunAsync(client, closed, context.ClientHungUp()))
                 {
                     engine.Publish(container, "detach");
                 }

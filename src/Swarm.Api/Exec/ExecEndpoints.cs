@@ -47,7 +47,7 @@ public static class ExecEndpoints
         // arrives together with them.
         execs.CheckStart(exec);
         await context.HijackAsync(request.Tty ? Hijack.RawStream : Hijack.MultiplexedStream, (client, closed) =>
-            RunAsync(execs, exec, request, client, closed)
+            RunAsync(execs, exec, request, client, closed, context.ClientHungUp())
         );
     }
 
@@ -59,7 +59,8 @@ public static class ExecEndpoints
         ExecProcess exec,
         ExecStartRequest request,
         Stream client,
-        CancellationToken closed
+        CancellationToken closed,
+        CancellationToken hungUp
     )
     {
         AttachSession? session;
@@ -73,7 +74,7 @@ public static class ExecEndpoints
             return;
         }
 
-        await session!.RunAsync(client, closed);
+        await session!.RunAsync(client, closed, hungUp);
     }
 
     private static async Task ResizeAsync(HttpContext context, ExecEngine execs)

@@ -66,6 +66,9 @@ public static class Hijack
         }
     }
 
+    /// <inheritdoc cref="HijackConnection.HungUp"/>
+    public static CancellationToken ClientHungUp(this HttpContext context) => context.Features.Get<HijackConnection>()?.HungUp ?? default;
+
     /// <summary>
     /// Skips a body of known length. Some clients (dockerode) repeat their options there, and these must not reach the
     /// container. A body of unknown length is the stream itself.

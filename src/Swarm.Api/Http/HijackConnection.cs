@@ -29,6 +29,9 @@ internal sealed class HijackConnection : ConnectionContext, IDisposable
 {
     private readonly ConnectionContext _socket;
     private readonly CancellationTokenSource _httpClosed = new();
+
+    /// <summary>Never disposed, because the watch may cancel it after the connection has been disposed.</summary>
+    private readonly CancellationTokenSource _hungUp = new();
     private readonly CancellationTokenRegistration _registration;
     private volatile bool _taken;
 
@@ -48,6 +51,9 @@ internal sealed class HijackConnection : ConnectionContext, IDisposable
     }
 
     internal bool IsTaken => _taken;
+
+    /// <summary>Cancelled when the client of a Unix socket has closed both halves. Its last input may still be unread.</summary>
+    internal CancellationToken HungUp => _hungUp.Token;
 
     /// <summary>The socket, or <c>null</c> if the connection uses TLS.</summary>
     internal Socket? PlainSocket => Features.Get<ITlsConnectionFeature>() is null ? Features.Get<IConnectionSocketFeature>()?.Socket : null;
@@ -113,23 +119,18 @@ internal sealed class HijackConnection : ConnectionContext, IDisposable
     /// </summary>
     private void SocketClosed()
     {
-        if (_taken)
-        {
-            return;
-        }
-
         if (PlainSocket is { AddressFamily: AddressFamily.Unix } socket)
         {
-            _ = WatchPeerAsync(socket);
+            _ = WatchPeerAsync(socket, endsHttp: !_taken);
         }
-        else
+        else if (!_taken)
         {
             // For TCP, there is no way to tell whether the other end still reads.
             _httpClosed.Cancel();
         }
     }
 
-    private async Task WatchPeerAsync(Socket socket)
+    private async Task WatchPeerAsync(Socket socket, bool endsHttp)
     {
         try
         {
@@ -138,7 +139,11 @@ internal sealed class HijackConnection : ConnectionContext, IDisposable
                 await Task.Delay(PeerCheckInterval, _time, _disposed.Token);
             }
 
-            await _httpClosed.CancelAsync();
+            await _hungUp.CancelAsync();
+            if (endsHttp)
+            {
+                await _httpClosed.CancelAsync();
+            }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {

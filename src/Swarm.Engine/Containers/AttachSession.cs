@@ -35,9 +35,10 @@ public sealed class AttachSession
     /// Copies bytes until the process ends, or the client leaves or detaches. Returns whether it detached.
     /// </summary>
     /// <param name="client">A read of 0 bytes ends the input, but not the output.</param>
-    public async Task<bool> RunAsync(Stream client, CancellationToken cancellation)
+    /// <param name="hungUp">Ends the session once the client's input has been delivered, even if the process stays silent.</param>
+    public async Task<bool> RunAsync(Stream client, CancellationToken cancellation, CancellationToken hungUp = default)
     {
-        using var connection = await WaitForConnectionAsync(cancellation);
+        using var connection = await WaitForConnectionAsync(cancellation, _stdin ? default : hungUp);
         if (connection is null)
         {
             return false;
@@ -54,11 +55,11 @@ public sealed class AttachSession
                 return true;
             }
 
-            await output;
+            await output.WaitAsync(hungUp);
             await Outcome.WaitAsync(cancellation);
             return false;
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException || (e is OperationCanceledException && hungUp.IsCancellationRequested))
         {
             return false; // the client left
         }
@@ -71,16 +72,19 @@ public sealed class AttachSession
         }
     }
 
-    private async Task<ShimConnection?> WaitForConnectionAsync(CancellationToken cancellation)
+    /// <summary>Returns <c>null</c> if the process does not start, or if the client hangs up before.</summary>
+    private async Task<ShimConnection?> WaitForConnectionAsync(CancellationToken cancellation, CancellationToken hungUp)
     {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hungUp);
         try
         {
-            return await _connection.WaitAsync(cancellation);
+            return await _connection.WaitAsync(either.Token);
         }
         catch (OperationCanceledException)
         {
             _forget();
-            throw;
+            cancellation.ThrowIfCancellationRequested();
+            return null;
         }
     }
 
