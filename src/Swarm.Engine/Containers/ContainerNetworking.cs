@@ -111,6 +111,26 @@ public sealed class ContainerNetworking
             _events.PublishConnection(container, begins: false, name, found?.Id);
         });
 
+    /// <summary>Disconnects the running containers from networks that no longer exist, as after this node has left its cluster.</summary>
+    public Task ForgetMissingNetworksAsync(CancellationToken cancellation) =>
+        Task.WhenAll(
+            _index
+                .All.Where(container => MissingNetworks(container).Count > 0)
+                .Select(container =>
+                    container.Mailbox.RunAsync(async () =>
+                    {
+                        foreach (var (name, id) in MissingNetworks(container))
+                        {
+                            var before = container.Network;
+                            container.Network = await _network.DisconnectAsync(container.Id, id, cancellation);
+                            _files.Update(container.Record, before, container.Network);
+                            Save(container, ContainerNetworks.Of(container.Record).Where(pair => pair.Key != name).ToDictionary());
+                            _events.PublishConnection(container, begins: false, name, id);
+                        }
+                    })
+                )
+        );
+
     /// <summary>Returns the container that a link leads to.</summary>
     /// <exception cref="EngineException">404: there is no such container, or it has no such link.</exception>
     public Container Linked(string idOrName, string alias) =>
@@ -196,6 +216,11 @@ public sealed class ContainerNetworking
         );
         container.Network = await _network.RenameAsync(container.Id, container.Record.Name, names, CancellationToken.None);
     }
+
+    private List<(string Name, string Id)> MissingNetworks(Container container) =>
+        container is { State.IsRunning: true, Network: { } sandbox }
+            ? [.. sandbox.Endpoints.Where(one => _network.Find(one.NetworkId) is null).Select(one => (one.NetworkName, one.NetworkId))]
+            : [];
 
     private NetworkRequest RequestOf(ContainerRecord record)
     {

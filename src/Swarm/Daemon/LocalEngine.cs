@@ -192,6 +192,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             )
             {
                 Images = images,
+                Containers = containers.Networking,
             },
         };
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Swarm.Api;
 using Swarm.Security;
 
@@ -9,6 +10,10 @@ namespace Swarm.Daemon;
 /// <param name="hints">Cluster addresses from the daemon's flags.</param>
 internal sealed class NodeRecords(string ownBridge, RestartHints hints)
 {
+    /// <summary>Below the ranges of random published ports and of outgoing connections.</summary>
+    private const int FirstSparePort = 12377,
+        SparePorts = 100;
+
     /// <param name="Requested">The requested advertise address or interface. Empty for automatic detection.</param>
     internal readonly record struct Addresses(IPEndPoint Listen, IPEndPoint Advertise, string Requested);
 
@@ -19,6 +24,38 @@ internal sealed class NodeRecords(string ownBridge, RestartHints hints)
         var listen = NodeAddresses.Listen(requestedListen);
         var requested = hints.AddressOrDefault(requestedAdvertise, listen);
         return new Addresses(listen, NodeAddresses.Advertise(requested, listen, ownBridge, managers), requested);
+    }
+
+    /// <summary>
+    /// Returns the addresses of a worker, with a spare port if the default one is in use. Docker's workers do not listen, so
+    /// their users expect that port not to matter. Behind a NAT, only the requested port can be reached.
+    /// </summary>
+    internal static Addresses WithFreePort(Addresses addresses)
+    {
+        var (listen, advertise, _) = addresses;
+        if (listen.Port != NodeAddresses.DefaultPort || advertise.Port != listen.Port || !IsOwn(advertise.Address))
+        {
+            return addresses;
+        }
+
+        var port = Enumerable.Range(FirstSparePort, SparePorts).Prepend(listen.Port).FirstOrDefault(IsFree, listen.Port);
+        return addresses with { Listen = new IPEndPoint(listen.Address, port), Advertise = new IPEndPoint(advertise.Address, port) };
+
+        static bool IsOwn(IPAddress address) => IPAddress.IsLoopback(address) || NodeAddresses.IsLocal(address);
+
+        bool IsFree(int port)
+        {
+            try
+            {
+                using var socket = new Socket(listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                socket.Bind(new IPEndPoint(listen.Address, port));
+                return true;
+            }
+            catch (SocketException e)
+            {
+                return e.SocketErrorCode != SocketError.AddressAlreadyInUse; // the start of the server reports other errors
+            }
+        }
     }
 
     internal static NodeRecord Create(NodeCredentials credentials, Addresses addresses, string dataPath) =>

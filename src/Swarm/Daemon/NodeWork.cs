@@ -21,6 +21,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
 {
     /// <summary>`null` if the node has no engine, as in simulations.</summary>
     internal NodeImages? Images { get; init; }
+
+    /// <inheritdoc cref="Images"/>
+    internal ContainerNetworking? Containers { get; init; }
 }
 
 /// <summary>Serves requests about this node's images, and the containers of its tasks. Other containers are not accessible.</summary>
@@ -51,7 +54,8 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
         );
         var output = new ArrayBufferWriter<byte>(LogBatch.TargetSize);
         DateTimeOffset? last = null;
-        var isCaughtUp = false;
+        var (isCaughtUp, hasAttributes) = (false, false);
+        string? unsentAttributes = null;
         await using var lines = engine.Logs.Open(container).ReadAsync(wanted, cancellation).GetAsyncEnumerator(cancellation);
         while (true)
         {
@@ -75,6 +79,10 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
             var line = lines.Current;
             LogLines.Write(output, line.IsStderr, line.Time, line.TimeText.Span, line.Text.Span);
             last = line.Time;
+            if (!hasAttributes && !line.Attributes.IsEmpty)
+            {
+                (hasAttributes, unsentAttributes) = (true, line.Details());
+            }
         }
 
         if (output.WrittenCount > 0)
@@ -89,7 +97,9 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
                 Lines = output.WrittenSpan.ToArray(),
                 IsCaughtUp = isCaughtUp,
                 LastTime = last,
+                Attributes = unsentAttributes,
             };
+            unsentAttributes = null;
             output.ResetWrittenCount();
             return batch;
         }

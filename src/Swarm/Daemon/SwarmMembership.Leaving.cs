@@ -55,6 +55,7 @@ internal sealed partial class SwarmMembership
         _member = null;
         await member.DisposeAsync();
         DeleteClusterData();
+        await ForgetNetworksAsync();
         LogLeft(member.Identity.NodeId);
     }
 
@@ -70,6 +71,19 @@ internal sealed partial class SwarmMembership
         {
             // With --force, the node leaves even if the others are unreachable or would lose their quorum.
             LogLeftByForce(failure.Message);
+        }
+    }
+
+    /// <summary>Removes the networks of the former cluster from the containers that still run.</summary>
+    private async Task ForgetNetworksAsync()
+    {
+        try
+        {
+            await (tasks.Containers?.ForgetMissingNetworksAsync(CancellationToken.None) ?? Task.CompletedTask);
+        }
+        catch (Exception failure) when (failure is EngineException or IOException)
+        {
+            LogNetworksStay(failure.Message); // the node has left, and the containers have no interfaces on these networks
         }
     }
 
@@ -97,6 +111,7 @@ internal sealed partial class SwarmMembership
             if (!tasks.Networks.Tables.IsEmpty)
             {
                 await tasks.Networks.ApplyAsync("", ImmutableDictionary<string, NetworkTable>.Empty, cancellation);
+                await ForgetNetworksAsync();
             }
         }
         catch (NetworkFault fault)

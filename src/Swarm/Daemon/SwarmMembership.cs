@@ -203,6 +203,11 @@ internal sealed partial class SwarmMembership(
                 nodeLock
             );
             new PeerAddressBook(new NodeDirectory(directory)).Replace(joined.Managers);
+            if (joined.Credentials.Identity.Role == NodeRole.Worker)
+            {
+                addresses = NodeRecords.WithFreePort(addresses);
+            }
+
             var record = NodeRecords.Create(joined.Credentials, addresses, request.DataPathAddress);
             var keys = _keys = NodeKeyRing.Open(folder, nodeLock, joined.Credentials);
             await JoinClusterAsync(
