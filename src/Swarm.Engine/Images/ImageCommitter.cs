@@ -169,8 +169,10 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
     private Digest? Ingest(Action<Stream> write, CancellationToken cancellation)
     {
         using var ingest = store.Blobs.Begin(MaxLayerSize);
-        using var stream = new IngestStream(ingest, cancellation);
+        using var writeBack = new WriteBack(commit.LayerFolder);
+        using var stream = new IngestStream(ingest, cancellation) { Written = writeBack.Add };
         write(stream);
+        writeBack.Finish();
         return stream.IsEmptyArchive ? null : ingest.Commit(digest => Lease(digest));
     }
 

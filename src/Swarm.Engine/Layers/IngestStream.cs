@@ -8,6 +8,9 @@ internal sealed class IngestStream(BlobIngest ingest, CancellationToken cancella
     /// <summary>True if only zeros were written: the end marker of an archive without members.</summary>
     public bool IsEmptyArchive => _onlyZeros;
 
+    /// <summary>Receives the number of bytes of each write.</summary>
+    public Action<long>? Written { get; init; }
+
     public override bool CanRead => false;
 
     public override bool CanSeek => false;
@@ -27,6 +30,7 @@ internal sealed class IngestStream(BlobIngest ingest, CancellationToken cancella
         cancellation.ThrowIfCancellationRequested();
         _onlyZeros = _onlyZeros && buffer.IndexOfAnyExcept((byte)0) < 0;
         ingest.Append(buffer);
+        Written?.Invoke(buffer.Length);
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
