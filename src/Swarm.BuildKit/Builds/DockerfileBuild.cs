@@ -32,7 +32,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
     {
         // The frontend images that Docker publishes are versions of the same language.
         var source = values.GetValueOrDefault("source", "");
-        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && source.Contains("docker/dockerfile", StringComparison.Ordinal)))
+        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && DockerfileSyntax.IsKnown(source)))
         {
             throw EngineException.NotImplemented(
                 $"unsupported frontend {frontend} {source}".TrimEnd() + ": only Dockerfiles are supported"
@@ -69,11 +69,16 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
             return DockerfileSubrequests.OfRequests();
         }
 
-        var text =
+        var (text, ignoreFile) =
             build.Address.Length > 0 && !options.HasOwnDockerfile
-                ? await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true))
-                : (await DefinitionAsync(job, options, session, cancellation)).Text!;
-        return DockerfileSubrequests.Of(options.Request, options.FileName, text, builder.Describe(build with { DockerfileText = text }));
+                ? (await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true)), "")
+                : await DefinitionAsync(job, options, session, cancellation);
+        if (build.Address.Length == 0)
+        {
+            build = build with { Ignored = await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) };
+        }
+
+        return DockerfileSubrequests.Of(options.Request, options.FileName, text!, builder.Describe(build with { DockerfileText = text }));
 
         async Task<string> ReadAsync(RemoteSource source)
         {
@@ -133,6 +138,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
         build = build with
         {
             DockerfileText = dockerfile,
+            Ignored = isFolder ? await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) : IgnoreList.Empty,
             ContextFiles = isFolder ? new NamedContext(Local: LocalSourceOf(ContextFolder)) : null,
             Contexts = options.Contexts(inputs, LocalSourceOf),
         };
@@ -156,23 +162,31 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
         }
 
         LocalSource LocalSourceOf(string name) =>
-            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", known =>
-                ArchivePipe.Open(archive =>
-                    job.Progress.ShowAsync(
-                        name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
-                        async report =>
-                        {
-                            var folder = await FolderAsync(options, name, session, cancellation);
-                            var rules = IgnoreList.Parse(
-                                (name == ContextFolder ? ignoreFile : null) ?? await folder.ReadAsync(IgnoreFile, cancellation) ?? ""
-                            );
-                            await folder.ArchiveAsync(rules, known, archive, bytes => report($"transferring {name}:", bytes), cancellation);
-                            return true;
-                        }
-                    )
+            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", (receiver, stopped) =>
+                job.Progress.ShowAsync(
+                    name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
+                    async report =>
+                    {
+                        var folder = await FolderAsync(options, name, session, stopped);
+                        var rules =
+                            name == ContextFolder && isFolder ? build.Ignored : await IgnoredAsync(options, name, null, session, stopped);
+                        await folder.SendAsync(rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
+                        return true;
+                    }
                 )
             );
     }
+
+    /// <summary>Returns the ignored files of a folder of the client.</summary>
+    /// <param name="text">The Dockerfile's own ignore file, or <c>null</c> to read that of the folder.</param>
+    private async Task<IgnoreList> IgnoredAsync(
+        FrontendOptions options,
+        string name,
+        string? text,
+        string session,
+        CancellationToken cancellation
+    ) =>
+        IgnoreList.Parse(text ?? await (await FolderAsync(options, name, session, cancellation)).ReadAsync(IgnoreFile, cancellation) ?? "");
 
     /// <summary>Returns a folder of the client.</summary>
     /// <param name="session">The build's session, used unless the folder belongs to another one.</param>

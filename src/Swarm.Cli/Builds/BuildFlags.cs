@@ -25,7 +25,7 @@ internal sealed class BuildFlags(FlagSet flags)
         flags.List("cache-to", null, "Export the steps to type=inline, type=registry,ref=NAME or type=local,dest=FOLDER", "strings");
 
     public Flag<string> Call { get; } =
-        flags.Text("call", null, "What to do with the Dockerfile: build, check or targets; as JSON with ,format=json", "build");
+        flags.Text("call", null, "What to do with the Dockerfile: build, check, outline or targets; as JSON with ,format=json", "build");
 
     public Flag<string> CgroupParent { get; } = flags.Text("cgroup-parent", null, "Parent control group of the steps");
     public Flag<bool> Check { get; } = flags.Switch("check", null, "Check the Dockerfile without building it (short for --call=check)");

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Build.Checks;
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Containers.Wire;
@@ -33,6 +34,7 @@ public sealed partial class ImageBuilder
         Caches = new CacheDirectories(folder + "-cache", local.Layers.Ids);
         Repositories = new CacheDirectories(folder + "-git", IdMap.None);
         Contexts = new CacheDirectories(folder + "-contexts", IdMap.None);
+        FolderCopies = new FolderCopies(Contexts, local.Layers.Ids.Root);
         Directory.CreateDirectory(folder);
         foreach (var leftover in Directory.EnumerateDirectories(folder))
         {
@@ -64,6 +66,8 @@ public sealed partial class ImageBuilder
     /// <summary>Directory for the records of past builds.</summary>
     public string HistoryFolder => _folder + "-history";
 
+    internal FolderCopies FolderCopies { get; }
+
     /// <summary>HTTP client for downloads that do not come from a registry.</summary>
     public HttpClient Http { get; }
 
@@ -90,7 +94,7 @@ public sealed partial class ImageBuilder
                     () => BuildContext.Unpack(context, NewFolder(), options.Dockerfile, options.DockerfileText, cancellation),
                     cancellation
                 );
-        var dockerfile = DockerfileReader.Read(files.Dockerfile);
+        var dockerfile = Read(files.Dockerfile, options);
         var stages = Stages.Of(dockerfile, options.Target, options.Labels);
         using var builds = new PlatformBuilds(this, options, files, dockerfile, stages, MaxConcurrentSteps);
         return await builds.RunAsync(emit, cancellation);
@@ -124,12 +128,23 @@ public sealed partial class ImageBuilder
     {
         try
         {
-            var file = DockerfileReader.Read(options.DockerfileText!);
+            var file = Read(options.DockerfileText!, options);
             var stages = Stages.Of(file, options.Target, options.Labels);
             var globals = GlobalArguments.Of(stages, options, file.Escape);
-            var checks = new DockerfileChecks(file, stages, options.Arguments, options.Contexts.ContainsKey, globals, ConfigOf);
+            var checks = new DockerfileChecks(
+                file,
+                stages,
+                options.Arguments,
+                options.Contexts.ContainsKey,
+                globals,
+                ConfigOf,
+                options.Ignored
+            );
             var failure = checks.Run([.. stages.List.Select(stage => stage.Index)]) ?? checks.Violation;
-            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure);
+            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure)
+            {
+                Outline = () => new OutlineReader(file, stages, options.Arguments, globals, ConfigOf).Read(),
+            };
         }
         catch (EngineException e)
         {
@@ -177,7 +192,10 @@ public sealed partial class ImageBuilder
     /// <exception cref="EngineException">400: the files cannot be fetched.</exception>
     public async Task<BuildFiles> FetchAsync(RemoteSource source, IBuildSession session, CancellationToken cancellation)
     {
-        var files = await new RemoteFiles(this, new BuildOptions { Session = session }).FolderAsync(source, cancellation);
+        var files = await new RemoteFiles(this, new BuildOptions { Session = session }) { KeepsLfsPointers = true }.FolderAsync(
+            source,
+            cancellation
+        );
         return new BuildFiles(files.Root, files, Local.Layers.Ids);
     }
 
@@ -228,6 +246,17 @@ public sealed partial class ImageBuilder
         {
             throw new EngineException(400, $"invalid configuration of image {image.Id}: {e.Message}", e);
         }
+    }
+
+    /// <summary>Parses a Dockerfile. For the classic builder, its syntax line is a comment.</summary>
+    private static Dockerfile Read(string text, BuildOptions options)
+    {
+        if (options.Session is not null)
+        {
+            DockerfileSyntax.Check(text, options.Arguments);
+        }
+
+        return DockerfileReader.Read(text);
     }
 
     private static ImageReference Tag(string text)

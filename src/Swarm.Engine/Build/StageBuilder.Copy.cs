@@ -40,13 +40,19 @@ internal sealed partial class StageBuilder
     {
         var name = instruction.Name;
         var flags = InstructionFlags.Read(instruction, ["chown", "chmod", "link", "exclude", .. name == "COPY" ? CopyOnly : AddOnly]);
-        var words = Words.JsonOrSplit(instruction, _build.File.Escape).ConvertAll(_editor.Expand);
+        var written = Words.Json(instruction.Arguments) ?? HereDocumentWords.Split(instruction.Arguments, _build.File.Escape);
+        var words = written.ConvertAll(word => DocumentOf(word) is null ? _editor.Expand(word) : word);
         if (words.Count < 2)
         {
             throw DockerfileReader.ErrorAt(
                 instruction.Line,
                 $"{name} requires at least two arguments, but only one was provided. Destination could not be determined."
             );
+        }
+
+        if (DocumentOf(words[^1]) is not null)
+        {
+            throw DockerfileReader.ErrorAt(instruction.Line, $"{name} cannot accept a heredoc as a destination");
         }
 
         var chown = _editor.Expand(flags.GetValueOrDefault("chown", ""));
@@ -56,13 +62,14 @@ internal sealed partial class StageBuilder
         using var origin =
             flags.ContainsKey("from") || copiesPaths
                 ? await OriginAsync(flags.GetValueOrDefault("from"), cancellation)
-                : new Origin(_build.Context.Root, null, null);
+                : new Origin(_build.Context);
         var folder = Builder.NewFolder();
         var rules = new CopyRules(name, flags.ContainsKey("from"), origin.Root is not null && chown.Length == 0)
         {
             IsLenient = _build.Options.Session is not null,
             Parents = InstructionFlags.IsOn(flags, "parents") ?? false,
             Excluded = IgnoreList.Parse(string.Join('\n', InstructionFlags.All(instruction, "exclude").Select(_editor.Expand))),
+            Digests = origin.Context?.Digests,
             Checksum = _editor.Expand(flags.GetValueOrDefault("checksum", "")),
             WithHistory = InstructionFlags.IsOn(flags, "keep-git-dir") ?? false,
         };
@@ -102,9 +109,7 @@ internal sealed partial class StageBuilder
         );
 
         HereDocument? DocumentOf(string word) =>
-            instruction.Documents.FirstOrDefault(document =>
-                word.TrimStart('<', '-') == document.Name && word.StartsWith("<<", StringComparison.Ordinal)
-            );
+            HereDocumentWords.Parse(word) is { } opening ? instruction.Documents.LastOrDefault(one => one.Name == opening.Name) : null;
 
         void Copy(string root)
         {
@@ -140,7 +145,7 @@ internal sealed partial class StageBuilder
     {
         if (from is null)
         {
-            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files) : _build.Context.Root, null, null);
+            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files) : _build.Context);
         }
 
         if (from.Length == 0)
@@ -155,7 +160,7 @@ internal sealed partial class StageBuilder
 
         if (_build.FindContext(from) is { IsFolder: true } named)
         {
-            return new Origin(await _build.FolderAsync(named), null, null);
+            return new Origin(await _build.FolderAsync(named));
         }
 
         var image = await ResolveSourceAsync(from, cancellation);
@@ -203,6 +208,12 @@ internal sealed partial class StageBuilder
     /// <param name="Root"><c>null</c> for directories of the client.</param>
     private sealed record Origin(string Path, Image? Image, BuildRoot? Root) : IDisposable
     {
+        public Origin(BuildContext context)
+            : this(context.Root, null, null) => Context = context;
+
+        /// <summary><c>null</c> for stages and images.</summary>
+        public BuildContext? Context { get; }
+
         public void Dispose() => Root?.Dispose();
     }
 }

@@ -25,14 +25,13 @@ internal sealed partial class StageBuilder
             var origin = mounts.Hold(await OriginAsync(mount.From.Length > 0 ? mount.From : null, cancellation));
             var source = InstructionPath.Resolve("/", mount.Source)[1..];
             var bound = Within(origin.Path, source);
-            sources
-                .Append('\n')
-                .Append(
-                    origin.Root is null || source.Length > 0
-                        ? await Task.Run(() => TreeHash.Of(new CopySource(origin.Path, source), cancellation), cancellation)
-                        : origin.Image?.Id
-                );
-            if (origin.Root is null && mount.Writable)
+            sources.Append('\n').Append(await IdentifyAsync(origin, source, cancellation));
+            if (origin.Context is { IsClientFolder: true })
+            {
+                // Other builds must not see what the step writes, nor the mount points that a runtime may create.
+                bound = Within(mounts.Hold(BuildRoot.Over(Builder.Local.Rootfs, origin.Path)).Path, source);
+            }
+            else if (origin.Root is null && mount.Writable)
             {
                 // Copy the files, so that other steps see an unmodified context.
                 var copy = mounts.Hold(new BuildRoot(Builder.Local.Rootfs, null)).Path;
@@ -43,8 +42,48 @@ internal sealed partial class StageBuilder
             mounts.Bind(bound, TargetOf(mount), mount.Writable);
         }
 
+        foreach (var mount in wanted.Where(mount => mount is { Kind: RunMountKind.Cache, From.Length: > 0 }))
+        {
+            sources.Append('\n').Append((mounts.Seeds[mount] = await SeedAsync(mount, mounts, cancellation)).Identity);
+        }
+
         return Digest.Of(Encoding.UTF8.GetBytes(sources.ToString())).Hex;
     }
+
+    /// <exception cref="EngineException">400: the source is not a directory.</exception>
+    private async Task<CacheSeed> SeedAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
+    {
+        var origin = mounts.Hold(await OriginAsync(mount.From, cancellation));
+        var source = InstructionPath.Resolve("/", mount.Source)[1..];
+        var folder = Within(origin.Path, source);
+        return Directory.Exists(folder)
+            ? new CacheSeed(folder, await IdentifyAsync(origin, source, cancellation) ?? "scratch", KeepsOwner: origin.Root is not null)
+            : throw EngineException.BadRequest($"the source \"/{source}\" of a cache mount is not a directory");
+    }
+
+    private Task<CacheDirectories.CacheLease> TakeCacheAsync(RunMount mount, CacheSeed? seed, CancellationToken cancellation)
+    {
+        var id = mount.Id.Length > 0 ? mount.Id : TargetOf(mount);
+        return seed is null
+            ? Builder.Caches.TakeAsync(mount, id, cancellation)
+            : Builder.Caches.TakeAsync(mount, $"{id} from {seed.Identity}", cancellation, () => Task.Run(Prepare, cancellation));
+
+        string Prepare()
+        {
+            var folder = Builder.NewFolder();
+            seed.CopyTo(folder, mount, Builder.Local.Layers.Ids, cancellation);
+            return folder;
+        }
+    }
+
+    /// <summary>Returns a text that changes with the files at a path.</summary>
+    private static async Task<string?> IdentifyAsync(Origin origin, string path, CancellationToken cancellation) =>
+        origin.Root is null || path.Length > 0
+            ? await Task.Run(
+                () => TreeHash.Of(new CopySource(origin.Path, path) { Digests = origin.Context?.Digests }, cancellation),
+                cancellation
+            )
+            : origin.Image?.Id;
 
     /// <summary>Adds the mounts that are needed only if the step actually runs.</summary>
     private async Task MountAsync(IReadOnlyList<RunMount> wanted, StepMounts mounts, CancellationToken cancellation)
@@ -54,7 +93,7 @@ internal sealed partial class StageBuilder
             switch (mount.Kind)
             {
                 case RunMountKind.Cache:
-                    var cache = await Builder.Caches.TakeAsync(mount, mount.Id.Length > 0 ? mount.Id : TargetOf(mount), cancellation);
+                    var cache = await TakeCacheAsync(mount, mounts.Seeds.GetValueOrDefault(mount), cancellation);
                     mounts.Bind(mounts.Hold(cache).Path, TargetOf(mount), mount.Writable);
                     break;
                 case RunMountKind.Tmpfs:
@@ -79,12 +118,7 @@ internal sealed partial class StageBuilder
 
     private async Task SecretAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
     {
-        var id = mount.Id.Length > 0 ? mount.Id : Path.GetFileName(mount.Target.Length > 0 ? mount.Target : mount.Source);
-        if (id.Length == 0)
-        {
-            throw EngineException.BadRequest("one of source, target required");
-        }
-
+        var id = mount.SecretId();
         if ((_build.Options.Session is { } session ? await session.SecretAsync(id, cancellation) : null) is not { } content)
         {
             if (mount.Required)
@@ -110,7 +144,7 @@ internal sealed partial class StageBuilder
 
     private async Task ForwardAgentAsync(RunMount mount, StepMounts mounts, CancellationToken cancellation)
     {
-        var id = mount.Id.Length > 0 ? mount.Id : "default";
+        var id = mount.AgentId();
         if (_build.Options.Session is not { } session || !await session.HasAgentAsync(id, cancellation))
         {
             if (mount.Required)

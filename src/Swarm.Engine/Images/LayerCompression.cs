@@ -1,4 +1,4 @@
-using System.IO.Compression;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Layers;
 using Swarm.Registry;
 
@@ -25,7 +25,7 @@ internal static class LayerCompression
             return layer;
         }
 
-        var digest = await Task.Run(() => Compress(store, diffId, lease, cancellation), cancellation);
+        var digest = await Task.Run(() => WriteAsync(store, diffId, lease, cancellation), cancellation);
         if (store.CompressedLayers.Count >= MaxCompressedLayers)
         {
             store.CompressedLayers.Clear();
@@ -39,14 +39,13 @@ internal static class LayerCompression
         };
     }
 
-    private static Digest Compress(ImageStore store, Digest diffId, Action<Digest> lease, CancellationToken cancellation)
+    private static async Task<Digest> WriteAsync(ImageStore store, Digest diffId, Action<Digest> lease, CancellationToken cancellation)
     {
         using var ingest = store.Blobs.Begin(MaxLayerSize);
         using (var target = new IngestStream(ingest, cancellation))
-        using (var gzip = new GZipStream(target, CompressionLevel.Optimal))
         using (var plain = store.Blobs.OpenRead(diffId))
         {
-            plain.CopyTo(gzip);
+            await ParallelGzip.CompressAsync(plain, target);
         }
 
         return ingest.Commit(lease);
