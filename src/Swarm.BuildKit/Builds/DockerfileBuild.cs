@@ -3,11 +3,12 @@ using Swarm.BuildKit.Sessions;
 using Swarm.Engine;
 using Swarm.Engine.Build;
 using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Engine.Images;
 
 namespace Swarm.BuildKit.Builds;
 
 /// <summary>Fetches a Dockerfile and its context from the client and runs the image builder.</summary>
-internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessions)
+internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, ClientSessions sessions, TimeProvider time)
 {
     /// <summary>Size of an empty tar archive in bytes.</summary>
     private const int EmptyArchive = 1024;
@@ -16,12 +17,12 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         IgnoreFile = ".dockerignore",
         UploadAddress = "http://buildkit-session/";
 
-    /// <summary>Builds an image and returns its id.</summary>
+    /// <summary>Builds an image for each requested platform.</summary>
     /// <param name="values">Options of the frontend.</param>
     /// <param name="inputs">Results of the client's other builds, by name.</param>
     /// <exception cref="EngineException">The request is invalid or not supported.</exception>
     /// <exception cref="StepFailure">A step of the Dockerfile failed.</exception>
-    public async Task<string> RunAsync(
+    public async Task<BuildOutcome> RunAsync(
         BuildJob job,
         string frontend,
         IReadOnlyDictionary<string, string> values,
@@ -31,7 +32,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
     {
         // The frontend images that Docker publishes are versions of the same language.
         var source = values.GetValueOrDefault("source", "");
-        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && source.Contains("docker/dockerfile", StringComparison.Ordinal)))
+        if (frontend != "dockerfile.v0" && !(frontend == "gateway.v0" && DockerfileSyntax.IsKnown(source)))
         {
             throw EngineException.NotImplemented(
                 $"unsupported frontend {frontend} {source}".TrimEnd() + ": only Dockerfiles are supported"
@@ -68,11 +69,16 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
             return DockerfileSubrequests.OfRequests();
         }
 
-        var text =
+        var (text, ignoreFile) =
             build.Address.Length > 0 && !options.HasOwnDockerfile
-                ? await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true))
-                : (await DefinitionAsync(job, options, session, cancellation)).Text!;
-        return DockerfileSubrequests.Of(options.Request, options.FileName, text, builder.Describe(build with { DockerfileText = text }));
+                ? (await ReadAsync(new RemoteSource(build.Address, options.FileName, Unpack: true)), "")
+                : await DefinitionAsync(job, options, session, cancellation);
+        if (build.Address.Length == 0)
+        {
+            build = build with { Ignored = await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) };
+        }
+
+        return DockerfileSubrequests.Of(options.Request, options.FileName, text!, builder.Describe(build with { DockerfileText = text }));
 
         async Task<string> ReadAsync(RemoteSource source)
         {
@@ -99,7 +105,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
     /// <param name="writeContext">Writes the context as an archive. If <c>null</c>, the context is read from the client's session.</param>
     /// <inheritdoc cref="RunAsync(BuildJob, string, IReadOnlyDictionary{string, string}, IReadOnlyDictionary{string,
     /// Definition}, CancellationToken)"/>
-    public async Task<string> RunAsync(
+    public async Task<BuildOutcome> RunAsync(
         BuildJob job,
         FrontendOptions options,
         Func<ClientSession, IBuildSession, BuildOptions> read,
@@ -108,7 +114,8 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         CancellationToken cancellation
     )
     {
-        var session = (await job.Request).Session;
+        var (started, request) = (time.GetUtcNow(), await job.Request);
+        var session = request.Session;
         var client = await sessions.GetAsync(session, cancellation);
         var steps = new SessionBuild(job.Progress, client) { FileName = options.FileName };
         var build = read(client, steps);
@@ -123,16 +130,31 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         var (dockerfile, ignoreFile) =
             isFolder || options.HasOwnDockerfile ? await DefinitionAsync(job, options, session, cancellation) : (null, "");
         steps.Text = dockerfile ?? "";
+        if (request.Cache is { Imports: { Count: > 0 } caches } && !build.NoCache)
+        {
+            build = build with { CacheImports = await new CacheImports(images, job.Progress, client).OpenAsync(caches, cancellation) };
+        }
+
         build = build with
         {
             DockerfileText = dockerfile,
+            Ignored = isFolder ? await IgnoredAsync(options, ContextFolder, ignoreFile, session, cancellation) : IgnoreList.Empty,
             ContextFiles = isFolder ? new NamedContext(Local: LocalSourceOf(ContextFolder)) : null,
             Contexts = options.Contexts(inputs, LocalSourceOf),
         };
         try
         {
             await using var archive = writeContext is null ? new MemoryStream(new byte[EmptyArchive]) : ArchivePipe.Open(writeContext);
-            return await builder.BuildAsync(build, archive, static _ => ValueTask.CompletedTask, cancellation);
+            var built = await builder.BuildImagesAsync(build, archive, static _ => ValueTask.CompletedTask, cancellation);
+            var outcome = new BuildOutcome(built.Images)
+            {
+                IsMultiPlatform = built.Images.Count > 1 || options.ForcesIndex,
+                Options = options.All,
+                Dockerfile = built.Dockerfile,
+                Started = started,
+                Finished = time.GetUtcNow(),
+            };
+            return job.Keep(outcome, built);
         }
         catch (Exception e) when (e is EngineException or BuildFailedException && LinesOf(e, steps.Failed) is { } lines)
         {
@@ -140,23 +162,31 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ClientSessions sessi
         }
 
         LocalSource LocalSourceOf(string name) =>
-            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", known =>
-                ArchivePipe.Open(archive =>
-                    job.Progress.ShowAsync(
-                        name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
-                        async report =>
-                        {
-                            var folder = await FolderAsync(options, name, session, cancellation);
-                            var rules = IgnoreList.Parse(
-                                (name == ContextFolder ? ignoreFile : null) ?? await folder.ReadAsync(IgnoreFile, cancellation) ?? ""
-                            );
-                            await folder.ArchiveAsync(rules, known, archive, bytes => report($"transferring {name}:", bytes), cancellation);
-                            return true;
-                        }
-                    )
+            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", (receiver, stopped) =>
+                job.Progress.ShowAsync(
+                    name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
+                    async report =>
+                    {
+                        var folder = await FolderAsync(options, name, session, stopped);
+                        var rules =
+                            name == ContextFolder && isFolder ? build.Ignored : await IgnoredAsync(options, name, null, session, stopped);
+                        await folder.SendAsync(rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
+                        return true;
+                    }
                 )
             );
     }
+
+    /// <summary>Returns the ignored files of a folder of the client.</summary>
+    /// <param name="text">The Dockerfile's own ignore file, or <c>null</c> to read that of the folder.</param>
+    private async Task<IgnoreList> IgnoredAsync(
+        FrontendOptions options,
+        string name,
+        string? text,
+        string session,
+        CancellationToken cancellation
+    ) =>
+        IgnoreList.Parse(text ?? await (await FolderAsync(options, name, session, cancellation)).ReadAsync(IgnoreFile, cancellation) ?? "");
 
     /// <summary>Returns a folder of the client.</summary>
     /// <param name="session">The build's session, used unless the folder belongs to another one.</param>

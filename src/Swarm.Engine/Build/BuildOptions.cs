@@ -17,6 +17,9 @@ public sealed record BuildOptions
     /// <summary>A context that is fetched on first use; <c>null</c> if the context is sent with the request.</summary>
     public NamedContext? ContextFiles { get; init; }
 
+    /// <summary>The .dockerignore of a client's folder, for the checks of the Dockerfile.</summary>
+    public Dockerfiles.IgnoreList Ignored { get; init; } = Dockerfiles.IgnoreList.Empty;
+
     /// <summary>Remote context: a git repository, an archive or a Dockerfile. Empty if the context is sent with the request.</summary>
     public string Address { get; init; } = "";
 
@@ -28,6 +31,9 @@ public sealed record BuildOptions
 
     /// <summary>Target platform; <c>null</c> for this host's.</summary>
     public ImagePlatform? Platform { get; init; }
+
+    /// <summary>Target platforms, each of which gets an image. They replace <see cref="Platform"/> unless there are none.</summary>
+    public IReadOnlyList<ImagePlatform> Platforms { get; init; } = [];
 
     /// <summary>
     /// Build arguments. A <c>null</c> value is an argument without a value that is not set in the client's environment
@@ -49,6 +55,12 @@ public sealed record BuildOptions
     /// <summary>Images that are the only cache sources; empty to use all local images.</summary>
     public IReadOnlyList<string> CacheFrom { get; init; } = [];
 
+    /// <summary>Sources of steps that are used in addition to the local ones.</summary>
+    public IReadOnlyList<CacheImport> CacheImports { get; init; } = [];
+
+    /// <summary>Collects the repositories and files that the build fetches; <c>null</c> if nobody asks for them.</summary>
+    internal BuildMaterials? Fetched { get; init; }
+
     /// <summary>Resource limits and network of the containers of RUN steps.</summary>
     public HostConfig Host { get; init; } = new();
 
@@ -61,7 +73,9 @@ public sealed record BuildOptions
     /// <summary>Names of stages to build without the cache.</summary>
     public IReadOnlySet<string> UncachedStages { get; init; } = new HashSet<string>();
 
-    /// <summary>Named contexts of the client, which replace images and stages of the same name.</summary>
+    /// <summary>
+    /// Named contexts of the client, which replace images and stages of the same name. NAME::PLATFORM applies to one platform.
+    /// </summary>
     public IReadOnlyDictionary<string, NamedContext> Contexts { get; init; } = new Dictionary<string, NamedContext>();
 
     /// <summary>The BuildKit session; <c>null</c> for clients of the classic builder.</summary>
@@ -77,11 +91,8 @@ public sealed record NamedContext(string? Image = null, RemoteSource? Remote = n
 
 /// <summary>A directory on the client, which lists its files before sending them.</summary>
 /// <param name="Key">Identifies the directory across builds; empty to disable caching.</param>
-/// <param name="Open">
-/// Opens a tar archive. The callback receives every file in the directory and returns whether it is already cached;
-/// cached files are sent as hard links to themselves.
-/// </param>
-public sealed record LocalSource(string Key, Func<Func<BuildFile, bool>, Stream> Open);
+/// <param name="SendAsync">Sends the directory to a receiver.</param>
+public sealed record LocalSource(string Key, Func<ClientFolders.IFolderReceiver, CancellationToken, Task> SendAsync);
 
 /// <summary>Files to fetch from a remote location.</summary>
 /// <param name="Address">A git repository (URL#REF:DIRECTORY) or an HTTP(S) URL of a file.</param>

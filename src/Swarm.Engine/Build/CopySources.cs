@@ -113,14 +113,8 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
                     Commit = rules.Checksum.Length > 0 ? rules.Checksum : git.Commit,
                     WithHistory = rules.WithHistory || git.WithHistory,
                 };
-                var commit = await remotes.CheckOutAsync(git, into, cancellation);
-                _list.Add(
-                    new CopySource(into, git.Folder)
-                    {
-                        Identity = $"{commit} {git.WithSubmodules} {git.WithHistory}",
-                        Excluded = rules.Excluded,
-                    }
-                );
+                var identity = await remotes.CheckOutAsync(git, into, cancellation);
+                _list.Add(new CopySource(into, git.Folder) { Identity = identity, Excluded = rules.Excluded });
                 return;
             }
 
@@ -211,7 +205,11 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
             !rules.Parents ? null
             : above.Length > 0 && path.StartsWith(above + "/", StringComparison.Ordinal) ? path[(above.Length + 1)..]
             : path;
-        var source = new CopySource(origin, path, KeepsOwner: rules.KeepsOwner, Below: below) { Excluded = rules.Excluded };
+        var source = new CopySource(origin, path, KeepsOwner: rules.KeepsOwner, Below: below)
+        {
+            Excluded = rules.Excluded,
+            Digests = rules.Digests,
+        };
 
         // An explicitly named directory is copied even if the exclusions match it.
         if (stat.Kind == S_IFDIR || !(rules.Excluded.Excludes(below ?? path) || rules.Excluded.Excludes(source.Name)))

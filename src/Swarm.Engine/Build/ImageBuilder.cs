@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Build.Checks;
+using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Containers.Wire;
@@ -33,6 +34,7 @@ public sealed partial class ImageBuilder
         Caches = new CacheDirectories(folder + "-cache", local.Layers.Ids);
         Repositories = new CacheDirectories(folder + "-git", IdMap.None);
         Contexts = new CacheDirectories(folder + "-contexts", IdMap.None);
+        FolderCopies = new FolderCopies(Contexts, local.Layers.Ids.Root);
         Directory.CreateDirectory(folder);
         foreach (var leftover in Directory.EnumerateDirectories(folder))
         {
@@ -61,17 +63,45 @@ public sealed partial class ImageBuilder
     /// <summary>Build contexts of clients.</summary>
     public CacheDirectories Contexts { get; }
 
+    /// <summary>Directory for the records of past builds.</summary>
+    public string HistoryFolder => _folder + "-history";
+
+    internal FolderCopies FolderCopies { get; }
+
     /// <summary>HTTP client for downloads that do not come from a registry.</summary>
     public HttpClient Http { get; }
 
     /// <summary>Proxies for git.</summary>
     public ProxySettings Proxies { get; init; } = ProxySettings.None;
 
-    /// <summary>Builds and tags an image. Returns the image id.</summary>
+    /// <summary>Builds an image for each platform, without tagging them.</summary>
     /// <param name="context">A tar archive, compressed or not.</param>
     /// <param name="emit">Receives the progress in Docker's order and wording. A slow reader slows down the build.</param>
     /// <exception cref="EngineException">The request is invalid; status and text are those of Docker.</exception>
     /// <exception cref="BuildFailedException">The command of a RUN step failed.</exception>
+    public async Task<BuiltImages> BuildImagesAsync(
+        BuildOptions options,
+        Stream context,
+        Func<BuildLine, ValueTask> emit,
+        CancellationToken cancellation
+    )
+    {
+        options = options with { Fetched = options.Session is null ? null : new BuildMaterials() };
+        using var files =
+            options.Address.Length > 0
+                ? await new RemoteFiles(this, options).ContextAsync(options.Address, cancellation)
+                : await Task.Run(
+                    () => BuildContext.Unpack(context, NewFolder(), options.Dockerfile, options.DockerfileText, cancellation),
+                    cancellation
+                );
+        var dockerfile = Read(files.Dockerfile, options);
+        var stages = Stages.Of(dockerfile, options.Target, options.Labels);
+        using var builds = new PlatformBuilds(this, options, files, dockerfile, stages, MaxConcurrentSteps);
+        return await builds.RunAsync(emit, cancellation);
+    }
+
+    /// <summary>Builds and tags an image. Returns the image id.</summary>
+    /// <inheritdoc cref="BuildImagesAsync"/>
     public async Task<string> BuildAsync(
         BuildOptions options,
         Stream context,
@@ -80,17 +110,8 @@ public sealed partial class ImageBuilder
     )
     {
         var tags = options.Tags.Select(Tag).DistinctBy(tag => tag.Canonical).ToList();
-        using var files =
-            options.Address.Length > 0
-                ? await new RemoteFiles(this, options).ContextAsync(options.Address, cancellation)
-                : await Task.Run(
-                    () => BuildContext.Unpack(context, NewFolder(), options.Dockerfile, options.DockerfileText, cancellation),
-                    cancellation
-                );
-        var dockerfile = DockerfileReader.Read(files.Dockerfile);
-        var stages = Stages.Of(dockerfile, options.Target, options.Labels);
-        using var build = new BuildRun(this, options, files, dockerfile, stages, MaxConcurrentSteps);
-        var id = await build.RunAsync(emit, cancellation);
+        using var built = await BuildImagesAsync(options, context, emit, cancellation);
+        var id = built.Images[0].Id;
         await emit(new BuildLine($"Successfully built {id["sha256:".Length..][..12]}\n"));
         foreach (var tag in tags)
         {
@@ -107,12 +128,23 @@ public sealed partial class ImageBuilder
     {
         try
         {
-            var file = DockerfileReader.Read(options.DockerfileText!);
+            var file = Read(options.DockerfileText!, options);
             var stages = Stages.Of(file, options.Target, options.Labels);
             var globals = GlobalArguments.Of(stages, options, file.Escape);
-            var checks = new DockerfileChecks(file, stages, options.Arguments, options.Contexts.ContainsKey, globals, ConfigOf);
+            var checks = new DockerfileChecks(
+                file,
+                stages,
+                options.Arguments,
+                options.Contexts.ContainsKey,
+                globals,
+                ConfigOf,
+                options.Ignored
+            );
             var failure = checks.Run([.. stages.List.Select(stage => stage.Index)]) ?? checks.Violation;
-            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure);
+            return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure)
+            {
+                Outline = () => new OutlineReader(file, stages, options.Arguments, globals, ConfigOf).Read(),
+            };
         }
         catch (EngineException e)
         {
@@ -128,11 +160,42 @@ public sealed partial class ImageBuilder
         return new BuildFiles(root.Path, root, Local.Layers.Ids);
     }
 
+    /// <summary>Opens the files of an image with one more file in the root directory. The image does not change.</summary>
+    /// <param name="create">Returns the content of the new file, given the files of the image.</param>
+    /// <exception cref="EngineException">404: the image does not exist. 409: it has a file of this name.</exception>
+    public BuildFiles OpenFiles(string image, string name, Func<BuildFiles, byte[]> create)
+    {
+        var root = new BuildRoot(Local.Rootfs, Local.Images.Find(image) ?? throw ImageStore.NoSuchImage(image));
+        var files = new BuildFiles(root.Path, root, Local.Layers.Ids);
+        try
+        {
+            var (content, path) = (create(files), Path.Combine(root.Path, name));
+            if (Path.Exists(path))
+            {
+                throw EngineException.Conflict($"cannot add {name} to the output: the image has a file of this name");
+            }
+
+            // CreateNew does not follow a symbolic link of the image.
+            using var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write);
+            RandomAccess.Write(file, content, 0);
+            FileCalls.ChangeOwner(file, Local.Layers.Ids.Root.Uid, Local.Layers.Ids.Root.Gid, "/"u8);
+            return files;
+        }
+        catch
+        {
+            files.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Fetches remote files, which exist until the result is disposed.</summary>
     /// <exception cref="EngineException">400: the files cannot be fetched.</exception>
     public async Task<BuildFiles> FetchAsync(RemoteSource source, IBuildSession session, CancellationToken cancellation)
     {
-        var files = await new RemoteFiles(this, new BuildOptions { Session = session }).FolderAsync(source, cancellation);
+        var files = await new RemoteFiles(this, new BuildOptions { Session = session }) { KeepsLfsPointers = true }.FolderAsync(
+            source,
+            cancellation
+        );
         return new BuildFiles(files.Root, files, Local.Layers.Ids);
     }
 
@@ -183,6 +246,17 @@ public sealed partial class ImageBuilder
         {
             throw new EngineException(400, $"invalid configuration of image {image.Id}: {e.Message}", e);
         }
+    }
+
+    /// <summary>Parses a Dockerfile. For the classic builder, its syntax line is a comment.</summary>
+    private static Dockerfile Read(string text, BuildOptions options)
+    {
+        if (options.Session is not null)
+        {
+            DockerfileSyntax.Check(text, options.Arguments);
+        }
+
+        return DockerfileReader.Read(text);
     }
 
     private static ImageReference Tag(string text)

@@ -140,10 +140,16 @@ internal sealed partial class StageBuilder
     }
 
     /// <summary>Creates a base image from a directory of the client.</summary>
-    private async Task CommitContextAsync(string folder, CancellationToken cancellation)
+    private async Task CommitContextAsync(BuildContext context, CancellationToken cancellation)
     {
-        var createdBy = $"context {await Task.Run(() => TreeHash.Of(new CopySource(folder, ""), cancellation), cancellation)}";
-        await StepAsync(createdBy, () => CommitAsync(createdBy, output => TreeArchiver.Write(folder, output), cancellation), cancellation);
+        var source = new CopySource(context.Root, "") { Digests = context.Digests };
+        var createdBy = $"context {await Task.Run(() => TreeHash.Of(source, cancellation), cancellation)}";
+        var ids = context.IsClientFolder ? Builder.Local.Layers.Ids : null;
+        await StepAsync(
+            createdBy,
+            () => CommitAsync(createdBy, output => TreeArchiver.Write(context.Root, output, ids: ids), cancellation),
+            cancellation
+        );
     }
 
     /// <summary>Runs the ONBUILD triggers of the base image.</summary>
@@ -171,9 +177,12 @@ internal sealed partial class StageBuilder
     }
 
     /// <summary>Finds an image locally or pulls it.</summary>
-    private async Task<Image> FetchAsync(string name, CancellationToken cancellation)
+    private async Task<Image> FetchAsync(string name, CancellationToken cancellation) =>
+        _build.Images.AddImage(Images, name, await FindOrPullAsync(name, cancellation));
+
+    private async Task<Image> FindOrPullAsync(string name, CancellationToken cancellation)
     {
-        if (!_build.Options.Pull && Images.Find(name) is { } here && _platform?.Fits(here.Os, here.Architecture) != false)
+        if (!_build.Options.Pull && Images.Find(name, _platform) is { } here && _platform?.Fits(here.Os, here.Architecture) != false)
         {
             return here;
         }

@@ -193,6 +193,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             )
             {
                 Images = images,
+                Containers = containers.Networking,
             },
         };
     }

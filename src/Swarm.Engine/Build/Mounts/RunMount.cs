@@ -50,8 +50,9 @@ internal sealed record RunMount
         "gid",
     ];
 
-    private const int DefaultFolderMode = 0b111_101_101,
-        DefaultSecretMode = 0b100_000_000,
+    public const int DefaultFolderMode = 0b111_101_101;
+
+    private const int DefaultSecretMode = 0b100_000_000,
         DefaultSocketMode = 0b110_000_000;
 
     /// <summary>A cache directory for the builder's own use, locked by one user at a time.</summary>
@@ -63,6 +64,9 @@ internal sealed record RunMount
             Mode = 0b111_000_000,
         };
 
+    /// <summary>A cache directory for the builder's own use, whose users take its lock when they need it.</summary>
+    public static RunMount Common { get; } = Exclusive with { Sharing = CacheSharing.Shared };
+
     public RunMountKind Kind { get; private set; }
 
     /// <summary>Empty for the working directory, or for the default path of secrets and SSH agents.</summary>
@@ -70,7 +74,7 @@ internal sealed record RunMount
 
     public string Source { get; private set; } = "";
 
-    /// <summary>A stage or an image; empty for the context.</summary>
+    /// <summary>A stage, an image or a named context; empty for the context, or for a cache that starts empty.</summary>
     public string From { get; private set; } = "";
 
     /// <summary>Empty for the target's path, or for the SSH agent "default".</summary>
@@ -93,6 +97,16 @@ internal sealed record RunMount
     public uint Uid { get; private set; }
 
     public uint Gid { get; private set; }
+
+    /// <summary>Returns the name by which the client knows a secret.</summary>
+    /// <exception cref="EngineException">400: the option names no secret.</exception>
+    public string SecretId() =>
+        (Id.Length > 0 ? Id : Path.GetFileName(Target.Length > 0 ? Target : Source)) is { Length: > 0 } id
+            ? id
+            : throw EngineException.BadRequest("one of source, target required");
+
+    /// <summary>Returns the name by which the client knows an SSH agent.</summary>
+    public string AgentId() => Id.Length > 0 ? Id : "default";
 
     /// <exception cref="EngineException">400: malformed option.</exception>
     public static RunMount Parse(string text, Func<string, string> expand)
