@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Swarm.Engine.Build.Remotes;
 
-/// <summary>Finds the Git LFS server of a repository, and the credentials for it (git-lfs, docs/api/server-discovery.md).</summary>
+/// <summary>Finds the Git LFS server of a repository, and the credentials for it (Git LFS API, "Server Discovery").</summary>
 internal sealed partial class LfsDiscovery(GitProgram git, HttpClient http)
 {
     /// <summary>Exit status of a shell that does not find a command.</summary>

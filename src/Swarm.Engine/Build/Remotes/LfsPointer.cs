@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Swarm.Engine.Build.Remotes;
 
-/// <summary>The file that a repository has in place of a Git LFS object (git-lfs, docs/spec.md).</summary>
+/// <summary>The file that a repository has in place of a Git LFS object (Git LFS specification, "The Pointer").</summary>
 /// <param name="Oid">SHA-256 of the content, in hexadecimal.</param>
 internal sealed partial record LfsPointer(string Oid, long Size)
 {

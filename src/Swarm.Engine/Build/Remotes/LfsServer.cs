@@ -8,7 +8,7 @@ using Swarm.Registry;
 namespace Swarm.Engine.Build.Remotes;
 
 /// <summary>
-/// Downloads objects from a Git LFS server (git-lfs, docs/api/batch.md and basic-transfers.md). Errors name only the host
+/// Downloads objects from a Git LFS server (Git LFS API, "Batch API" and "Basic Transfer API"). Errors name only the host
 /// of a URL, because the rest may contain a token.
 /// </summary>
 /// <param name="headers">Credentials, which only the server of <paramref name="endpoint"/> receives.</param>
