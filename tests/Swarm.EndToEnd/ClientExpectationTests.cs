@@ -62,7 +62,7 @@ public sealed class ClientExpectationTests : IAsyncLifetime
         await _daemon.DockerOkAsync("swarm", "leave", "--force");
         Assert.Equal(
             "bridge",
-            await _daemon.DockerOkAsync("inspect", "-f", "{{range $n, $_ := .NetworkSettings.Networks}}{{$n}} {{end}}", "app")
+            await _daemon.DockerOkAsync("inspect", "-f", "{{range $n, $_ := .NetworkSettings.Networks}}{{$n}}{{end}}", "app")
         );
         await _daemon.DockerOkAsync("rm", "-f", "app");
     }
