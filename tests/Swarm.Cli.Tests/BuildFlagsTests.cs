@@ -28,7 +28,7 @@ public sealed class BuildFlagsTests : IDisposable
     [InlineData("--push /", "tag is needed when pushing to registry")]
     [InlineData("--provenance mode=max /", "--provenance=mode=max is not supported: images have no attestations, use --provenance=false")]
     [InlineData("--no-cache --no-cache-filter a /", "--no-cache and --no-cache-filter cannot currently be used together")]
-    [InlineData("--call other /", "invalid call \"other\": use build, check or targets")]
+    [InlineData("--call other /", "invalid call \"other\": use build, check, outline or targets")]
     public async Task Invalid_flag_fails_before_the_first_request(string line, string message)
     {
         using var error = new MemoryStream();
