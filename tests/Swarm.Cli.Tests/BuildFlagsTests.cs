@@ -30,7 +30,7 @@ public sealed class BuildFlagsTests : IDisposable
     [InlineData("--attest mode=max /", "type is required for an attestation")]
     [InlineData("--cache-to type=local /", "dest is required for a local cache")]
     [InlineData("--no-cache --no-cache-filter a /", "--no-cache and --no-cache-filter cannot currently be used together")]
-    [InlineData("--call other /", "invalid call \"other\": use build, check or targets")]
+    [InlineData("--call other /", "invalid call \"other\": use build, check, outline or targets")]
     public async Task Invalid_flag_fails_before_the_first_request(string line, string message)
     {
         using var error = new MemoryStream();
