@@ -67,5 +67,20 @@ public sealed class RootlessLabTests : IDisposable
     }
 
     private Task<ShellResult> RunAsync(string subordinateIds, string script) =>
-        Shell.RunAsync("unshare", ["--pid", "--kill-child", "--mount-proc", "bash", "-c", Setup, "setup", _folder.FullName, LabFixture.Binary, subordinateIds, script]);
+        Shell.RunAsync(
+            "unshare",
+            [
+                "--pid",
+                "--kill-child",
+                "--mount-proc",
+                "bash",
+                "-c",
+                Setup,
+                "setup",
+                _folder.FullName,
+                LabFixture.Binary,
+                subordinateIds,
+                script,
+            ]
+        );
 }
