@@ -38,6 +38,12 @@ public sealed class ReleasedDataTests : IAsyncLifetime
         await using var daemon = await DaemonProcess.RunAsync(_environment, "old");
         try
         {
+            // Until the agent has reported, the store still lists the tasks from before the power failure as running.
+            await daemon.UntilAsync("the containers of all four tasks run", async () =>
+                (await daemon.DockerAsync("ps", "--quiet", "--filter", "label=com.docker.swarm.task.id")).Output.Split('\n').Length == 4
+                    ? "yes"
+                    : null
+            );
             await daemon.UntilAsync("the services are running", async () =>
                 (await daemon.DockerAsync("service", "ls", "--format", "{{.Replicas}}"))
                     .Output.Split('\n')
