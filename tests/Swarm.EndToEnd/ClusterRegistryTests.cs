@@ -41,6 +41,12 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
         Assert.Equal("team/app", (await DockerAsync("w1", "search", "--format", "{{.Name}}", $"{m2}/app")).Output);
         var searched = await Shell.RunAsync(LabFixture.Binary, ["search", "--format", "{{.Name}}", $"{m2}/app"], Environment("w1"));
         Assert.Equal("team/app", searched.Output);
+        Assert.Empty((await DockerAsync("w1", "search", "--format", "{{.Name}}", "--filter", "stars=1", $"{m2}/app")).Output);
+
+        var usage = await client.RegistryAsync(LabFixture.Soon());
+        Assert.Equal((2 * usage.Size, 0), (usage.Nodes.Sum(node => node.Size), usage.UnderreplicatedSize));
+        var table = await Shell.RunAsync(LabFixture.Binary, ["registry", "df"], Environment("m1"));
+        Assert.Matches(@"(?m)^team/app +1 +[\d.]+[kM]B +none$", table.Output);
         await lab.DockerOkAsync("w1", "rmi", "--force", image);
 
         // All managers serve the same images, and the nodes need no login for them.
