@@ -273,7 +273,7 @@ public sealed class ArchiveExtractor : IDisposable
     {
         foreach (var attribute in entry.ExtendedAttributes)
         {
-            // Layers must not control overlayfs (redirects, hidden directories), so these attributes are ours alone.
+            // Layers must not control overlayfs (redirects, hidden directories), and a user namespace cannot set trusted attributes.
             var isReserved =
                 attribute.Name.StartsWith(ExtendedAttributeCalls.OverlayPrefix, StringComparison.Ordinal)
                 || (OwnUserNamespace.IsNested && attribute.Name.StartsWith("trusted.", StringComparison.Ordinal));

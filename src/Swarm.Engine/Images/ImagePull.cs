@@ -158,26 +158,14 @@ internal sealed class ImagePull(
         }
         catch (RegistryException) when (reference.Digest is null)
         {
-            if (await FindOnManagersAsync(cancellation) is { } digest && await FromNodesAsync(digest, cancellation) is { } image)
+            var digest = await store.Sharing.FindOnManagersAsync(reference, cancellation);
+            if (digest is not null && await FromNodesAsync(digest.Value, cancellation) is { } image)
             {
                 return image;
             }
 
             throw;
         }
-    }
-
-    /// <summary>Returns the digest of the tag on the managers, unless this node's image is its own or a newer one.</summary>
-    private async Task<Digest?> FindOnManagersAsync(CancellationToken cancellation)
-    {
-        var local = store.Sharing.Find(reference.Canonical);
-        if (local is { IsFromRegistry: false })
-        {
-            return null;
-        }
-
-        var found = await store.FindOnManagers(reference.Canonical, cancellation);
-        return found is null || found.Created < local?.Created ? null : ImageReference.Parse(found.Reference).Digest;
     }
 
     /// <summary>

@@ -41,6 +41,19 @@ public sealed class ImageSharing
     public string? FindId(string reference) =>
         ImageReference.TryParse(reference, out _)?.WithDefaultTag() is { } name ? FindStored(name)?.Id.ToString() : null;
 
+    /// <summary>Returns the digest of a tag on the managers, unless this node has set the tag itself or has a newer image.</summary>
+    internal async Task<Digest?> FindOnManagersAsync(ImageReference tag, CancellationToken cancellation)
+    {
+        var local = Find(tag.Canonical);
+        if (local is { IsFromRegistry: false })
+        {
+            return null;
+        }
+
+        var found = await _store.FindOnManagers(tag.Canonical, cancellation);
+        return found is null || found.Created < local?.Created ? null : ImageReference.Parse(found.Reference).Digest;
+    }
+
     private StoredImage? FindStored(ImageReference name) =>
         name.Digest is { } digest
             ? _store.State.Images.Values.FirstOrDefault(image => image.ManifestDigest == digest || image.Index == digest)

@@ -51,18 +51,15 @@ internal static class CgroupTree
     /// <summary>Returns the cgroup and all cgroups in it, in every hierarchy.</summary>
     /// <remarks>A lab without root has none. Those of the same name belong to a lab of root.</remarks>
     private static List<string> Folders(string path) =>
-        UserSession.Current is not null
-            ? []
-            :
-            [
-                .. MountTable
-                    .Read()
-                    .Where(m => m.Type is "cgroup" or "cgroup2")
-                    .Select(m => Path.Combine(m.Target, path))
-                    .Distinct()
-                    .Where(Directory.Exists)
-                    .SelectMany(folder => Directory.EnumerateDirectories(folder, "*", SearchOption.AllDirectories).Prepend(folder)),
-            ];
+        [
+            .. MountTable
+                .Read()
+                .Where(m => m.Type is "cgroup" or "cgroup2" && UserSession.Current is null)
+                .Select(m => Path.Combine(m.Target, path))
+                .Distinct()
+                .Where(Directory.Exists)
+                .SelectMany(folder => Directory.EnumerateDirectories(folder, "*", SearchOption.AllDirectories).Prepend(folder)),
+        ];
 
     /// <summary>Calls an action for each device of a file with lines such as `7:1 5242880`.</summary>
     private static void ForEachDevice(string file, Action<string> action)

@@ -207,7 +207,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
 
     /// <summary>Removes a blob from a repository, unless a manifest uses it.</summary>
     /// <returns>False if the repository does not contain it.</returns>
-    /// <exception cref="ControlException">405: a manifest uses the blob. The specification has this status for a refused deletion.</exception>
+    /// <exception cref="ControlException">405, as in the specification: a manifest uses the blob.</exception>
     public Task<bool> DeleteBlobAsync(string repository, string digest, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
