@@ -58,7 +58,7 @@ public sealed record BuildOptions
     /// <summary>Sources of steps that are used in addition to the local ones.</summary>
     public IReadOnlyList<CacheImport> CacheImports { get; init; } = [];
 
-    /// <summary>Collects the repositories and files that the build fetches; <c>null</c> if nobody asks for them.</summary>
+    /// <summary>Collects the repositories and files that the build fetches; <c>null</c> if they are not needed.</summary>
     internal BuildMaterials? Fetched { get; init; }
 
     /// <summary>Resource limits and network of the containers of RUN steps.</summary>
