@@ -14,15 +14,16 @@ internal static class MemoryTrim
         {
             await Task.Delay(SampleInterval, time, cancellation);
             var shouldCollect = watch.ShouldCollect(GC.GetTotalAllocatedBytes(), HeldBytes());
-            if (watch.IsIdle)
-            {
-                ProgramPages.Release(Environment.ProcessPath!);
-            }
-
             if (shouldCollect)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 watch.OnCollected(HeldBytes());
+            }
+
+            // This comes last, because a collection reads the type of every live object.
+            if (watch.IsIdle)
+            {
+                ProgramPages.Release(Environment.ProcessPath!);
             }
         }
     }
