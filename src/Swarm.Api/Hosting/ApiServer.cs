@@ -54,6 +54,7 @@ public sealed class ApiServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, options));
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = endpoint => Bind(endpoint, options));
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(new ConnectionBuffers());
 
         var application = builder.Build();
         application.UseMiddleware(new ErrorMiddleware(loggers.CreateLogger<ErrorMiddleware>()).InvokeAsync);

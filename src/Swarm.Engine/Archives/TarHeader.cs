@@ -52,15 +52,15 @@ internal readonly struct TarHeader
         };
 
     /// <summary>Sums all bytes, counting the checksum field as spaces. Some old writers summed signed chars.</summary>
-    public static long Checksum(ReadOnlySpan<byte> block, bool signed)
+    public static long Checksum(ReadOnlySpan<byte> block, bool signed) => Sum(block[..148], signed) + (8 * ' ') + Sum(block[156..], signed);
+
+    /// <summary>Skips the zeros at the end, which are most of a header.</summary>
+    private static long Sum(ReadOnlySpan<byte> bytes, bool signed)
     {
-        long sum = 8 * ' ';
-        for (var i = 0; i < block.Length; i++)
+        long sum = 0;
+        foreach (var value in bytes[..(bytes.LastIndexOfAnyExcept((byte)0) + 1)])
         {
-            if (i is < 148 or >= 156)
-            {
-                sum += signed ? (sbyte)block[i] : block[i];
-            }
+            sum += signed ? (sbyte)value : value;
         }
 
         return sum;

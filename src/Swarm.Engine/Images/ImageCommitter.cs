@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Layers;
 using Swarm.Registry;
@@ -62,7 +63,11 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
 
     private async Task<Image> RunAsync(StoredImage? parent, CancellationToken cancellation)
     {
-        var layer = commit.Layer is null ? null : await Task.Run(() => Ingest(commit.Layer, cancellation), cancellation);
+        // Hashing the archive keeps only one processor busy, so another measures the folder.
+        var ingesting = Task.Run(() => commit.Layer is null ? null : Ingest(commit.Layer, cancellation), cancellation);
+        var measuring = Task.Run(() => commit.LayerFolder is null ? 0 : TreeSize.OfContent(commit.LayerFolder), cancellation);
+        await Task.WhenAll(ingesting, measuring);
+        var layer = await ingesting;
         var layers = (parent?.Manifest.Layers ?? []).ToList();
         var diffIds = (parent?.Document.DiffIds ?? []).ToList();
         if (layer is { } diffId)
@@ -107,7 +112,7 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
         {
             if (layer is { } made && commit.LayerFolder is { } folder)
             {
-                store.Layers.Adopt(image.Document.DiffIds.SkipLast(1).ToList(), made, folder);
+                store.Layers.Adopt(image.Document.DiffIds.SkipLast(1).ToList(), made, folder, await measuring);
             }
 
             await store.UnpackAsync(image, _ => Task.CompletedTask, _ => { }, cancellation);

@@ -92,7 +92,8 @@ public sealed class LayerStore
     /// </summary>
     /// <param name="parents">Lowest first; all must exist.</param>
     /// <param name="upper">Upper directory of an overlay that has been unmounted.</param>
-    internal void Adopt(IReadOnlyList<Digest> parents, Digest diffId, string upper)
+    /// <param name="size">Bytes of content in it.</param>
+    internal void Adopt(IReadOnlyList<Digest> parents, Digest diffId, string upper, long size)
     {
         var id = ChainId.Of([.. parents, diffId])[^1];
         var temporary = NewTemporary();
@@ -101,7 +102,7 @@ public sealed class LayerStore
         {
             if (Find(id) is null && FileDescriptors.Rename(upper, DiffOf(temporary)))
             {
-                Install(temporary, id, diffId, TreeSize.OfContent(DiffOf(temporary)));
+                Install(temporary, id, diffId, size);
             }
         }
         finally
