@@ -7,6 +7,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Puts the smallest example of the guide under chaos.</summary>
+[Collection(nameof(Alone))]
 public sealed class ApplicationChaosTests : IAsyncLifetime
 {
     private const string Name = "e2e-app";

@@ -1,2 +1,2 @@
-// Scenarios change the networks of this machine, so only one cluster runs at a time.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+// Two tests run at a time: one of those that share a lab, and one of all others. The collection Alone follows them.
+[assembly: CollectionBehavior(CollectionBehavior.CollectionPerAssembly, MaxParallelThreads = 2)]

@@ -5,6 +5,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Runs a chaos scenario with the real binary, and checks its verdict and cleanup. chaos/run-all runs all scenarios.</summary>
+[Collection(nameof(Alone))]
 public sealed class ChaosTests : IAsyncLifetime
 {
     private const string Name = "e2e-chaos";

@@ -5,8 +5,8 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Labs can run side by side, and are removed completely.</summary>
-[Collection(LabFixture.Name)]
-public sealed class LabLifeTests(LabFixture lab)
+[Collection(nameof(Alone))]
+public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
 {
     private const string Second = "e2e-second";
 

@@ -3,6 +3,7 @@ using Swarm.Engine.Images;
 namespace Swarm.EndToEnd.Survival;
 
 /// <summary>A daemon whose data root is on a separate ext4 file system, which is filled completely and then freed.</summary>
+[Collection(nameof(Alone))]
 public sealed class FullDiskTests : IAsyncLifetime
 {
     private const string NoSpace = "no space left on device";
