@@ -10,10 +10,20 @@ public sealed record Link(int Index, string Name, string Kind, bool IsUp, int Mt
 {
     /// <summary>A text that a program attached to the link; usually empty.</summary>
     public string Alias { get; init; } = "";
+
+    /// <summary>Whether the link is up and connected.</summary>
+    public bool HasCarrier { get; init; }
+
+    /// <summary>Whether the link is like Ethernet: it has multicast, and finds other machines by their hardware address.</summary>
+    public bool HasNeighbours { get; init; }
 }
 
 /// <summary>An IP address of a link.</summary>
-public sealed record LinkAddress(int LinkIndex, IPAddress Address, int PrefixLength);
+public sealed record LinkAddress(int LinkIndex, IPAddress Address, int PrefixLength)
+{
+    /// <summary>Time until the kernel removes the address, or <c>null</c> if it is permanent.</summary>
+    public TimeSpan? Lifetime { get; init; }
+}
 
 /// <summary>A route of the main table.</summary>
 /// <param name="Destination">`null` for the default route.</param>

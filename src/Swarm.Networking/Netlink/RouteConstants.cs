@@ -235,11 +235,18 @@ internal static class RouteConstants
     public const ushort BridgePortIsolated = 33; // IFLA_BRPORT_ISOLATED
     public const byte AddressNoDetection = 2; // IFA_F_NODAD: an IPv6 address is usable at once
     public const ushort AddressAddress = 1,
-        AddressLocal = 2;
+        AddressLocal = 2,
+        AddressLifetimes = 6, // IFA_CACHEINFO
+        AddressFlags = 8;
+    public const int AddressNoRoute = 0x200; // IFA_F_NOPREFIXROUTE
     public const int MaximumNameBytes = 15; // IFNAMSIZ - 1
 
     // netdevice(7)
-    public const uint InterfaceUp = 1;
+    public const uint InterfaceUp = 1,
+        InterfaceRunning = 0x40,
+        InterfaceNoArp = 0x80,
+        InterfaceMulticast = 0x1000;
+    public const ushort HardwareEthernet = 1; // ARPHRD_ETHER
 
     // errno(3)
     public const int NoEntry = 2,

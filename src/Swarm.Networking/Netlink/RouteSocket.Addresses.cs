@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Swarm.Model;
 using static Swarm.Networking.Netlink.RouteConstants;
 
 namespace Swarm.Networking.Netlink;
@@ -23,6 +24,28 @@ public sealed partial class RouteSocket
         _netlink.Change(
             AddressRequest(RouteConstants.DeleteAddress, FlagAck, IndexOf(link), address, prefixLength),
             $"delete address {address}/{prefixLength} of link {link}"
+        );
+
+    /// <summary>
+    /// Adds or renews an address that the kernel removes after some whole seconds. The kernel does not choose it as a source, because
+    /// it has no subnet, and is deprecated from the start.
+    /// </summary>
+    public void LeaseAddress(int linkIndex, IPAddress address, TimeSpan lifetime) =>
+        _netlink.Change(
+            AddressRequest(NewAddress, FlagAck | FlagCreate | FlagReplace, linkIndex, address, IpAddresses.Bits(address.AddressFamily))
+                .Add(AddressFlags, AddressNoDetection | AddressNoRoute)
+                .Add(AddressLifetimes, MemoryMarshal.AsBytes<int>([0, (int)lifetime.TotalSeconds, 0, 0])),
+            $"add address {address} to link {linkIndex}"
+        );
+
+    /// <summary>Deletes an address of <see cref="LeaseAddress"/>.</summary>
+    /// <returns>False if the link does not have it.</returns>
+    public bool TryDeleteAddress(int linkIndex, IPAddress address) =>
+        Try(() =>
+            _netlink.Change(
+                AddressRequest(RouteConstants.DeleteAddress, FlagAck, linkIndex, address, IpAddresses.Bits(address.AddressFamily)),
+                $"delete address {address} of link {linkIndex}"
+            )
         );
 
     /// <summary>Lists the addresses of both families on all links.</summary>
@@ -102,6 +125,7 @@ public sealed partial class RouteSocket
     {
         IPAddress? local = null,
             address = null;
+        TimeSpan? lifetime = null;
         var attributes = new NetlinkAttributes(payload[AddressHeaderBytes..]);
         while (attributes.Next())
         {
@@ -113,12 +137,15 @@ public sealed partial class RouteSocket
                 case AddressAddress:
                     address = new IPAddress(attributes.Value);
                     break;
+                case AddressLifetimes when MemoryMarshal.Read<uint>(attributes.Value[4..]) is < uint.MaxValue and var seconds:
+                    lifetime = TimeSpan.FromSeconds(seconds);
+                    break;
             }
         }
 
         // IPv6 has only IFA_ADDRESS. On a point-to-point IPv4 link, IFA_ADDRESS is the peer's address, so IFA_LOCAL
         // takes precedence.
-        return (local ?? address) is { } own ? new LinkAddress(MemoryMarshal.Read<int>(payload[4..]), own, payload[1]) : null;
+        return (local ?? address) is { } own ? new LinkAddress(MemoryMarshal.Read<int>(payload[4..]), own, payload[1]) { Lifetime = lifetime } : null;
     }
 
     private static Route? ParseRoute(ReadOnlySpan<byte> payload)

@@ -162,6 +162,9 @@ public sealed partial class RouteSocket
     public Link? FindLink(string name) =>
         _netlink.Get(LinkRequest(GetLink, 0, 0).Add(LinkName, Checked(name)), $"find link {name}", ParseLink);
 
+    /// <inheritdoc cref="FindLink(string)"/>
+    public Link? FindLink(int index) => _netlink.Get(LinkRequest(GetLink, 0, index), $"find link {index}", ParseLink);
+
     private void AddLink(string name, string kind, PhysicalAddress? mac)
     {
         var request = LinkRequest(NewLink, CreateNew, 0).Add(LinkName, Checked(name));
@@ -257,7 +260,12 @@ public sealed partial class RouteSocket
             }
         }
 
-        var up = (MemoryMarshal.Read<uint>(payload[8..]) & InterfaceUp) != 0;
-        return new Link(MemoryMarshal.Read<int>(payload[4..]), name, kind, up, mtu, mac, master) { Alias = alias };
+        var flags = MemoryMarshal.Read<uint>(payload[8..]);
+        return new Link(MemoryMarshal.Read<int>(payload[4..]), name, kind, (flags & InterfaceUp) != 0, mtu, mac, master)
+        {
+            Alias = alias,
+            HasCarrier = (flags & InterfaceRunning) != 0,
+            HasNeighbours = MemoryMarshal.Read<ushort>(payload[2..]) == HardwareEthernet && (flags & (InterfaceMulticast | InterfaceNoArp)) == InterfaceMulticast,
+        };
     }
 }

@@ -1,0 +1,75 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Swarm.Model;
+using Swarm.Networking.Netlink;
+
+namespace Swarm.Networking.Floating;
+
+/// <summary>
+/// Takes part in holding the cluster's floating addresses (docs/architecture/proxy.md). Nothing runs while there is none. Thread-safe.
+/// </summary>
+/// <param name="bridge">Name of the default bridge.</param>
+public sealed class FloatingAddresses(string bridge, Random random, TimeProvider time, ILogger logger)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, FloatingAddress> _running = [];
+    private bool _isServing = true;
+
+    /// <summary>Raised with the address of a holder that fell silent, when this node replaces it. Handlers must be fast.</summary>
+    public event Action<IPAddress>? HolderLost;
+
+    /// <summary>Recognises a floating address, also one that a killed daemon has left: it has no subnet and expires soon.</summary>
+    public static bool IsFloating(LinkAddress address) =>
+        address.PrefixLength == IpAddresses.Bits(address.Address.AddressFamily) && address.Lifetime <= Election.Lifetime;
+
+    /// <summary>Takes part for these addresses, and hands over all others before it returns.</summary>
+    /// <param name="isServing">Whether this node can answer visitors. If not, it holds no address.</param>
+    public void Set(IEnumerable<IPAddress> addresses, bool isServing)
+    {
+        HashSet<IPAddress> wanted = isServing ? [.. addresses] : [];
+        lock (_lock)
+        {
+            _isServing = isServing;
+            foreach (var address in _running.Keys.Except(wanted).ToList())
+            {
+                _running[address].Dispose();
+                _running.Remove(address);
+            }
+
+            foreach (var address in wanted.Except(_running.Keys).ToList())
+            {
+                _running[address] = new FloatingAddress(address, bridge, silent => HolderLost?.Invoke(silent), random, time, logger);
+            }
+        }
+    }
+
+    /// <summary>Returns what this node does with an address, or what it would do if the address were set.</summary>
+    public FloatingState StateOf(IPAddress address)
+    {
+        using var route = new RouteSocket();
+        if (FloatingPlace.ConflictOf(route, address) is { } conflict)
+        {
+            return new FloatingState { Role = FloatingRole.Conflict, Reason = conflict };
+        }
+
+        try
+        {
+            FloatingPlace.Find(route, address, bridge);
+        }
+        catch (NetworkFault fault)
+        {
+            return new FloatingState { Role = FloatingRole.Unable, Reason = fault.Message };
+        }
+
+        lock (_lock)
+        {
+            return _running.GetValueOrDefault(address) switch
+            {
+                { IsHeld: true } => new FloatingState { Role = FloatingRole.Holder },
+                { Problem: { Length: > 0 } problem } => new FloatingState { Reason = problem },
+                null when !_isServing => new FloatingState { Reason = "its proxy cannot open its ports" },
+                _ => new FloatingState { Role = FloatingRole.Standby },
+            };
+        }
+    }
+}
