@@ -32,7 +32,29 @@ public sealed record ClusterProxy : VersionedRecord
     [Key(6)]
     public ImmutableArray<CertificateOrder> Orders { get; init; } = [];
 
+    /// <summary>IP addresses of which each is held by one live node.</summary>
+    [Key(7)]
+    public ImmutableArray<string> FloatingAddresses { get; init; } = [];
+
+    /// <summary><c>null</c> if the CA needs none.</summary>
+    [Key(8)]
+    public AcmeBinding? AcmeBinding { get; init; }
+
     public override string ToString() => $"ClusterProxy {{ HttpPort = {HttpPort}, HttpsPort = {HttpsPort} }}";
+}
+
+/// <summary>Ties the ACME account to a customer of the CA (RFC 8555, section 7.3.4).</summary>
+[MessagePackObject]
+public sealed record AcmeBinding : VersionedRecord
+{
+    [Key(0)]
+    public string KeyId { get; init; } = "";
+
+    /// <summary>The key for HMAC, as base64url. Never logged or returned by the API.</summary>
+    [Key(1)]
+    public string Key { get; init; } = "";
+
+    public override string ToString() => $"AcmeBinding {{ KeyId = {KeyId} }}";
 }
 
 /// <summary>A certificate that is being requested. The record is deleted when the certificate is stored.</summary>

@@ -6,7 +6,7 @@ namespace Swarm.Model;
 [MessagePackObject]
 public sealed record ProxyConfiguration : VersionedRecord
 {
-    /// <summary>The configuration of a cluster without sites. The proxy does not run.</summary>
+    /// <summary>The configuration of a cluster without sites and floating addresses. The proxy does not run.</summary>
     public static readonly ProxyConfiguration Empty = new();
 
     [Key(0)]
@@ -27,4 +27,8 @@ public sealed record ProxyConfiguration : VersionedRecord
     [Key(4)]
     public ImmutableSortedDictionary<string, string> Challenges { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty.WithComparers(StringComparer.Ordinal);
+
+    /// <summary>They also exist without sites, for published ports.</summary>
+    [Key(5)]
+    public ImmutableArray<string> FloatingAddresses { get; init; } = [];
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
 using Swarm.Model;
@@ -23,6 +24,12 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
         _changed.Set();
     }
 
+    /// <summary>Gives up the floating addresses until the next configuration, because this node is no longer in the cluster.</summary>
+    public void Withdraw() => Configure(_wanted with { FloatingAddresses = [] });
+
+    /// <summary>Avoids the tasks of a node that fell silent, before requests to them time out.</summary>
+    public void AvoidNodeAt(IPAddress address) => _running?.Pools.AvoidNodeAt(address);
+
     public Task DrainAsync(CancellationToken cancellation) => _running?.Pools.DrainAsync(cancellation) ?? Task.CompletedTask;
 
     /// <summary>Follows the configuration until cancelled.</summary>
@@ -33,11 +40,13 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
             while (true)
             {
                 var wanted = _wanted;
+                var isServing = wanted.Sites.IsEmpty || await (_running ??= new RunningProxy(host, time, logger)).TryApplyAsync(wanted, cancellation);
+                host.SetFloating(wanted.FloatingAddresses.Select(IPAddress.Parse), isServing);
                 if (wanted.Sites.IsEmpty)
                 {
                     await StopAsync();
                 }
-                else if (!await (_running ??= new RunningProxy(host, time, logger)).TryApplyAsync(wanted, cancellation))
+                else if (!isServing)
                 {
                     await Task.Delay(RetryDelay, time, cancellation);
                     continue;
@@ -48,6 +57,8 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
         }
         finally
         {
+            // The addresses go first, so that no visitor finds a closed port.
+            host.SetFloating([], true);
             await StopAsync();
         }
     }

@@ -17,4 +17,7 @@ public sealed record ProxyHost(Func<ImmutableDictionary<string, NetworkTable>> T
 
     /// <summary>Receives the webhooks of automatic updates. Without it, their path belongs to the sites.</summary>
     public IUpdateHooks? Hooks { get; init; }
+
+    /// <summary>Gets the cluster's floating addresses, and whether this node can answer their visitors.</summary>
+    public Action<IEnumerable<IPAddress>, bool> SetFloating { get; init; } = (_, _) => { };
 }

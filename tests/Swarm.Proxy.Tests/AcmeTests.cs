@@ -81,6 +81,25 @@ public sealed class AcmeTests : IAsyncLifetime
         Assert.Matches("^cannot reach .*UntrustedRoot", Status.Problem);
     }
 
+    [Fact]
+    public async Task CA_that_requires_an_account_binding_issues_once_it_is_right()
+    {
+        const string key = "c2VjcmV0IG9mIHRoZSBjdXN0b21lciB3aXRoIGVub3VnaCBiaXRzPz8_";
+        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort, key);
+        await StartAsync(pebble.Directory, pebble.Roots);
+        await UntilAsync(() => Status.Problem.Contains("--acme-eab-id"), () => Status.Problem);
+        await BindAsync(key.Replace('c', 'd'));
+        await UntilAsync(() => Status.Problem.Contains("(unauthorized)"), () => Status.Problem);
+        await BindAsync(key);
+        await UntilAsync(() => Status.Expires is not null, () => Status.Problem);
+
+        Task BindAsync(string text) =>
+            new ProxyControl(_store, TimeProvider.System).UpdateAsync(
+                _store.View.Cluster!.Proxy! with { AcmeBinding = new AcmeBinding { KeyId = "ann", Key = text } },
+                default
+            );
+    }
+
     private async Task StartAsync(string directory, string roots)
     {
         var settings = new ClusterProxy

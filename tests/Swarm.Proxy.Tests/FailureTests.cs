@@ -120,6 +120,39 @@ public sealed class FailureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Tasks_of_a_node_that_has_lost_its_floating_address_are_avoided()
+    {
+        await _rig.StartTaskAsync("shop.1");
+        await _rig.StartTaskAsync("shop.2");
+        _rig.Locate("shop.1", "192.0.2.1");
+        _rig.Proxy.Pools.AvoidNodeAt(IPAddress.Parse("192.0.2.1"));
+        for (var i = 0; i < 4; i++)
+        {
+            Assert.Equal("shop.2", await _rig.Client.GetStringAsync(Url));
+        }
+    }
+
+    [Fact]
+    public async Task Node_takes_part_for_floating_addresses_only_while_its_ports_are_open()
+    {
+        await using var rig = new ProxyRig(_time);
+        using var other = new TcpListener(rig.Host.Address, HttpPort);
+        other.Start();
+        using var stop = new CancellationTokenSource();
+        var last = "";
+        var host = rig.Host with { SetFloating = (addresses, isServing) => last = $"{string.Join(',', addresses)} {isServing}" };
+        var proxy = new NodeProxy(host, TimeProvider.System, NullLogger.Instance);
+        var running = proxy.RunAsync(stop.Token);
+        proxy.Configure(ConfigurationOf(SiteOf("shop", Url)) with { FloatingAddresses = ["192.0.2.100"] });
+        await UntilAsync(() => last == "192.0.2.100 False", () => last);
+        other.Stop();
+        await UntilAsync(() => last == "192.0.2.100 True", () => last);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        Assert.Equal(" True", last);
+    }
+
+    [Fact]
     public async Task Drain_waits_for_requests_in_flight_and_new_ones_go_elsewhere()
     {
         var (response, finish) = await StartSlowRequestAsync();

@@ -25,7 +25,8 @@ internal sealed class Pebble : IDisposable
     internal string Roots { get; }
 
     /// <summary>Starts a server that rejects a third of all nonces, and validates at the given ports.</summary>
-    internal static async Task<Pebble> StartAsync(IPAddress proxy, int httpPort, int tlsPort)
+    /// <param name="bindingKey">The key of the customer "ann", if accounts need an external binding.</param>
+    internal static async Task<Pebble> StartAsync(IPAddress proxy, int httpPort, int tlsPort, string? bindingKey = null)
     {
         var pebble = new Pebble();
         var (at, pem, configuration) = (
@@ -38,6 +39,8 @@ internal sealed class Pebble : IDisposable
             configuration,
             $$"""
             { "pebble": { "listenAddress": "{{at}}:{{AcmePort}}", "managementListenAddress": "{{at}}:{{ManagementPort}}",
+              "externalAccountBindingRequired": {{(bindingKey is null ? "false" : "true")}},
+              "externalAccountMACKeys": { "ann": "{{bindingKey ?? "a2V5"}}" },
               "certificate": "{{pem}}", "privateKey": "{{pem}}", "httpPort": {{httpPort}}, "tlsPort": {{tlsPort}} } }
             """
         );

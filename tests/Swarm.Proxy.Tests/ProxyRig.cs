@@ -148,6 +148,13 @@ internal sealed class ProxyRig : IAsyncDisposable
             }
         );
 
+    /// <summary>Gives the node of a task an address on the nodes' network.</summary>
+    internal void Locate(string task, string address)
+    {
+        _ingress = _ingress with { Peers = _ingress.Peers.SetItem(task, new NetworkPeer { Address = address }) };
+        _tables = _tables.SetItem("ingress", _ingress);
+    }
+
     /// <summary>Marks a task as no longer serving, as the leader does before the task stops.</summary>
     internal void Retire(string task) => Set(task, _ingress.Endpoints[task] with { IsServing = false });
 

@@ -71,6 +71,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/FindImage"] = [Manager],
         ["/swarm.NodeWork/Prune"] = [Manager],
         ["/swarm.NodeWork/Load"] = [Manager],
+        ["/swarm.NodeWork/Floating"] = [Manager],
         ["/swarm.Images/FindHolders"] = Nodes,
         ["/swarm.Images/FindTag"] = Nodes,
         ["/swarm.Images/CallHook"] = Nodes,

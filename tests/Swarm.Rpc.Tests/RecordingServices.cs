@@ -173,6 +173,12 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return AsyncEnumerable.Empty<NetworkState>();
     }
 
+    public Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation)
+    {
+        Calls.Enqueue(("Floating", caller.NodeId));
+        return Task.FromResult(new FloatingResponse());
+    }
+
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation)
     {
         Calls.Enqueue(("Checkup", caller.NodeId));

@@ -20,6 +20,7 @@ internal static class ProxyEndpoints
             {
                 Spec = Describe(view.Cluster?.Proxy ?? new ClusterProxy()),
                 Addresses = [.. SiteStatus.Of(view, time.GetUtcNow()).Select(Describe)],
+                Floating = [.. (await access.Tasks.Floating.StatusAsync(view, context.RequestAborted)).Select(Describe)],
             };
             await context.WriteJsonAsync(info, SwarmJson.Default.ProxyInfo);
         });
@@ -27,7 +28,8 @@ internal static class ProxyEndpoints
         {
             var spec = await context.ReadJsonAsync(SwarmJson.Default.ProxySpec)
                 ?? throw Engine.EngineException.BadRequest("the settings are missing");
-            await new ProxyControl(access.Store, time).UpdateAsync(Read(spec), context.RequestAborted);
+            var floating = spec.FloatingAddresses is { } texts ? await access.Tasks.Floating.CheckAsync(texts, context.RequestAborted) : null;
+            await new ProxyControl(access.Store, time).UpdateAsync(Read(spec), floating, context.RequestAborted);
             await context.SendEmptyAsync();
         });
         routes.MapPost("/proxy/certificates/{host}/renew", async context =>
@@ -45,6 +47,7 @@ internal static class ProxyEndpoints
             AcmeDirectory = spec.AcmeDirectory,
             AcmeEmail = spec.AcmeEmail,
             AcmeRoots = spec.AcmeRoots,
+            AcmeBinding = spec.AcmeEabKey is { } key ? new AcmeBinding { KeyId = spec.AcmeEabId ?? "", Key = key } : null,
         };
 
     private static ProxySpec Describe(ClusterProxy settings) =>
@@ -55,6 +58,17 @@ internal static class ProxyEndpoints
             AcmeDirectory = settings.AcmeDirectory,
             AcmeEmail = settings.AcmeEmail,
             AcmeRoots = settings.AcmeRoots,
+            AcmeEabId = settings.AcmeBinding?.KeyId ?? "",
+            FloatingAddresses = settings.FloatingAddresses,
+        };
+
+    private static ProxyFloatingAddress Describe(FloatingStatus status) =>
+        new()
+        {
+            Address = status.Address,
+            Holders = status.Holders,
+            Standbys = status.Standbys,
+            Problem = status.Finding is { Advice.Length: > 0 } finding ? $"{finding.Text}: {finding.Advice}" : "",
         };
 
     private static ProxyAddress Describe(SiteStatus status) =>

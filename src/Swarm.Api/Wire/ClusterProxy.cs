@@ -14,12 +14,39 @@ public sealed record ProxySpec
 
     /// <summary>PEM of the roots that sign the ACME server's own certificate. Empty for those of the machine.</summary>
     public string AcmeRoots { get; set; } = "";
+
+    /// <summary>The id of the external account binding, or empty for none.</summary>
+    public string? AcmeEabId { get; set; }
+
+    /// <summary>
+    /// The key of the binding, as base64url. It is never returned. An update without it keeps the binding, unless the CA changes.
+    /// </summary>
+    public string? AcmeEabKey { get; set; }
+
+    /// <summary>IP addresses of which each is held by one live node. An update without this field keeps them.</summary>
+    public IReadOnlyList<string>? FloatingAddresses { get; set; }
 }
 
 public sealed record ProxyInfo
 {
     public ProxySpec Spec { get; init; } = new();
     public IReadOnlyList<ProxyAddress> Addresses { get; init; } = [];
+    public IReadOnlyList<ProxyFloatingAddress>? Floating { get; init; }
+}
+
+/// <summary>What the nodes do with a floating address.</summary>
+public sealed record ProxyFloatingAddress
+{
+    public string Address { get; init; } = "";
+
+    /// <summary>Host names. There are several if the nodes do not hear each other.</summary>
+    public IReadOnlyList<string> Holders { get; init; } = [];
+
+    /// <summary>Host names of the nodes that can take over.</summary>
+    public IReadOnlyList<string> Standbys { get; init; } = [];
+
+    /// <summary>Why the address would not survive the loss of a node. Empty if all is well.</summary>
+    public string Problem { get; init; } = "";
 }
 
 /// <summary>One address of a site.</summary>

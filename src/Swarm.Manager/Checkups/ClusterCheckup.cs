@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Swarm.Manager.Exec;
+using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
@@ -28,6 +29,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var view = store.View;
         var nodes = view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         var peers = nodes.Where(node => node.Status.State == NodeState.Ready).OrderBy(node => node.Role != NodeRole.Manager).ToList();
+        var asking = new FloatingControl(store, client, time).StatusAsync(view, cancellation);
         var answers = await Task.WhenAll(
             nodes.Select(node =>
                 AskAsync(
@@ -37,6 +39,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                 )
             )
         );
+        var floating = await asking;
 
         // The manager that asks may be the odd one, so nodes are compared with the majority.
         var answered = answers.Where(answer => answer.Response is not null).ToList();
@@ -54,6 +57,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
                         .. Membership(answer.Node),
+                        .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
                     ]
                     : [Silence(answer.Node, answer.Fault!)]
             )),

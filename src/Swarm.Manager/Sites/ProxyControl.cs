@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Swarm.Manager.Requests;
@@ -10,12 +12,20 @@ namespace Swarm.Manager.Sites;
 public sealed class ProxyControl(IObjectStore store, TimeProvider time)
 {
     private const int MaxRootsLength = 64 << 10,
-        MaxUrlLength = 2048;
+        MaxUrlLength = 2048,
+        MaxBindingLength = 1024;
 
     /// <summary>Changes the settings. If those of ACME change, failed certificates are requested again at once.</summary>
-    /// <param name="wanted">The new settings. Its key and orders are ignored.</param>
+    /// <param name="wanted">
+    /// The new settings. Its account key, orders and floating addresses are ignored. Without a binding, the current one stays as long
+    /// as the CA does. An empty binding removes it.
+    /// </param>
     /// <exception cref="ControlException">400: a setting is invalid, or a service publishes one of the ports.</exception>
-    public Task UpdateAsync(ClusterProxy wanted, CancellationToken cancellation)
+    public Task UpdateAsync(ClusterProxy wanted, CancellationToken cancellation) => UpdateAsync(wanted, floating: null, cancellation);
+
+    /// <inheritdoc cref="UpdateAsync(ClusterProxy, CancellationToken)"/>
+    /// <param name="floating">The result of <see cref="FloatingControl.CheckAsync"/>, or <c>null</c> to keep the addresses.</param>
+    public Task UpdateAsync(ClusterProxy wanted, IReadOnlyList<IPAddress>? floating, CancellationToken cancellation)
     {
         Check(wanted is { HttpPort: > 0 and <= ushort.MaxValue, HttpsPort: > 0 and <= ushort.MaxValue }, "ports must be from 1 to 65535");
         Check(wanted.HttpPort != wanted.HttpsPort, "HTTP and HTTPS need different ports");
@@ -24,6 +34,15 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
             wanted.AcmeEmail.Length == 0 || wanted.AcmeEmail.Split('@') is [{ Length: > 0 }, { Length: > 0 }],
             $"\"{wanted.AcmeEmail}\" is no email address"
         );
+        if (wanted.AcmeBinding is { } given && given != new AcmeBinding())
+        {
+            Check(given.KeyId.Length is > 0 and <= MaxBindingLength, $"the id of the account binding must have 1 to {MaxBindingLength} characters");
+            Check(
+                given.Key.Length <= MaxBindingLength && Base64Url.IsValid(given.Key, out var bytes) && bytes > 0,
+                "the key of the account binding must be base64url, as the CA shows it"
+            );
+        }
+
         var roots = CertificatesOf(wanted.AcmeRoots);
         return ChangeAsync(
             (view, current) =>
@@ -33,8 +52,11 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                     SiteConflicts.EnsurePortsFree(view, wanted, exceptService: null);
                 }
 
-                // An account belongs to one CA, and keeps the contact with which it was created.
-                var isSameAccount = (wanted.AcmeDirectory, wanted.AcmeEmail) == (current.AcmeDirectory, current.AcmeEmail);
+                var binding = wanted.AcmeBinding ?? (wanted.AcmeDirectory == current.AcmeDirectory ? current.AcmeBinding : null);
+                binding = binding is { KeyId.Length: > 0 } ? binding : null;
+
+                // An account belongs to one CA, and keeps the contact and the binding with which it was created.
+                var isSameAccount = (wanted.AcmeDirectory, wanted.AcmeEmail, binding) == (current.AcmeDirectory, current.AcmeEmail, current.AcmeBinding);
                 return current with
                 {
                     HttpPort = wanted.HttpPort,
@@ -42,6 +64,8 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                     AcmeDirectory = wanted.AcmeDirectory,
                     AcmeEmail = wanted.AcmeEmail,
                     AcmeRoots = roots,
+                    AcmeBinding = binding,
+                    FloatingAddresses = floating is null ? current.FloatingAddresses : [.. floating.Select(one => one.ToString())],
                     AccountKey = isSameAccount ? current.AccountKey : [],
                     Orders = isSameAccount && roots == current.AcmeRoots ? current.Orders : [],
                 };

@@ -29,9 +29,12 @@ internal static class SiteCatalog
             .. SitesOf(view).Select(site => site with { UnavailablePage = view.Configs.FindByName(site.UnavailableConfig)?.Data ?? [] }),
         ];
         var settings = SettingsOf(view);
-        return sites.IsEmpty
+        var withoutSites = settings.FloatingAddresses.IsEmpty
             ? ProxyConfiguration.Empty
-            : new ProxyConfiguration
+            : new ProxyConfiguration { FloatingAddresses = settings.FloatingAddresses };
+        return sites.IsEmpty
+            ? withoutSites
+            : withoutSites with
             {
                 HttpPort = settings.HttpPort,
                 HttpsPort = settings.HttpsPort,

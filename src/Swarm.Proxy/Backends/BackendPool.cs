@@ -77,19 +77,26 @@ internal sealed class BackendPool(TimeProvider time)
     }
 
     /// <summary>Avoids a task for a while.</summary>
-    /// <param name="isNodeSilent">Whether to avoid all tasks of its node, because the node may be off.</param>
     /// <returns>False if the task was avoided already.</returns>
-    internal bool Avoid(Backend backend, bool isNodeSilent)
+    internal bool Avoid(Backend backend)
     {
         lock (_lock)
         {
             var isNew = !IsAvoided(backend);
-            foreach (var one in _serving.Where(one => isNodeSilent && one.NodeId == backend.NodeId).Append(backend))
-            {
-                one.FailedAt = IsAvoided(one) ? one.FailedAt : time.GetTimestamp();
-            }
-
+            backend.FailedAt = isNew ? time.GetTimestamp() : backend.FailedAt;
             return isNew;
+        }
+    }
+
+    /// <summary>Avoids all tasks of a node for a while, because it may be off.</summary>
+    internal void AvoidNode(string nodeId)
+    {
+        lock (_lock)
+        {
+            foreach (var backend in _serving.Where(one => one.NodeId == nodeId && !IsAvoided(one)))
+            {
+                backend.FailedAt = time.GetTimestamp();
+            }
         }
     }
 

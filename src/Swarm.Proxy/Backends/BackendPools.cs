@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using Swarm.Model;
 
 namespace Swarm.Proxy.Backends;
@@ -31,6 +32,27 @@ internal sealed class BackendPools(Func<ImmutableDictionary<string, NetworkTable
     {
         Refresh();
         return _pools.GetValueOrDefault(serviceId);
+    }
+
+    /// <summary>Avoids the tasks of all sites on a node for a while, because it may be off.</summary>
+    internal void AvoidNode(string nodeId)
+    {
+        Refresh();
+        foreach (var pool in _pools.Values)
+        {
+            pool.AvoidNode(nodeId);
+        }
+    }
+
+    /// <inheritdoc cref="AvoidNode"/>
+    /// <param name="address">The address at which the node receives the traffic of the ingress network.</param>
+    internal void AvoidNodeAt(IPAddress address)
+    {
+        var peers = tables().Values.Where(table => table.Network.Ingress).SelectMany(table => table.Peers);
+        foreach (var (nodeId, _) in peers.Where(peer => peer.Value.Underlay == address.ToString()))
+        {
+            AvoidNode(nodeId);
+        }
     }
 
     /// <summary>Waits until the tasks that no longer serve have no requests, or until <see cref="DrainTimeout"/>.</summary>

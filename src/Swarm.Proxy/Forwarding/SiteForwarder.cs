@@ -70,9 +70,14 @@ internal sealed partial class SiteForwarder(
             var isDelivered = failure is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
             // A task that drops one request is not broken for the others.
-            if ((isSilent || !isDelivered) && pool.Avoid(backend, isSilent))
+            if ((isSilent || !isDelivered) && pool.Avoid(backend))
             {
                 LogFailed(backend.TaskId, route.Site.ServiceName, route.Site.Port, cause.Message);
+            }
+
+            if (isSilent)
+            {
+                pools.AvoidNode(backend.NodeId);
             }
 
             if (isDelivered && (!IsRepeatable(context) || ++deliveries == MaxDeliveries))

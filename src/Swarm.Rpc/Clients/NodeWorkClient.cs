@@ -46,6 +46,10 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
         channels.CallNodeAsync(address, nodeId, RpcMethods.PruneNode, request, RpcLimits.PruneTimeout, cancellation);
 
     /// <inheritdoc/>
+    public Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation) =>
+        channels.CallNodeAsync(address, nodeId, RpcMethods.Floating, request, RpcLimits.CallTimeout, cancellation);
+
+    /// <inheritdoc/>
     public Task<NodeLoad> LoadAsync(string address, string nodeId, NodeLoadRequest request, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, RpcMethods.NodeLoad, request, RpcLimits.CallTimeout, cancellation);
 

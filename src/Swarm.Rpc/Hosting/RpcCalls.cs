@@ -151,6 +151,12 @@ internal sealed class RpcCalls(
                 )
             )
             .AddMethod(
+                RpcMethods.Floating,
+                Unary(RpcMethods.Floating, CallPolicy.Manager, (caller, request, _, cancellation) =>
+                    Available(services().Work).FloatingAsync(caller, request, cancellation)
+                )
+            )
+            .AddMethod(
                 RpcMethods.FindImageHolders,
                 Unary(RpcMethods.FindImageHolders, CallPolicy.Node, (caller, request, _, cancellation) =>
                     Available(services().ImageDirectory).FindHoldersAsync(caller, request, cancellation)

@@ -29,6 +29,10 @@ public interface INodeWork
     Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot check its machine");
 
+    /// <summary>Returns what this node does with floating addresses.</summary>
+    Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot hold floating addresses");
+
     /// <summary>Finds an image on this node. Other nodes can load it from here.</summary>
     Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation);
 
@@ -68,6 +72,10 @@ public interface INodeWorkClient
     /// <inheritdoc cref="INodeWork.CheckupAsync"/>
     Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to check their machines");
+
+    /// <inheritdoc cref="INodeWork.FloatingAsync"/>
+    Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes about floating addresses");
 
     /// <inheritdoc cref="INodeWork.FindImageAsync"/>
     Task<FindImageResponse> FindImageAsync(string address, string nodeId, FindImageRequest request, CancellationToken cancellation);

@@ -15,6 +15,7 @@ internal sealed partial class ClusterMember
         if (update.Removed && !_isRemoved)
         {
             LogRemoved();
+            _proxy?.Withdraw();
         }
 
         _isRemoved = update.Removed;

@@ -43,6 +43,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     private volatile NodeRecord _record;
     private FileJournal? _journal;
     private NodeAgent? _agent;
+    private NodeProxy? _proxy;
 
     private ClusterMember(Parts parts, RpcChannels channels, PeerAddressBook book, PendingWrites writes, RpcServer server)
     {
@@ -252,7 +253,11 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     internal INodeWorkClient Work => new NodeWorkClient(_channels);
 
     /// <summary>Stops and removes all tasks of this node.</summary>
-    internal Task RemoveTasksAsync(CancellationToken cancellation) => _agent!.RemoveAllAsync(cancellation);
+    internal Task RemoveTasksAsync(CancellationToken cancellation)
+    {
+        _proxy?.Withdraw();
+        return _agent!.RemoveAllAsync(cancellation);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -261,6 +266,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _parts.Credentials.Replaced -= OnCertificateReplaced;
         _parts.Tasks.Images?.Trust(null);
         _parts.Keys.Locked -= _renewal.RenewSoon;
+        _parts.Tasks.Floating?.HolderLost -= OnHolderLost;
         await _loops.DisposeAsync();
         await _role.StopAsync();
         await _server.DisposeAsync();
@@ -274,8 +280,11 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         var hooks = new UpdateHookClient(_channels, Managers, _parts.Random, _parts.Time);
         var proxy = new NodeProxy(host with { Hooks = hooks }, _parts.Time, _parts.Loggers.CreateLogger<NodeProxy>());
         _loops.Run("HTTP proxy", proxy.RunAsync);
-        return proxy;
+        _parts.Tasks.Floating?.HolderLost += OnHolderLost;
+        return _proxy = proxy;
     }
+
+    private void OnHolderLost(IPAddress address) => _proxy?.AvoidNodeAt(address);
 
     private void OnCertificateReplaced(NodeCertificate certificate)
     {

@@ -20,6 +20,7 @@ using Swarm.Engine.Runtime;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Bridge;
+using Swarm.Networking.Floating;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Overlay;
 using Swarm.Proxy;
@@ -170,6 +171,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         };
         var use = new ImageUse(containers);
         var traffic = new ProxyTraffic();
+        var floating = new FloatingAddresses(bridgeName, NodeDaemon.Random, time, loggers.CreateLogger<FloatingAddresses>());
         return new LocalEngine(registry, host, bridge, local.Images, containers, configuration, engineOptions.Runtimes)
         {
             Id = id,
@@ -193,13 +195,15 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 )
                 {
                     Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, time),
+                    Floating = floating,
                 },
                 events,
                 networks,
                 cluster
             )
             {
-                Sites = new ProxyHost(() => bridge.Tables, new IngressSockets(bridgeName).Bind, traffic),
+                Sites = new ProxyHost(() => bridge.Tables, new IngressSockets(bridgeName).Bind, traffic) { SetFloating = floating.Set },
+                Floating = floating,
                 WebProxy = options.Registry.Proxies.Proxy,
                 Images = images,
                 Containers = containers.Networking,

@@ -4,6 +4,8 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Swarm.Engine;
 using Swarm.Networking;
+using Swarm.Networking.Floating;
+using Swarm.Networking.Netlink;
 
 namespace Swarm.Daemon;
 
@@ -77,7 +79,7 @@ internal static class NodeAddresses
         }
     }
 
-    internal static bool IsLocal(IPAddress address) => NetworkInterface.GetAllNetworkInterfaces().SelectMany(Usable).Any(address.Equals);
+    internal static bool IsLocal(IPAddress address) => OwnAddresses().Contains(address);
 
     /// <summary>
     /// Returns the record with this machine's current addresses: the new address of the requested interface, or the
@@ -122,6 +124,7 @@ internal static class NodeAddresses
 
     private static IPAddress OnlyAddress(string ownBridge, params IReadOnlyList<string> managers)
     {
+        var own = OwnAddresses();
         var found = NetworkInterface
             .GetAllNetworkInterfaces()
             .Where(link =>
@@ -130,7 +133,7 @@ internal static class NodeAddresses
                 && !NodeLinks.IsOurs(link.Name)
                 && link.OperationalStatus != OperationalStatus.Down
             )
-            .SelectMany(link => Usable(link).Select(address => (link.Name, Address: address)))
+            .SelectMany(link => Usable(link, own).Select(address => (link.Name, Address: address)))
             .ToList();
         var ipv4 = found.Where(f => f.Address.AddressFamily == AddressFamily.InterNetwork).ToList();
         var candidates = ipv4.Count > 0 ? ipv4 : found;
@@ -180,14 +183,21 @@ internal static class NodeAddresses
 
         var link = NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(candidate => candidate.Name == host)
             ?? throw EngineException.BadRequest($"interface {host} not found");
-        var addresses = Usable(link).OrderBy(candidate => candidate.AddressFamily != AddressFamily.InterNetwork).ToList();
+        var addresses = Usable(link, OwnAddresses()).OrderBy(candidate => candidate.AddressFamily != AddressFamily.InterNetwork).ToList();
         return addresses.Count > 0
             ? addresses[0]
             : throw EngineException.BadRequest($"interface {host} has no usable IPv4 or IPv6 address");
     }
 
-    private static IEnumerable<IPAddress> Usable(NetworkInterface link) =>
-        link.GetIPProperties().UnicastAddresses.Select(unicast => unicast.Address).Where(address => !address.IsIPv6LinkLocal);
+    private static IEnumerable<IPAddress> Usable(NetworkInterface link, HashSet<IPAddress> own) =>
+        link.GetIPProperties().UnicastAddresses.Select(unicast => unicast.Address).Where(own.Contains);
+
+    /// <summary>Returns the addresses of this machine, without link-local and floating ones.</summary>
+    private static HashSet<IPAddress> OwnAddresses()
+    {
+        using var route = new RouteSocket();
+        return [.. route.Addresses().Where(one => !one.Address.IsIPv6LinkLocal && !FloatingAddresses.IsFloating(one)).Select(one => one.Address)];
+    }
 
     private static (string Host, int Port) Split(string text, int defaultPort)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Swarm.Agent;
@@ -9,6 +10,7 @@ using Swarm.Engine.Events;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Shim;
+using Swarm.Networking.Floating;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Security;
@@ -25,6 +27,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
 
     /// <inheritdoc cref="Images"/>
     internal Proxy.ProxyHost? Sites { get; init; }
+
+    /// <inheritdoc cref="Images"/>
+    internal FloatingAddresses? Floating { get; init; }
 
     /// <summary>The HTTP proxy through which this node reaches the internet, if any.</summary>
     internal System.Net.IWebProxy? WebProxy { get; init; }
@@ -141,6 +146,11 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
 
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         Checkup.RunAsync(request, cancellation);
+
+    internal required FloatingAddresses Floating { get; init; }
+
+    public Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
+        Task.FromResult(new FloatingResponse { States = [.. request.Addresses.Select(IPAddress.Parse).Select(Floating.StateOf)] });
 
     public Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation) =>
         Task.FromResult(images.Find(request.Reference));

@@ -21,6 +21,12 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         Task.FromResult(Checkup(nodeId, request));
 
+    /// <summary>The state of all floating addresses by node id.</summary>
+    internal Func<string, Model.FloatingState> Floating { get; set; } = _ => new();
+
+    public Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation) =>
+        Task.FromResult(new FloatingResponse { States = [.. request.Addresses.Select(_ => Floating(nodeId))] });
+
     public IAsyncEnumerable<LogBatch> LogsAsync(string address, string nodeId, TaskLogRequest request, CancellationToken cancellation) =>
         Logs(nodeId, request, cancellation);
 

@@ -92,6 +92,21 @@ public sealed class SiteRequestTests
         );
 
     [Fact]
+    public async Task Account_binding_stays_until_it_is_removed_or_the_CA_changes()
+    {
+        var bound = new ClusterProxy { AcmeBinding = new AcmeBinding { KeyId = "ann", Key = "a2V5" } };
+        await RefusedAsync(() => _proxy.UpdateAsync(bound with { AcmeBinding = bound.AcmeBinding with { Key = "a+/b" } }, default), "base64url");
+        foreach (var end in (ClusterProxy[])[new() { AcmeBinding = new() }, new() { AcmeDirectory = "https://ca.test/" }])
+        {
+            await _proxy.UpdateAsync(bound, default);
+            await _proxy.UpdateAsync(new ClusterProxy { HttpPort = 8080 }, default);
+            Assert.Equal(bound.AcmeBinding, _store.View.Cluster!.Proxy!.AcmeBinding);
+            await _proxy.UpdateAsync(end, default);
+            Assert.Null(_store.View.Cluster!.Proxy!.AcmeBinding);
+        }
+    }
+
+    [Fact]
     public async Task Secret_that_is_no_certificate_cannot_be_sent_to_the_proxies()
     {
         var secrets = new PayloadControl(_store, _ids, PayloadKind.Secret);

@@ -77,6 +77,20 @@ internal sealed class AcmeClient : IDisposable
             request["contact"] = new JsonArray(JsonValue.Create("mailto:" + _settings.AcmeEmail));
         }
 
+        if (_settings.AcmeBinding is { } binding)
+        {
+            // Section 7.3.4: the account's public key, signed with the key that the CA gave to its customer.
+            request["externalAccountBinding"] = Jws(
+                new JsonObject { ["alg"] = "HS256", ["kid"] = binding.KeyId, ["url"] = UrlOf("newAccount") },
+                PublicKey(),
+                bytes => HMACSHA256.HashData(Base64Url.DecodeFromChars(binding.Key), bytes)
+            );
+        }
+        else if ((bool?)_directory["meta"]?["externalAccountRequired"] == true)
+        {
+            throw new AcmeException("the CA requires an external account binding: set it with `swarm proxy update --acme-eab-id`");
+        }
+
         _account = (await PostAsync(UrlOf("newAccount"), request, cancellation)).Location
             ?? throw new AcmeException("the CA named no account");
     }
@@ -146,6 +160,19 @@ internal sealed class AcmeClient : IDisposable
     }
 
     /// <summary>Returns a JWS in the flattened JSON serialization (RFC 7515, section 7.2.2).</summary>
+    private static JsonObject Jws(JsonObject header, JsonObject? payload, Func<byte[], byte[]> sign)
+    {
+        var (head, body) = (Encode(header), payload is null ? "" : Encode(payload));
+        return new JsonObject
+        {
+            ["protected"] = head,
+            ["payload"] = body,
+            ["signature"] = Base64Url.EncodeToString(sign(Encoding.ASCII.GetBytes($"{head}.{body}"))),
+        };
+
+        static string Encode(JsonObject json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.ToJsonString()));
+    }
+
     private ByteArrayContent Sign(string url, JsonObject? payload)
     {
         var header = new JsonObject
@@ -155,19 +182,11 @@ internal sealed class AcmeClient : IDisposable
             ["url"] = url,
             [_account is null ? "jwk" : "kid"] = _account is null ? PublicKey() : _account,
         };
-        var (head, body) = (Encode(header), payload is null ? "" : Encode(payload));
-        var signed = new JsonObject
-        {
-            ["protected"] = head,
-            ["payload"] = body,
-            ["signature"] = Base64Url.EncodeToString(_key.SignData(Encoding.ASCII.GetBytes($"{head}.{body}"), HashAlgorithmName.SHA256)),
-        };
+        var signed = Jws(header, payload, bytes => _key.SignData(bytes, HashAlgorithmName.SHA256));
         return new ByteArrayContent(Encoding.UTF8.GetBytes(signed.ToJsonString()))
         {
             Headers = { ContentType = new MediaTypeHeaderValue("application/jose+json") },
         };
-
-        static string Encode(JsonObject json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.ToJsonString()));
     }
 
     /// <summary>Returns the key as a JWK. The thumbprint depends on this order of the members.</summary>

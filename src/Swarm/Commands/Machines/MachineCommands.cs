@@ -141,6 +141,7 @@ internal static class MachineCommands
         $"""
             A firewall must let through:
               between the nodes only   2377/tcp (cluster), {dataPathPort}/udp (overlay networks), {dataPathPort + 1}/udp (encrypted ones)
+              for a floating address   VRRP (IP protocol 112) between the nodes
               from visitors            80/tcp and 443/tcp (sites), and the ports that services publish
 
             """;

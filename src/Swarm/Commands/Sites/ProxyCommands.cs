@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Swarm.Api.Wire;
 using Swarm.Commands.Text;
 
@@ -21,9 +22,10 @@ internal static class ProxyCommands
         new("proxy", "Manage the HTTP proxy and its certificates") { List(cli), Update(cli), Renew(cli) };
 
     private static Command List(Cli cli) =>
-        cli.OnEngine(new Command("ls", "List the addresses of all sites, with their certificates"), async (_, client, cancellation) =>
+        cli.OnEngine(new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses"), async (_, client, cancellation) =>
         {
-            var addresses = (await client.ProxyAsync(cancellation)).Addresses;
+            var info = await client.ProxyAsync(cancellation);
+            var addresses = info.Addresses;
             var table = new TextTable("ADDRESS", "SERVICE", "TASKS", "CERTIFICATE");
             foreach (var address in addresses)
             {
@@ -37,7 +39,28 @@ internal static class ProxyCommands
                 var next = address.NextRequest is { } at ? $"\n  next attempt at {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC" : "";
                 await cli.Error.WriteLineAsync($"{address.Url}: {address.Problem}{next}");
             }
+
+            if (info.Floating is { Count: > 0 } floating)
+            {
+                Write(cli, floating);
+            }
         });
+
+    private static void Write(Cli cli, IReadOnlyList<ProxyFloatingAddress> addresses)
+    {
+        var table = new TextTable("FLOATING ADDRESS", "NODE", "STANDBY NODES");
+        foreach (var address in addresses)
+        {
+            table.Add(address.Address, string.Join(", ", address.Holders.DefaultIfEmpty("none")), $"{address.Standbys.Count}");
+        }
+
+        cli.Out.WriteLine();
+        table.Write(cli.Out);
+        foreach (var address in addresses.Where(address => address.Problem.Length > 0))
+        {
+            cli.Error.WriteLine(address.Problem);
+        }
+    }
 
     private static string CertificateOf(ProxyAddress address, DateTimeOffset now) =>
         address switch
@@ -63,9 +86,26 @@ internal static class ProxyCommands
             Description = "PEM file with the roots that sign the ACME server's own certificate",
             HelpName = "file",
         };
-        var command = new Command("update", "Change the given settings, and print all") { http, https, acme, email, roots };
+        var eabId = new Option<string?>("--acme-eab-id")
+        {
+            Description = "Id of the external account binding, if the CA requires one; empty to remove it",
+            HelpName = "id",
+        };
+        var eabKey = new Option<string?>("--acme-eab-key-file") { Description = "File with the HMAC key of that binding", HelpName = "file" };
+        var add = new Option<string[]>("--floating-address")
+        {
+            Description = "Add an unused IP address of the nodes' subnet, which one live node then holds",
+            HelpName = "ip",
+        };
+        var remove = new Option<string[]>("--floating-address-rm") { Description = "Remove a floating address", HelpName = "ip" };
+        var command = new Command("update", "Change the given settings, and print all") { http, https, acme, email, roots, eabId, eabKey, add, remove };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
+            if (string.IsNullOrEmpty(parsed.GetValue(eabId)) != (parsed.GetValue(eabKey) is null))
+            {
+                throw new CommandException("--acme-eab-id and --acme-eab-key-file are needed together", isUsage: true);
+            }
+
             var current = (await client.ProxyAsync(cancellation)).Spec;
             var directory = parsed.GetValue(acme) is { } name ? Directories.GetValueOrDefault(name, name) : current.AcmeDirectory;
             var spec = new ProxySpec
@@ -80,8 +120,11 @@ internal static class ProxyCommands
                     parsed.GetValue(roots) is { } file ? await File.ReadAllTextAsync(file, cancellation)
                     : directory == current.AcmeDirectory ? current.AcmeRoots
                     : "",
+                AcmeEabId = parsed.GetValue(eabId) ?? (directory == current.AcmeDirectory ? current.AcmeEabId : ""),
+                AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile ? (await File.ReadAllTextAsync(keyFile, cancellation)).Trim() : parsed.GetValue(eabId),
+                FloatingAddresses = Change(current.FloatingAddresses, parsed.GetValue(add) ?? [], parsed.GetValue(remove) ?? []),
             };
-            if (spec != current)
+            if (spec != current with { FloatingAddresses = null })
             {
                 await client.UpdateProxyAsync(spec, cancellation);
             }
@@ -89,7 +132,33 @@ internal static class ProxyCommands
             await cli.Out.WriteLineAsync($"HTTP port:  {spec.HttpPort}\nHTTPS port: {spec.HttpsPort}");
             await cli.Out.WriteLineAsync($"ACME:       {(directory.Length > 0 ? directory : Off)}");
             await cli.Out.WriteLineAsync($"Contact:    {(spec.AcmeEmail.Length > 0 ? spec.AcmeEmail : "none")}");
+            if (spec.AcmeEabId is { Length: > 0 })
+            {
+                await cli.Out.WriteLineAsync($"Binding:    {spec.AcmeEabId}");
+            }
+
+            var floating = spec.FloatingAddresses ?? current.FloatingAddresses ?? [];
+            await cli.Out.WriteLineAsync($"Floating:   {string.Join(", ", floating.DefaultIfEmpty("none"))}");
         });
+    }
+
+    /// <summary>Returns the new floating addresses, or <c>null</c> to keep them.</summary>
+    private static List<string>? Change(IReadOnlyList<string>? current, string[] added, string[] removed)
+    {
+        if (added.Length + removed.Length == 0)
+        {
+            return null;
+        }
+
+        if (current is null)
+        {
+            throw new CommandException("this engine is too old for floating addresses: upgrade it");
+        }
+
+        var unwanted = removed.Select(text => IPAddress.TryParse(text, out var address) ? address.ToString() : text).ToList();
+        return unwanted.Except(current).FirstOrDefault() is { } unknown
+            ? throw new CommandException($"{unknown} is no floating address of this cluster")
+            : [.. current.Except(unwanted).Union(added)];
     }
 
     private static Command Renew(Cli cli)

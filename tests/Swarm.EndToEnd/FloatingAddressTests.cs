@@ -1,0 +1,54 @@
+using Swarm.Api.Wire;
+
+namespace Swarm.EndToEnd;
+
+/// <summary>A site and a published port at a floating address, whose holder is switched off.</summary>
+[Collection(LabFixture.Name)]
+public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
+{
+    private const int Published = 18090;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await lab.MakeWholeAsync();
+        using var client = lab.Lab.Connect("m1");
+        await client.UpdateProxyAsync(new ProxySpec { FloatingAddresses = [] }, LabFixture.Soon());
+    }
+
+    [Fact]
+    public async Task Requests_are_answered_after_the_holder_is_switched_off()
+    {
+        var own = lab.Lab.Endpoints()[0].Address;
+        var address = own[..own.LastIndexOf('.')] + ".250";
+        using var client = lab.Lab.Connect("m1");
+        await client.UpdateProxyAsync(new ProxySpec { FloatingAddresses = [address] }, LabFixture.Soon());
+
+        // A client that does not know the field keeps the address.
+        await client.UpdateProxyAsync(new ProxySpec(), LabFixture.Soon());
+        var holder = await lab.UntilAsync("one node holds the address", async () =>
+            (await client.ProxyAsync(LabFixture.Soon())).Floating is [{ Holders: [var one], Standbys.Count: 4 }] ? one : null
+        );
+        var home = holder == "w1" ? "w2" : "w1";
+        string[] create = ["service", "create", "--detach", "--name=site", $"--constraint=node.hostname=={home}", $"-p={Published}:80"];
+        await lab.DockerOkAsync("m1", [.. create, $"--label=swarm.http=http://{address}", "busybox", "httpd", "-f", "-h", "/etc"]);
+
+        // The bridge of the lab is no node, so it finds the holder only through announcements.
+        using var visitor = new NodeRequests($"/run/netns/swarm-{LabFixture.Name}-fabric") { Limit = TimeSpan.FromSeconds(20) };
+        foreach (var node in lab.Lab.Endpoints().Select(one => one.Address).Append(address))
+        {
+            await lab.UntilAsync($"the site responds at {node}", async () => await Record.ExceptionAsync(() => BothAsync(node)) is null ? "yes" : null);
+        }
+
+        await lab.Lab.KillAsync([holder], CancellationToken.None);
+        Assert.NotEmpty(await visitor.GetAsync(address, 80, "/hostname"));
+        await BothAsync(address);
+
+        async Task BothAsync(string node)
+        {
+            Assert.NotEmpty(await visitor.GetAsync(node, Published, "/hostname"));
+            Assert.NotEmpty(await visitor.GetAsync(address, 80, "/hostname"));
+        }
+    }
+}

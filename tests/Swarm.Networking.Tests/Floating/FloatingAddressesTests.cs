@@ -1,0 +1,137 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Swarm.Linux;
+using Swarm.Model;
+using Swarm.Networking.Floating;
+using Swarm.Networking.Netlink;
+
+namespace Swarm.Networking.Tests.Floating;
+
+/// <summary>Two nodes and a visitor's bridge, each in a network namespace.</summary>
+public sealed class FloatingAddressesTests : IDisposable
+{
+    private readonly Namespaces _namespaces = new();
+    private readonly NetworkNamespace _visitor;
+    private readonly Node[] _nodes;
+
+    public FloatingAddressesTests()
+    {
+        _visitor = _namespaces.Add("visitor");
+        using var route = RouteSocket.In(_visitor);
+        route.AddBridge("switch");
+        Configure(route, "switch", 254);
+        _nodes = [Add(1), Add(2)];
+
+        Node Add(byte number)
+        {
+            var (space, mac) = (_namespaces.Add($"node{number}"), new PhysicalAddress([2, 0, 0, 0, 0, number]));
+            route.AddVeth(new VethPair($"port{number}", route.FindLink("switch")!.Index, 0, "eth0", mac), space);
+            route.SetUp($"port{number}");
+            space.Run(() => Sysctl.Set("net/ipv6/conf/eth0/accept_dad", "0"));
+            using var inside = RouteSocket.In(space);
+            Configure(inside, "eth0", number);
+            return new Node(space, number, new FloatingAddresses("swarm0", new Random(number), TimeProvider.System, NullLogger.Instance));
+        }
+
+        static void Configure(RouteSocket route, string link, int number)
+        {
+            route.SetUp(link);
+            route.AddAddress(link, IPAddress.Parse($"192.0.2.{number}"), 24);
+            route.AddAddress(link, IPAddress.Parse($"2001:db8::{number}"), 64);
+        }
+    }
+
+    public void Dispose()
+    {
+        Array.ForEach(_nodes, node => node.Floating.Set([], isServing: true));
+        _namespaces.Dispose();
+    }
+
+    [Theory]
+    [InlineData("192.0.2.100", "192.0.2.")]
+    [InlineData("2001:db8::100", "2001:db8::")]
+    public async Task Address_is_at_one_node_and_neighbours_learn_when_it_moves(string text, string prefix)
+    {
+        var address = IPAddress.Parse(text);
+        Array.ForEach(_nodes, node => node.Space.Run(() => node.Floating.Set([address], isServing: true)));
+
+        // A node that did not hear the holder would take the address within the holder's first renewals.
+        await Waiting.UntilAsync("a node holds the address", () => _nodes.Any(node => node.Has(address)));
+        await Waiting.UntilAsync("the address ages", () => _nodes.Any(node => node.Lease(address)?.Lifetime < Election.Lifetime));
+        Node[] holders = [];
+        await Waiting.UntilAsync("exactly one node holds it", () => (holders = [.. _nodes.Where(node => node.Has(address))]).Length == 1);
+        var (holder, other) = (holders[0], _nodes.Single(node => node != holders[0]));
+        Assert.Equal(FloatingRole.Holder, holder.StateOf(text).Role);
+        Assert.Equal(prefix + holder.Number, holder.Space.Run(() => SourceTowards(IPAddress.Parse(prefix + 254))));
+
+        // The visitor sends nothing, so only an announcement can change its entry.
+        Ip($"neighbour replace {text} dev switch lladdr 02:00:00:00:00:0{holder.Number} nud stale");
+        holder.Floating.Set([address], isServing: false);
+        Assert.False(holder.Has(address));
+        Assert.Equal("its proxy cannot open its ports", holder.StateOf(text).Reason);
+        await Waiting.UntilAsync("the visitor knows the new holder", () => Ip($"neighbour show {text}").Contains($":00:0{other.Number} "));
+        Assert.True(other.Has(address));
+    }
+
+    [Fact]
+    public async Task Holder_without_a_cable_gives_up_the_address_and_takes_part_again_with_one()
+    {
+        var (node, address) = (_nodes[0], IPAddress.Parse("192.0.2.100"));
+        node.Space.Run(() => node.Floating.Set([address], isServing: true));
+        await Waiting.UntilAsync("the node holds the address", () => node.Has(address));
+        Ip("link set port1 down");
+        await Waiting.UntilAsync("the address is gone", () => !node.Has(address));
+        Assert.Equal("its interface eth0 is down", node.StateOf("192.0.2.100").Reason);
+        Ip("link set port1 up");
+        await Waiting.UntilAsync("the node holds the address again", () => node.Has(address));
+    }
+
+    [Theory]
+    [InlineData("192.0.2.1", FloatingRole.Conflict, "own address")]
+    [InlineData("192.0.2.254", FloatingRole.Conflict, "gateway")]
+    [InlineData("192.0.2.255", FloatingRole.Conflict, "network or broadcast address")]
+    [InlineData("2001:db8::", FloatingRole.Conflict, "network or broadcast address")]
+    [InlineData("198.51.100.9", FloatingRole.Unable, "it has no Ethernet interface in the subnet")]
+    [InlineData("203.0.113.9", FloatingRole.Unable, "it has no Ethernet interface in the subnet")]
+    public void Node_says_why_it_cannot_hold_an_address(string address, FloatingRole role, string reason)
+    {
+        using var route = RouteSocket.In(_nodes[0].Space);
+        route.AddRoute(null, IPAddress.Parse("192.0.2.254"), "eth0");
+        route.AddBridge("swarm0");
+        route.AddAddress("swarm0", IPAddress.Parse("203.0.113.1"), 24);
+        Assert.Equal(new FloatingState { Role = role, Reason = reason }, _nodes[0].StateOf(address));
+    }
+
+    private static string SourceTowards(IPAddress target)
+    {
+        using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        socket.Connect(target, 9);
+        return ((IPEndPoint)socket.LocalEndPoint!).Address.ToString();
+    }
+
+    /// <summary>Runs ip(8) on the visitor's machine.</summary>
+    private string Ip(string arguments)
+    {
+        using var process = _visitor.Start(new ProcessStartInfo("ip", arguments) { RedirectStandardOutput = true });
+        var text = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+        return text;
+    }
+
+    private sealed record Node(NetworkNamespace Space, byte Number, FloatingAddresses Floating)
+    {
+        public FloatingState StateOf(string address) => Space.Run(() => Floating.StateOf(IPAddress.Parse(address)));
+
+        public bool Has(IPAddress address) => Lease(address) is not null;
+
+        public LinkAddress? Lease(IPAddress address)
+        {
+            using var route = RouteSocket.In(Space);
+            return route.Addresses().FirstOrDefault(one => one.Address.Equals(address) && FloatingAddresses.IsFloating(one));
+        }
+    }
+}
