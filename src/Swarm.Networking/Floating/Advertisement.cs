@@ -49,7 +49,18 @@ internal sealed record Advertisement(byte RouterId, byte Priority, TimeSpan Inte
     /// <summary>Returns a message of version 3. The kernel adds the checksum of IPv6.</summary>
     public byte[] ToBytes()
     {
-        byte[] message = [Version3, RouterId, Priority, (byte)Addresses.Count, 0, 0, 0, 0, .. Addresses.SelectMany(one => one.GetAddressBytes())];
+        byte[] message =
+        [
+            Version3,
+            RouterId,
+            Priority,
+            (byte)Addresses.Count,
+            0,
+            0,
+            0,
+            0,
+            .. Addresses.SelectMany(one => one.GetAddressBytes()),
+        ];
         BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(4), (ushort)(Interval.TotalMilliseconds / 10));
         if (!Addresses[0].IsIPv6())
         {
@@ -62,7 +73,15 @@ internal sealed record Advertisement(byte RouterId, byte Priority, TimeSpan Inte
     /// <summary>RFC 9568 sums only the message. keepalived adds a pseudo-header, as it has read the older RFC 5798.</summary>
     private static bool HasChecksum(ReadOnlySpan<byte> message, IPAddress sender) =>
         Checksum(message) == 0
-        || Checksum([.. sender.GetAddressBytes(), .. Group.GetAddressBytes(), 0, Protocol, (byte)(message.Length >> 8), (byte)message.Length, .. message]) == 0;
+        || Checksum([
+            .. sender.GetAddressBytes(),
+            .. Group.GetAddressBytes(),
+            0,
+            Protocol,
+            (byte)(message.Length >> 8),
+            (byte)message.Length,
+            .. message,
+        ]) == 0;
 
     /// <summary>The internet checksum (RFC 1071). It is 0 for bytes that contain their own.</summary>
     private static ushort Checksum(ReadOnlySpan<byte> bytes)

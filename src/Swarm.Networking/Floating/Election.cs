@@ -9,7 +9,7 @@ internal interface IFloatingLink
     /// <summary>Sends a message to the other nodes.</summary>
     void Send(Advertisement advertisement);
 
-    /// <summary>Adds the address, or renews it, for <see cref="Election.Lifetime"/>.</summary>
+    /// <summary>Adds the address. It outlives a killed process by <see cref="Election.Lifetime"/> at most.</summary>
     void Hold();
 
     /// <summary>Removes the address, if this node has it.</summary>
@@ -34,8 +34,6 @@ internal sealed class Election
     /// <summary>How long a node listens at first. Other programs advertise once a second by default.</summary>
     public static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(1200);
 
-    private static readonly TimeSpan RenewalPause = TimeSpan.FromSeconds(1);
-
     /// <summary>The pauses between announcements double, so the last ones come after a killed holder's address has expired.</summary>
     private const int Announcements = 7;
 
@@ -55,7 +53,7 @@ internal sealed class Election
     /// <summary>When the holder advertises next, or when another node takes the address.</summary>
     private TimeSpan _timer;
     private TimeSpan _heldSince,
-        _renewedAt,
+        _advertisedAt,
         _announceAt;
 
     /// <param name="self">The source address of this node's advertisements.</param>
@@ -83,19 +81,19 @@ internal sealed class Election
         StepDownIfExpired(now);
         if (now >= _timer)
         {
-            if (!IsHolder || now - _renewedAt >= RenewalPause)
-            {
-                _link.Hold();
-                _renewedAt = now;
-            }
-
-            if (!IsHolder)
+            var isNew = !IsHolder;
+            if (isNew)
             {
                 (IsHolder, _heldSince, _announced, _announceAt) = (true, now, 0, now);
             }
 
+            // The message goes first. Adding an address can be slow, and the next node would act meanwhile.
             Advertise(PriorityAt(now));
-            _timer = now + Interval;
+            (_timer, _advertisedAt) = (now + Interval, now);
+            if (isNew)
+            {
+                _link.Hold();
+            }
         }
 
         if (IsHolder && _announced < Announcements && now >= _announceAt)
@@ -120,6 +118,12 @@ internal sealed class Election
             // The other holder has drawn the neighbours to itself. The answer makes it yield.
             (_timer, _announced, _announceAt) = (now, 0, now);
             return;
+        }
+
+        if (IsHolder)
+        {
+            // The winner may not have heard this node, and must announce again.
+            Advertise(PriorityAt(now));
         }
 
         StepDown();
@@ -148,7 +152,7 @@ internal sealed class Election
     /// <summary>A holder that was frozen for so long has been replaced.</summary>
     private void StepDownIfExpired(TimeSpan now)
     {
-        if (IsHolder && now - _renewedAt > Lifetime)
+        if (IsHolder && now - _advertisedAt > Lifetime)
         {
             StepDown();
             (_timer, Predecessor) = (now + Skew + (Interval * MissedAdvertisements), null);

@@ -1,16 +1,18 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Swarm.Networking.Netlink;
 
 namespace Swarm.Networking.Floating;
 
 /// <summary>
-/// Runs the <see cref="Election"/> of one address while this node has a link for it. It has a thread of its own, because a busy thread
-/// pool would delay advertisements and move the address. The thread is in the network namespace of its creator.
+/// Runs the <see cref="Election"/> of one address while this node has a link for it. Late advertisements would move the address, so
+/// one thread only sends and receives them. Another watches the link and renews the address, which can wait for the kernel's lock
+/// of all links. Both are in the network namespace of their creator.
 /// </summary>
 internal sealed partial class FloatingAddress : IDisposable
 {
-    /// <summary>Time between looks at the node's links, and between attempts after an error.</summary>
+    /// <summary>Time between renewals, between looks at the node's links, and between attempts after an error.</summary>
     private static readonly TimeSpan CheckPause = TimeSpan.FromSeconds(1);
 
     /// <summary>A flood of packets must not keep the holder from advertising.</summary>
@@ -48,7 +50,7 @@ internal sealed partial class FloatingAddress : IDisposable
 
     private TimeSpan Now => _time.GetElapsedTime(_started);
 
-    /// <summary>Hands over the address before it returns. The thread ends within <see cref="CheckPause"/>.</summary>
+    /// <summary>Hands over the address before it returns. The threads end within <see cref="CheckPause"/>.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -65,7 +67,7 @@ internal sealed partial class FloatingAddress : IDisposable
             try
             {
                 using var route = new RouteSocket();
-                using var link = new FloatingLink(route, _address, FloatingPlace.Find(route, _address, _bridge));
+                using var link = new FloatingLink(_address, FloatingPlace.Find(route, _address, _bridge));
                 TakePart(route, link);
             }
             catch (Exception e) when (e is IOException or NetworkFault)
@@ -83,35 +85,25 @@ internal sealed partial class FloatingAddress : IDisposable
     /// <summary>Returns when this instance is disposed, or the link has changed.</summary>
     private void TakePart(RouteSocket route, FloatingLink link)
     {
-        var (buffer, checkAt) = (new byte[MaxPacketBytes], Now + CheckPause);
-        var election = new Election(_address, link.Place.Source, link, _random, Now);
-
         // A killed daemon may have left the address.
         link.Release();
+        var election = new Election(_address, link.Place.Source, link, _random, Now);
+        lock (_lock)
+        {
+            (_election, _problem) = (_stopped.Task.IsCompleted ? null : election, "");
+        }
+
+        var electing = Task.Factory.StartNew(
+            () => Elect(election, link.Socket),
+            default,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         try
         {
-            while (true)
+            while (Task.WaitAny([electing, _stopped.Task], CheckPause) < 0 && FloatingPlace.Find(route, _address, _bridge) == link.Place)
             {
-                lock (_lock)
-                {
-                    if (_stopped.Task.IsCompleted)
-                    {
-                        return;
-                    }
-
-                    (_election, _problem) = (election, "");
-                    Turn(election, link.Socket, buffer);
-                    if (Now >= checkAt)
-                    {
-                        checkAt = Now + CheckPause;
-                        if (FloatingPlace.Find(route, _address, _bridge) != link.Place)
-                        {
-                            return;
-                        }
-                    }
-                }
-
-                link.Socket.Wait((election.Deadline < checkAt ? election.Deadline : checkAt) - Now);
+                link.Renew();
             }
         }
         finally
@@ -120,6 +112,33 @@ internal sealed partial class FloatingAddress : IDisposable
             {
                 Resign();
             }
+
+            electing.GetAwaiter().GetResult();
+        }
+    }
+
+    private void Elect(Election election, RawSocket socket)
+    {
+        // Busy tasks should not delay this thread. Threads and processes that it starts get the normal priority (sched(7)).
+        // A daemon that may not raise priorities works without.
+        const int resetOnFork = 0x40000000,
+            nice = -15;
+        _ = sched_setscheduler(0, resetOnFork, 0) == 0 && setpriority(0, 0, nice) == 0;
+
+        var buffer = new byte[MaxPacketBytes];
+        while (true)
+        {
+            lock (_lock)
+            {
+                if (_election != election)
+                {
+                    return;
+                }
+
+                Turn(election, socket, buffer);
+            }
+
+            socket.Wait(election.Deadline - Now is var left && left < CheckPause ? left : CheckPause);
         }
     }
 
@@ -167,6 +186,12 @@ internal sealed partial class FloatingAddress : IDisposable
             }
         }
     }
+
+    [LibraryImport("libc")]
+    private static partial int sched_setscheduler(int thread, int policy, in int priority);
+
+    [LibraryImport("libc")]
+    private static partial int setpriority(int kind, int thread, int nice);
 
     [LoggerMessage(8200, LogLevel.Information, "This node holds the floating address {Address}")]
     private partial void LogTaken(IPAddress address);

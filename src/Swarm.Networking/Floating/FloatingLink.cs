@@ -31,16 +31,21 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
 
     private static readonly IPAddress AllNodes = IPAddress.Parse("ff02::1");
 
-    private readonly RouteSocket _route;
     private readonly IPAddress _address;
 
-    public FloatingLink(RouteSocket route, IPAddress address, FloatingPlace place)
+    /// <summary>Orders the changes of the address, which come from two threads.</summary>
+    private readonly Lock _lock = new();
+    private readonly RouteSocket _route;
+    private bool _isHeld;
+
+    public FloatingLink(IPAddress address, FloatingPlace place)
     {
-        (_route, _address, Place) = (route, address, place);
+        (_address, Place) = (address, place);
         Socket = RawSocket.ForProtocol(address.AddressFamily, Advertisement.Protocol, place.Link.Index);
         try
         {
             Configure(BitConverter.GetBytes(place.Link.Index));
+            _route = new RouteSocket();
         }
         catch
         {
@@ -57,13 +62,32 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
     public void Send(Advertisement advertisement) =>
         Socket.Send(advertisement.ToBytes(), _address.IsIPv6() ? Advertisement.Group6 : Advertisement.Group);
 
-    public void Hold() => _route.LeaseAddress(Place.Link.Index, _address, Election.Lifetime);
+    public void Hold()
+    {
+        lock (_lock)
+        {
+            _isHeld = true;
+            Renew();
+        }
+    }
+
+    /// <summary>Extends the lifetime of the address, if this node holds it.</summary>
+    public void Renew()
+    {
+        lock (_lock)
+        {
+            if (_isHeld)
+            {
+                _route.LeaseAddress(Place.Link.Index, _address, Election.Lifetime);
+            }
+        }
+    }
 
     public void Release()
     {
-        // An address without a short lifetime belongs to somebody else.
-        if (_route.Addresses().Any(one => one.Address.Equals(_address) && FloatingAddresses.IsFloating(one)))
+        lock (_lock)
         {
+            _isHeld = false;
             _route.TryDeleteAddress(Place.Link.Index, _address);
         }
     }
@@ -87,7 +111,11 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
         }
     }
 
-    public void Dispose() => Socket.Dispose();
+    public void Dispose()
+    {
+        Socket.Dispose();
+        _route.Dispose();
+    }
 
     private void Configure(byte[] link)
     {

@@ -52,7 +52,8 @@ internal sealed record FloatingPlace(Link Link, IPAddress Source)
         && size > 2
         && (address.Equals(subnet.BaseAddress) || (!subnet.IsIPv6() && address.Equals(Subnets.At(subnet, size - 1))));
 
-    private static List<LinkAddress> OwnAddresses(RouteSocket route) => [.. route.Addresses().Where(one => !FloatingAddresses.IsFloating(one))];
+    private static List<LinkAddress> OwnAddresses(RouteSocket route) =>
+        [.. route.Addresses().Where(one => !FloatingAddresses.IsFloating(one))];
 
     private static NetworkFault Refusal(string reason) => new(NetworkFaultKind.Refused, reason);
 }

@@ -55,7 +55,13 @@ internal sealed unsafe partial class RawSocket : IDisposable
 
         // Classic BPF (linux/filter.h): load the byte at SKF_NET_OFF + offset, compare it, and return all bytes or none.
         const int networkHeader = -0x100000;
-        var program = stackalloc Instruction[] { new(0x30, 0, 0, networkHeader + offset), new(0x15, 0, 1, value), new(6, 0, 0, -1), new(6, 0, 0, 0) };
+        var program = stackalloc Instruction[]
+        {
+            new(0x30, 0, 0, networkHeader + offset),
+            new(0x15, 0, 1, value),
+            new(6, 0, 0, -1),
+            new(6, 0, 0, 0),
+        };
         SetOption(SolSocket, AttachFilter, MemoryMarshal.AsBytes<nint>([4, (nint)program]));
     }
 
@@ -67,7 +73,25 @@ internal sealed unsafe partial class RawSocket : IDisposable
     public void Broadcast(ReadOnlySpan<byte> payload, ushort etherType) =>
         SendTo(
             payload,
-            [Packet, 0, (byte)(etherType >> 8), (byte)etherType, .. BitConverter.GetBytes(_link), 0, 0, 0, 6, 255, 255, 255, 255, 255, 255, 0, 0],
+            [
+                Packet,
+                0,
+                (byte)(etherType >> 8),
+                (byte)etherType,
+                .. BitConverter.GetBytes(_link),
+                0,
+                0,
+                0,
+                6,
+                255,
+                255,
+                255,
+                255,
+                255,
+                255,
+                0,
+                0,
+            ],
             "send a broadcast"
         );
 
@@ -76,7 +100,10 @@ internal sealed unsafe partial class RawSocket : IDisposable
     {
         // struct pollfd
         Span<int> watched = [(int)_handle.DangerousGetHandle(), Readable];
-        if (poll(watched, 1, (int)Math.Max(Math.Ceiling(limit.TotalMilliseconds), 0)) < 0 && Marshal.GetLastPInvokeError() != LinuxError.Interrupted)
+        if (
+            poll(watched, 1, (int)Math.Max(Math.Ceiling(limit.TotalMilliseconds), 0)) < 0
+            && Marshal.GetLastPInvokeError() != LinuxError.Interrupted
+        )
         {
             throw LinuxError.Last("wait for a packet");
         }
@@ -106,7 +133,10 @@ internal sealed unsafe partial class RawSocket : IDisposable
     /// <summary>A full queue loses the packet, as the network may.</summary>
     private void SendTo(ReadOnlySpan<byte> message, ReadOnlySpan<byte> target, string what)
     {
-        if (sendto(_handle, message, message.Length, 0, target, target.Length) < 0 && Marshal.GetLastPInvokeError() is not (LinuxError.Again or NoBuffers))
+        if (
+            sendto(_handle, message, message.Length, 0, target, target.Length) < 0
+            && Marshal.GetLastPInvokeError() is not (LinuxError.Again or NoBuffers)
+        )
         {
             throw LinuxError.Last(what);
         }
@@ -140,10 +170,24 @@ internal sealed unsafe partial class RawSocket : IDisposable
     private static partial int bind(SafeFileHandle socket, ReadOnlySpan<byte> address, int length);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial nint sendto(SafeFileHandle socket, ReadOnlySpan<byte> bytes, nint length, int flags, ReadOnlySpan<byte> to, int toLength);
+    private static partial nint sendto(
+        SafeFileHandle socket,
+        ReadOnlySpan<byte> bytes,
+        nint length,
+        int flags,
+        ReadOnlySpan<byte> to,
+        int toLength
+    );
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial nint recvfrom(SafeFileHandle socket, Span<byte> bytes, nint length, int flags, Span<byte> from, ref int fromLength);
+    private static partial nint recvfrom(
+        SafeFileHandle socket,
+        Span<byte> bytes,
+        nint length,
+        int flags,
+        Span<byte> from,
+        ref int fromLength
+    );
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int poll(Span<int> descriptors, nint count, int milliseconds);

@@ -145,7 +145,9 @@ public sealed partial class RouteSocket
 
         // IPv6 has only IFA_ADDRESS. On a point-to-point IPv4 link, IFA_ADDRESS is the peer's address, so IFA_LOCAL
         // takes precedence.
-        return (local ?? address) is { } own ? new LinkAddress(MemoryMarshal.Read<int>(payload[4..]), own, payload[1]) { Lifetime = lifetime } : null;
+        return (local ?? address) is { } own
+            ? new LinkAddress(MemoryMarshal.Read<int>(payload[4..]), own, payload[1]) { Lifetime = lifetime }
+            : null;
     }
 
     private static Route? ParseRoute(ReadOnlySpan<byte> payload)

@@ -265,7 +265,9 @@ public sealed partial class RouteSocket
         {
             Alias = alias,
             HasCarrier = (flags & InterfaceRunning) != 0,
-            HasNeighbours = MemoryMarshal.Read<ushort>(payload[2..]) == HardwareEthernet && (flags & (InterfaceMulticast | InterfaceNoArp)) == InterfaceMulticast,
+            HasNeighbours =
+                MemoryMarshal.Read<ushort>(payload[2..]) == HardwareEthernet
+                && (flags & (InterfaceMulticast | InterfaceNoArp)) == InterfaceMulticast,
         };
     }
 }

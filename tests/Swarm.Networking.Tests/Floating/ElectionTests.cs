@@ -151,7 +151,6 @@ public sealed class ElectionTests
     private sealed class Node : IFloatingLink
     {
         private readonly ElectionTests _network;
-        private TimeSpan _expires;
 
         public Node(ElectionTests network, int number)
         {
@@ -166,7 +165,7 @@ public sealed class ElectionTests
         public bool IsCut { get; set; }
         public int Takeovers { get; private set; }
         public Advertisement? Sent { get; private set; }
-        public bool HasAddress => _network._now < _expires;
+        public bool HasAddress { get; private set; }
 
         public void Send(Advertisement advertisement)
         {
@@ -177,9 +176,9 @@ public sealed class ElectionTests
             }
         }
 
-        public void Hold() => (Takeovers, _expires) = (Takeovers + (HasAddress ? 0 : 1), _network._now + Election.Lifetime);
+        public void Hold() => (Takeovers, HasAddress) = (Takeovers + 1, true);
 
-        public void Release() => _expires = TimeSpan.Zero;
+        public void Release() => HasAddress = false;
 
         public void Announce() => _network._announced = IsCut ? _network._announced : this;
     }

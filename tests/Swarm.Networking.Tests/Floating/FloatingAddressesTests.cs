@@ -58,9 +58,11 @@ public sealed class FloatingAddressesTests : IDisposable
         var address = IPAddress.Parse(text);
         Array.ForEach(_nodes, node => node.Space.Run(() => node.Floating.Set([address], isServing: true)));
 
-        // A node that did not hear the holder would take the address within the holder's first renewals.
         await Waiting.UntilAsync("a node holds the address", () => _nodes.Any(node => node.Has(address)));
-        await Waiting.UntilAsync("the address ages", () => _nodes.Any(node => node.Lease(address)?.Lifetime < Election.Lifetime));
+        var since = TimeProvider.System.GetTimestamp();
+        await Waiting.UntilAsync("the address outlives its first lifetime", () =>
+            TimeProvider.System.GetElapsedTime(since) > Election.Lifetime * 1.5 && _nodes.Any(node => node.Has(address))
+        );
         Node[] holders = [];
         await Waiting.UntilAsync("exactly one node holds it", () => (holders = [.. _nodes.Where(node => node.Has(address))]).Length == 1);
         var (holder, other) = (holders[0], _nodes.Single(node => node != holders[0]));
@@ -126,12 +128,10 @@ public sealed class FloatingAddressesTests : IDisposable
     {
         public FloatingState StateOf(string address) => Space.Run(() => Floating.StateOf(IPAddress.Parse(address)));
 
-        public bool Has(IPAddress address) => Lease(address) is not null;
-
-        public LinkAddress? Lease(IPAddress address)
+        public bool Has(IPAddress address)
         {
             using var route = RouteSocket.In(Space);
-            return route.Addresses().FirstOrDefault(one => one.Address.Equals(address) && FloatingAddresses.IsFloating(one));
+            return route.Addresses().Any(one => one.Address.Equals(address) && FloatingAddresses.IsFloating(one));
         }
     }
 }
