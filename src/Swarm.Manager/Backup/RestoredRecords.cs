@@ -17,6 +17,14 @@ internal static class RestoredRecords
             RootCa = present.RootCa,
             Lock = present.Lock,
             Ui = present.Ui,
+
+            // A restore for practice must not take the addresses of the original cluster.
+            Proxy = (saved.Proxy ?? present.Proxy) is null
+                ? null
+                : (saved.Proxy ?? new()) with
+                {
+                    FloatingAddresses = present.Proxy?.FloatingAddresses ?? [],
+                },
             RemovedNodes = present.RemovedNodes,
             Recoveries = present.Recoveries,
             DataPathPort = present.DataPathPort,

@@ -41,6 +41,15 @@ public sealed class BackupControlTests
         Assert.Equal("10.9.0.0/24", view.Networks.Single().Pools.Single().Subnet);
     }
 
+    [Fact]
+    public async Task Floating_addresses_stay_with_the_old_cluster()
+    {
+        var proxy = new ClusterProxy { HttpPort = 8080, FloatingAddresses = ["192.0.2.100"] };
+        _old.Loops.Write(change => change.Update(_old.Loops.View.Cluster! with { Proxy = proxy }));
+        await RestoreAsync(await Backups(_old).SaveAsync(default));
+        Assert.True(_new.Loops.View.Cluster!.Proxy is { HttpPort: 8080, FloatingAddresses: [] });
+    }
+
     [Theory]
     [InlineData(ServiceMode.ReplicatedJob)]
     [InlineData(ServiceMode.GlobalJob)]
