@@ -41,6 +41,19 @@ public sealed class StoreWatch : IDisposable
     /// <exception cref="WatchLaggedException">Thrown by reads after commits were dropped.</exception>
     public ChannelReader<StoreCommit> Commits => _commits.Reader;
 
+    /// <summary>Waits for a relevant commit. Also returns if commits were dropped, because one of them may have been relevant.</summary>
+    public async Task WaitForAsync(Func<StoreCommit, bool> isRelevant, CancellationToken cancellation)
+    {
+        try
+        {
+            while (!isRelevant(await Commits.ReadAsync(cancellation))) { }
+        }
+        catch (ChannelClosedException e) when (e.InnerException is WatchLaggedException)
+        {
+            // The caller starts over with a new view.
+        }
+    }
+
     internal void Deliver(StoreCommit commit)
     {
         if (!_commits.Writer.TryWrite(commit))

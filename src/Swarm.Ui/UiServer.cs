@@ -60,20 +60,12 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         while (true)
         {
             using var watch = store.Watch();
-            try
+            if (!Codec.AreEqual(watch.Start.Cluster?.Ui, settings))
             {
-                for (var view = watch.Start; Codec.AreEqual(view.Cluster?.Ui, settings); )
-                {
-                    settings = view.Cluster?.Ui; // the same instance is quicker to compare
-                    view = (await watch.Commits.ReadAsync(cancellation)).View;
-                }
-
                 return;
             }
-            catch (Exception e) when (e.InnerException is WatchLaggedException)
-            {
-                // The next watch starts with the newest view.
-            }
+
+            await watch.WaitForAsync(commit => commit.Changes.Any(change => change.Object is Cluster), cancellation);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Load;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
@@ -26,7 +27,7 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
     {
         while (true)
         {
-            await WaitForScaledServiceAsync(cancellation);
+            await store.WaitForServiceAsync(service => RuleOf(service) is not null, cancellation);
             await RoundAsync(cancellation);
             await Task.Delay(Interval, time, cancellation);
         }
@@ -105,30 +106,6 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
 
     private static ScaleRule? RuleOf(Service service) =>
         service is { PendingDelete: false, Spec.Replicas: > 0 } ? ScaleRule.Of(service.Spec) : null;
-
-    private async Task WaitForScaledServiceAsync(CancellationToken cancellation)
-    {
-        using var watch = store.Watch();
-        if (watch.Start.Services.Any(service => RuleOf(service) is not null))
-        {
-            return;
-        }
-
-        try
-        {
-            await foreach (var commit in watch.Commits.ReadAllAsync(cancellation))
-            {
-                if (commit.Changes.Any(change => change.New is Service service && RuleOf(service) is not null))
-                {
-                    return;
-                }
-            }
-        }
-        catch (WatchLaggedException)
-        {
-            // The round reads the whole store.
-        }
-    }
 
     /// <summary>Consecutive measurements that all call for more replicas, or all for fewer.</summary>
     /// <param name="Basis">The state of the service that was measured.</param>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Swarm.Manager.Timing;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scaling;
@@ -31,22 +32,12 @@ internal static partial class ScaleLabels
             return null;
         }
 
-        foreach (var name in labels.Keys.Where(name => name.StartsWith(Bounds + ".", StringComparison.Ordinal)))
-        {
-            if (name is not (Cpu or Memory or Requests or Calm))
-            {
-                throw new FormatException($"unknown label {name}: expected {Cpu}, {Memory}, {Requests} or {Calm}");
-            }
-
-            if (bounds is null)
-            {
-                throw new FormatException($"label {name} needs the bounds, such as {Bounds}=2-10, or {Bounds}=off");
-            }
-        }
-
+        new LabelGroup(labels, Bounds).EnsureOnly("cpu", "memory", "requests", "calm");
         if (bounds is null)
         {
-            return null;
+            return Array.Find([Cpu, Memory, Requests, Calm], labels.ContainsKey) is { } name
+                ? throw new FormatException($"label {name} needs the bounds, such as {Bounds}=2-10, or {Bounds}=off")
+                : null;
         }
 
         if (spec.Mode != ServiceMode.Replicated)
@@ -116,25 +107,18 @@ internal static partial class ScaleLabels
 
     /// <summary>Returns a positive number and its unit in lower case, or <c>null</c>.</summary>
     private static (double Number, string Unit)? Quantity(string text) =>
-        QuantityPattern().Match(text) is { Success: true } match && Number(match.Groups[1]) is > 0 and var number
+        QuantityPattern().Match(text) is { Success: true } match
+        && double.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture) is > 0 and var number
             ? (number, match.Groups[2].Value.ToLowerInvariant())
             : null;
 
     private static TimeSpan ParseCalm(string text) =>
-        text.Length > 0
-        && DurationPattern().Match(text) is { Success: true, Groups: var parts }
-        && TimeSpan.FromSeconds((Number(parts[1]) * 3600) + (Number(parts[2]) * 60) + Number(parts[3])) is var calm
-        && calm <= MaxCalm
+        text.Length > 0 && LabelGroup.ParseDuration(text) is { } calm && calm <= MaxCalm
             ? calm
             : throw Invalid(Calm, "a duration up to 24h, such as 90s or 5m");
-
-    private static double Number(Group digits) => digits.Success ? double.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
 
     private static FormatException Invalid(string label, string expected) => new($"invalid value of label {label}: expected {expected}");
 
     [GeneratedRegex(@"^([0-9]{1,12}(?:\.[0-9]{1,6})?)(%|[a-zA-Z]{0,3})\z")]
     private static partial Regex QuantityPattern();
-
-    [GeneratedRegex(@"^(?:([0-9]{1,6})h)?(?:([0-9]{1,6})m)?(?:([0-9]{1,6})s)?\z")]
-    private static partial Regex DurationPattern();
 }

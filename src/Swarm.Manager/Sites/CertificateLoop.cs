@@ -82,12 +82,11 @@ public sealed partial class CertificateLoop(IObjectStore store, TimeProvider tim
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
-            while (!(await watch.Commits.ReadAsync(either.Token)).Changes.Any(SiteCatalog.IsAffectedBy)) { }
+            await watch.WaitForAsync(commit => commit.Changes.Any(SiteCatalog.IsAffectedBy), either.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException or { InnerException: WatchLaggedException })
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // The next step starts from a new view.
-            cancellation.ThrowIfCancellationRequested();
+            // The time has come for the next step.
         }
     }
 

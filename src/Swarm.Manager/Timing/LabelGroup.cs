@@ -59,7 +59,8 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
     internal FormatException Invalid(string setting, string expected) =>
         new($"invalid value of label {name}.{setting}: expected {expected}");
 
-    private static TimeSpan? ParseDuration(ReadOnlySpan<char> text)
+    /// <summary>Returns <c>null</c> if the text is no duration, or too long a one.</summary>
+    internal static TimeSpan? ParseDuration(ReadOnlySpan<char> text)
     {
         long seconds = 0;
         while (!text.IsEmpty)

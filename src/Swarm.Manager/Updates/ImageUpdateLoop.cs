@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Registry;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Timing;
@@ -134,22 +135,10 @@ public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower fo
 
     private async Task WaitForServicesAsync(CancellationToken cancellation)
     {
-        while (!store.View.Services.Any(IsRelevant))
+        if (!store.View.Services.Any(IsRelevant))
         {
             _looks.Clear();
-            using var watch = store.Watch();
-            try
-            {
-                for (var isFound = watch.Start.Services.Any(IsRelevant); !isFound; )
-                {
-                    var commit = await watch.Commits.ReadAsync(cancellation);
-                    isFound = commit.Changes.Any(change => change.New is Service service && IsRelevant(service));
-                }
-            }
-            catch (Exception e) when (e is WatchLaggedException || e.InnerException is WatchLaggedException)
-            {
-                // The condition of the loop reads the newest view.
-            }
+            await store.WaitForServiceAsync(IsRelevant, cancellation);
         }
     }
 
