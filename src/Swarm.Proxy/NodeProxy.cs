@@ -40,7 +40,8 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
             while (true)
             {
                 var wanted = _wanted;
-                var isServing = wanted.Sites.IsEmpty || await (_running ??= new RunningProxy(host, time, logger)).TryApplyAsync(wanted, cancellation);
+                var isServing =
+                    wanted.Sites.IsEmpty || await (_running ??= new RunningProxy(host, time, logger)).TryApplyAsync(wanted, cancellation);
                 host.SetFloating(wanted.FloatingAddresses.Select(IPAddress.Parse), isServing);
                 if (wanted.Sites.IsEmpty)
                 {

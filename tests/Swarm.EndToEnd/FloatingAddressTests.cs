@@ -38,7 +38,9 @@ public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
         using var visitor = new NodeRequests($"/run/netns/swarm-{LabFixture.Name}-fabric") { Limit = TimeSpan.FromSeconds(20) };
         foreach (var node in lab.Lab.Endpoints().Select(one => one.Address).Append(address))
         {
-            await lab.UntilAsync($"the site responds at {node}", async () => await Record.ExceptionAsync(() => BothAsync(node)) is null ? "yes" : null);
+            await lab.UntilAsync($"the site responds at {node}", async () =>
+                await Record.ExceptionAsync(() => BothAsync(node)) is null ? "yes" : null
+            );
         }
 
         await lab.Lab.KillAsync([holder], CancellationToken.None);

@@ -95,7 +95,10 @@ public sealed class AcmeTests : IAsyncLifetime
 
         Task BindAsync(string text) =>
             new ProxyControl(_store, TimeProvider.System).UpdateAsync(
-                _store.View.Cluster!.Proxy! with { AcmeBinding = new AcmeBinding { KeyId = "ann", Key = text } },
+                _store.View.Cluster!.Proxy! with
+                {
+                    AcmeBinding = new AcmeBinding { KeyId = "ann", Key = text },
+                },
                 default
             );
     }

@@ -28,7 +28,9 @@ internal static class ProxyEndpoints
         {
             var spec = await context.ReadJsonAsync(SwarmJson.Default.ProxySpec)
                 ?? throw Engine.EngineException.BadRequest("the settings are missing");
-            var floating = spec.FloatingAddresses is { } texts ? await access.Tasks.Floating.CheckAsync(texts, context.RequestAborted) : null;
+            var floating = spec.FloatingAddresses is { } texts
+                ? await access.Tasks.Floating.CheckAsync(texts, context.RequestAborted)
+                : null;
             await new ProxyControl(access.Store, time).UpdateAsync(Read(spec), floating, context.RequestAborted);
             await context.SendEmptyAsync();
         });

@@ -13,7 +13,7 @@ namespace Swarm.Manager.Sites;
 /// <summary>Asks the nodes about floating addresses. They choose the holder among themselves, so the store does not know it.</summary>
 public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, TimeProvider time)
 {
-    /// <summary>Each address costs every node a thread.</summary>
+    /// <summary>Each address costs every node two threads.</summary>
     private const int MaxAddresses = 16;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -37,8 +37,13 @@ public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, 
         foreach (var status in await AskAsync(view, added, cancellation))
         {
             // The store also knows the nodes that are off.
-            var owner = view.Nodes.FirstOrDefault(node => node.Status.Address == status.Address || node.Status.DataPathAddress == status.Address);
-            if ((owner is null ? status.Conflict : $"{status.Address} is the own address of node {owner.Description.Hostname}") is { } conflict)
+            var owner = view.Nodes.FirstOrDefault(node =>
+                node.Status.Address == status.Address || node.Status.DataPathAddress == status.Address
+            );
+            if (
+                (owner is null ? status.Conflict : $"{status.Address} is the own address of node {owner.Description.Hostname}") is
+                { } conflict
+            )
             {
                 throw new ControlException(400, $"{conflict}: a floating address must be unused");
             }
@@ -78,7 +83,11 @@ public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, 
         ControlException Invalid(string reason) => new(400, $"invalid floating address \"{text}\": {reason}");
     }
 
-    private async Task<IReadOnlyList<FloatingStatus>> AskAsync(StoreView view, ImmutableArray<string> addresses, CancellationToken cancellation)
+    private async Task<IReadOnlyList<FloatingStatus>> AskAsync(
+        StoreView view,
+        ImmutableArray<string> addresses,
+        CancellationToken cancellation
+    )
     {
         if (addresses.IsEmpty)
         {
@@ -87,9 +96,18 @@ public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, 
 
         using var deadline = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        var nodes = view.Nodes.Where(node => node.Status.State != NodeState.Down).OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
+        var nodes = view
+            .Nodes.Where(node => node.Status.State != NodeState.Down)
+            .OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)
+            .ToList();
         var answers = await Task.WhenAll(nodes.Select(AskNodeAsync));
-        return [.. addresses.Select((address, index) => new FloatingStatus(address, [.. nodes.Zip(answers.Select(one => one?.States.ElementAtOrDefault(index)))]))];
+        return
+        [
+            .. addresses.Select(
+                (address, index) =>
+                    new FloatingStatus(address, [.. nodes.Zip(answers.Select(one => one?.States.ElementAtOrDefault(index)))])
+            ),
+        ];
 
         async Task<FloatingResponse?> AskNodeAsync(Node node)
         {

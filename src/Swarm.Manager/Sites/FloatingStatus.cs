@@ -34,7 +34,7 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
             _ => Finding.Ok(Topic, $"holds {Address}"),
         };
 
-    /// <summary>The node under which `swarm doctor` lists the finding: one with a conflict, else a holder, else any that answered.</summary>
+    /// <summary>Where `swarm doctor` lists the finding: at a node with a conflict, else a holder, else any that answered.</summary>
     internal Node? Concerned => Nodes.Where(one => one.State is not null).OrderByDescending(one => one.State!.Role).FirstOrDefault().Node;
 
     /// <summary>Names another use of the address, if it has one.</summary>

@@ -36,7 +36,10 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
         );
         if (wanted.AcmeBinding is { } given && given != new AcmeBinding())
         {
-            Check(given.KeyId.Length is > 0 and <= MaxBindingLength, $"the id of the account binding must have 1 to {MaxBindingLength} characters");
+            Check(
+                given.KeyId.Length is > 0 and <= MaxBindingLength,
+                $"the id of the account binding must have 1 to {MaxBindingLength} characters"
+            );
             Check(
                 given.Key.Length <= MaxBindingLength && Base64Url.IsValid(given.Key, out var bytes) && bytes > 0,
                 "the key of the account binding must be base64url, as the CA shows it"
@@ -56,7 +59,8 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                 binding = binding is { KeyId.Length: > 0 } ? binding : null;
 
                 // An account belongs to one CA, and keeps the contact and the binding with which it was created.
-                var isSameAccount = (wanted.AcmeDirectory, wanted.AcmeEmail, binding) == (current.AcmeDirectory, current.AcmeEmail, current.AcmeBinding);
+                var isSameAccount =
+                    (wanted.AcmeDirectory, wanted.AcmeEmail, binding) == (current.AcmeDirectory, current.AcmeEmail, current.AcmeBinding);
                 return current with
                 {
                     HttpPort = wanted.HttpPort,

@@ -143,7 +143,10 @@ internal static class RpcMethods
 
     internal static readonly Method<NodeLoadRequest, NodeLoad> NodeLoad = Unary<NodeLoadRequest, NodeLoad>("swarm.NodeWork", "Load");
 
-    internal static readonly Method<FloatingRequest, FloatingResponse> Floating = Unary<FloatingRequest, FloatingResponse>("swarm.NodeWork", "Floating");
+    internal static readonly Method<FloatingRequest, FloatingResponse> Floating = Unary<FloatingRequest, FloatingResponse>(
+        "swarm.NodeWork",
+        "Floating"
+    );
 
     internal static readonly Method<FindHoldersRequest, FindHoldersResponse> FindImageHolders = Unary<
         FindHoldersRequest,

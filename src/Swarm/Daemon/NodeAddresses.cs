@@ -196,7 +196,13 @@ internal static class NodeAddresses
     private static HashSet<IPAddress> OwnAddresses()
     {
         using var route = new RouteSocket();
-        return [.. route.Addresses().Where(one => !one.Address.IsIPv6LinkLocal && !FloatingAddresses.IsFloating(one)).Select(one => one.Address)];
+        return
+        [
+            .. route
+                .Addresses()
+                .Where(one => !one.Address.IsIPv6LinkLocal && !FloatingAddresses.IsFloating(one))
+                .Select(one => one.Address),
+        ];
     }
 
     private static (string Host, int Port) Split(string text, int defaultPort)

@@ -200,7 +200,12 @@ internal static class HostileRoutes
         new("GET", "/swarm/consensus", ["digest"]),
         new("POST", "/swarm/restore", ["dryRun"], Archive),
         new("GET", "/proxy", []),
-        new("POST", "/proxy/update", [], """{"HttpPort":8080,"HttpsPort":8443,"AcmeDirectory":"","AcmeEmail":"a@b.test","AcmeRoots":"","FloatingAddresses":[]}"""),
+        new(
+            "POST",
+            "/proxy/update",
+            [],
+            """{"HttpPort":8080,"HttpsPort":8443,"AcmeDirectory":"","AcmeEmail":"a@b.test","AcmeRoots":"","FloatingAddresses":[]}"""
+        ),
         new("POST", "/proxy/certificates/{name}/renew", []),
         new("POST", "/ui/enable", [], """{"Port":9444,"Names":["a.test"]}"""),
         new("POST", "/ui/disable", []),

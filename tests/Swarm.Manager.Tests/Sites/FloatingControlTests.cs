@@ -78,20 +78,31 @@ public sealed class FloatingControlTests : IAsyncLifetime
     [InlineData(FloatingRole.Holder, null, "a", FindingLevel.Warning, "only a can hold 192.0.2.100 (b: no answer)")]
     [InlineData(FloatingRole.Holder, FloatingRole.Holder, "a", FindingLevel.Failure, "a, b all hold 192.0.2.100")]
     [InlineData(FloatingRole.Unable, FloatingRole.Unable, "a", FindingLevel.Failure, "no node can hold")]
-    public async Task Doctor_says_whether_the_address_survives_a_lost_node(FloatingRole a, FloatingRole? b, string node, FindingLevel level, string text)
+    public async Task Doctor_says_whether_the_address_survives_a_lost_node(
+        FloatingRole a,
+        FloatingRole? b,
+        string node,
+        FindingLevel level,
+        string text
+    )
     {
         await SetAsync(Address);
         Answer(a, b);
         var nodes = await new ClusterCheckup(_store, _nodes, TimeProvider.System).RunAsync(default);
-        var found = Assert.Single(nodes.SelectMany(one => one.Findings.Select(finding => (one.Node, finding))), one => one.finding.Topic == "floating address");
+        var found = Assert.Single(nodes.SelectMany(one => one.Findings.Select(finding => (one.Node, finding))), one =>
+            one.finding.Topic == "floating address"
+        );
         Assert.Equal((node, level), (found.Node, found.finding.Level));
         Assert.StartsWith(text, found.finding.Text);
     }
 
     /// <summary>A node without a role does not answer.</summary>
     private void Answer(FloatingRole a, FloatingRole? b) =>
-        _nodes.Floating = node =>
-            new FloatingState { Role = (node == "a" ? a : b) ?? throw new RpcFault(RpcStatus.Unavailable, "no route"), Reason = "reason" };
+        _nodes.Floating = node => new FloatingState
+        {
+            Role = (node == "a" ? a : b) ?? throw new RpcFault(RpcStatus.Unavailable, "no route"),
+            Reason = "reason",
+        };
 
     private async Task SetAsync(params string?[] addresses)
     {

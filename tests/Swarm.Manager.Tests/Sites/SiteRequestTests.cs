@@ -94,8 +94,14 @@ public sealed class SiteRequestTests
     [Fact]
     public async Task Account_binding_stays_until_it_is_removed_or_the_CA_changes()
     {
-        var bound = new ClusterProxy { AcmeBinding = new AcmeBinding { KeyId = "ann", Key = "a2V5" } };
-        await RefusedAsync(() => _proxy.UpdateAsync(bound with { AcmeBinding = bound.AcmeBinding with { Key = "a+/b" } }, default), "base64url");
+        var bound = new ClusterProxy
+        {
+            AcmeBinding = new AcmeBinding { KeyId = "ann", Key = "a2V5" },
+        };
+        await RefusedAsync(
+            () => _proxy.UpdateAsync(bound with { AcmeBinding = bound.AcmeBinding with { Key = "a+/b" } }, default),
+            "base64url"
+        );
         foreach (var end in (ClusterProxy[])[new() { AcmeBinding = new() }, new() { AcmeDirectory = "https://ca.test/" }])
         {
             await _proxy.UpdateAsync(bound, default);

@@ -81,7 +81,12 @@ internal sealed class AcmeClient : IDisposable
         {
             // Section 7.3.4: the account's public key, signed with the key that the CA gave to its customer.
             request["externalAccountBinding"] = Jws(
-                new JsonObject { ["alg"] = "HS256", ["kid"] = binding.KeyId, ["url"] = UrlOf("newAccount") },
+                new JsonObject
+                {
+                    ["alg"] = "HS256",
+                    ["kid"] = binding.KeyId,
+                    ["url"] = UrlOf("newAccount"),
+                },
                 PublicKey(),
                 bytes => HMACSHA256.HashData(Base64Url.DecodeFromChars(binding.Key), bytes)
             );

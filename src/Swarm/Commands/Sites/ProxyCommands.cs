@@ -22,29 +22,32 @@ internal static class ProxyCommands
         new("proxy", "Manage the HTTP proxy and its certificates") { List(cli), Update(cli), Renew(cli) };
 
     private static Command List(Cli cli) =>
-        cli.OnEngine(new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses"), async (_, client, cancellation) =>
-        {
-            var info = await client.ProxyAsync(cancellation);
-            var addresses = info.Addresses;
-            var table = new TextTable("ADDRESS", "SERVICE", "TASKS", "CERTIFICATE");
-            foreach (var address in addresses)
+        cli.OnEngine(
+            new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses"),
+            async (_, client, cancellation) =>
             {
-                var tasks = address.RedirectsTo is null ? $"{address.Tasks}" : "redirect";
-                table.Add(address.Url, address.Service, tasks, CertificateOf(address, cli.Time.GetUtcNow()));
-            }
+                var info = await client.ProxyAsync(cancellation);
+                var addresses = info.Addresses;
+                var table = new TextTable("ADDRESS", "SERVICE", "TASKS", "CERTIFICATE");
+                foreach (var address in addresses)
+                {
+                    var tasks = address.RedirectsTo is null ? $"{address.Tasks}" : "redirect";
+                    table.Add(address.Url, address.Service, tasks, CertificateOf(address, cli.Time.GetUtcNow()));
+                }
 
-            table.Write(cli.Out);
-            foreach (var address in addresses.Where(address => address.Problem.Length > 0))
-            {
-                var next = address.NextRequest is { } at ? $"\n  next attempt at {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC" : "";
-                await cli.Error.WriteLineAsync($"{address.Url}: {address.Problem}{next}");
-            }
+                table.Write(cli.Out);
+                foreach (var address in addresses.Where(address => address.Problem.Length > 0))
+                {
+                    var next = address.NextRequest is { } at ? $"\n  next attempt at {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC" : "";
+                    await cli.Error.WriteLineAsync($"{address.Url}: {address.Problem}{next}");
+                }
 
-            if (info.Floating is { Count: > 0 } floating)
-            {
-                Write(cli, floating);
+                if (info.Floating is { Count: > 0 } floating)
+                {
+                    Write(cli, floating);
+                }
             }
-        });
+        );
 
     private static void Write(Cli cli, IReadOnlyList<ProxyFloatingAddress> addresses)
     {
@@ -91,14 +94,29 @@ internal static class ProxyCommands
             Description = "Id of the external account binding, if the CA requires one; empty to remove it",
             HelpName = "id",
         };
-        var eabKey = new Option<string?>("--acme-eab-key-file") { Description = "File with the HMAC key of that binding", HelpName = "file" };
+        var eabKey = new Option<string?>("--acme-eab-key-file")
+        {
+            Description = "File with the HMAC key of that binding",
+            HelpName = "file",
+        };
         var add = new Option<string[]>("--floating-address")
         {
             Description = "Add an unused IP address of the nodes' subnet, which one live node then holds",
             HelpName = "ip",
         };
         var remove = new Option<string[]>("--floating-address-rm") { Description = "Remove a floating address", HelpName = "ip" };
-        var command = new Command("update", "Change the given settings, and print all") { http, https, acme, email, roots, eabId, eabKey, add, remove };
+        var command = new Command("update", "Change the given settings, and print all")
+        {
+            http,
+            https,
+            acme,
+            email,
+            roots,
+            eabId,
+            eabKey,
+            add,
+            remove,
+        };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
             if (string.IsNullOrEmpty(parsed.GetValue(eabId)) != (parsed.GetValue(eabKey) is null))
@@ -121,7 +139,9 @@ internal static class ProxyCommands
                     : directory == current.AcmeDirectory ? current.AcmeRoots
                     : "",
                 AcmeEabId = parsed.GetValue(eabId) ?? (directory == current.AcmeDirectory ? current.AcmeEabId : ""),
-                AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile ? (await File.ReadAllTextAsync(keyFile, cancellation)).Trim() : parsed.GetValue(eabId),
+                AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile
+                    ? (await File.ReadAllTextAsync(keyFile, cancellation)).Trim()
+                    : parsed.GetValue(eabId),
                 FloatingAddresses = Change(current.FloatingAddresses, parsed.GetValue(add) ?? [], parsed.GetValue(remove) ?? []),
             };
             if (spec != current with { FloatingAddresses = null })
