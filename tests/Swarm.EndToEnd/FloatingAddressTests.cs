@@ -32,25 +32,26 @@ public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
         );
         var home = holder == "w1" ? "w2" : "w1";
         string[] create = ["service", "create", "--detach", "--name=site", $"--constraint=node.hostname=={home}", $"-p={Published}:80"];
-        await lab.DockerOkAsync("m1", [.. create, $"--label=swarm.http=http://{address}", "busybox", "httpd", "-f", "-h", "/etc"]);
+        string[] fronts = [.. lab.Lab.Endpoints().Select(one => one.Address), address];
+        var label = "--label=swarm.http=" + string.Join(',', fronts.Select(front => "http://" + front));
+        await lab.DockerOkAsync("m1", [.. create, label, "busybox", "httpd", "-f", "-h", "/etc"]);
 
         // The bridge of the lab is no node, so it finds the holder only through announcements.
         using var visitor = new NodeRequests($"/run/netns/swarm-{LabFixture.Name}-fabric") { Limit = TimeSpan.FromSeconds(20) };
-        foreach (var node in lab.Lab.Endpoints().Select(one => one.Address).Append(address))
+        foreach (var node in fronts)
         {
             await lab.UntilAsync($"the site responds at {node}", async () =>
                 await Record.ExceptionAsync(() => BothAsync(node)) is null ? "yes" : null
             );
         }
 
-        await lab.Lab.KillAsync([holder], CancellationToken.None);
-        Assert.NotEmpty(await visitor.GetAsync(address, 80, "/hostname"));
+        await lab.Lab.KillAsync([holder], daemonOnly: false, CancellationToken.None);
         await BothAsync(address);
 
         async Task BothAsync(string node)
         {
+            Assert.NotEmpty(await visitor.GetAsync(node, 80, "/hostname"));
             Assert.NotEmpty(await visitor.GetAsync(node, Published, "/hostname"));
-            Assert.NotEmpty(await visitor.GetAsync(address, 80, "/hostname"));
         }
     }
 }

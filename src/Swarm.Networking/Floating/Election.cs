@@ -128,7 +128,10 @@ internal sealed class Election
 
         StepDown();
         var interval = advertisement.Interval > Interval ? advertisement.Interval : Interval;
-        _timer = now + Skew + (advertisement.Priority == 0 ? TimeSpan.Zero : interval * MissedAdvertisements);
+        var takeover = now + Skew + (advertisement.Priority == 0 ? TimeSpan.Zero : interval * MissedAdvertisements);
+
+        // The last message of a loser does not shorten the wait for a winner with a longer interval.
+        _timer = advertisement.Priority == 0 || takeover > _timer ? takeover : _timer;
         Predecessor = advertisement.Priority == 0 ? null : sender;
         _routerId = _othersIds.Contains(advertisement.RouterId) ? _routerId : advertisement.RouterId;
     }
