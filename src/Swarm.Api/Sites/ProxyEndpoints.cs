@@ -70,7 +70,7 @@ internal static class ProxyEndpoints
             Address = status.Address,
             Holders = status.Holders,
             Standbys = status.Standbys,
-            Problem = status.Finding is { Advice.Length: > 0 } finding ? $"{finding.Text}: {finding.Advice}" : "",
+            Problem = status.Problem,
         };
 
     private static ProxyAddress Describe(SiteStatus status) =>

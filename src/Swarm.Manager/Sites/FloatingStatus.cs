@@ -18,8 +18,11 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
     /// <summary>Host names of the nodes that can take over.</summary>
     public IReadOnlyList<string> Standbys => NamesOf(FloatingRole.Standby);
 
+    /// <summary>Why the address would not survive the loss of a node, and what to do. Empty if all is well.</summary>
+    public string Problem => Finding is { Advice.Length: > 0 } finding ? $"{finding.Text}: {finding.Advice}" : "";
+
     /// <summary>Says whether the address survives the loss of a node, and what to do if not.</summary>
-    public Finding Finding =>
+    internal Finding Finding =>
         (Holders.Count, Standbys.Count) switch
         {
             _ when Conflict is { } conflict => Finding.Failure(Topic, conflict, $"swarm proxy update --floating-address-rm {Address}"),
