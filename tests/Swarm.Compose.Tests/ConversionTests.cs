@@ -92,7 +92,7 @@ public sealed class ConversionTests : IDisposable
                 volumes:
                   - /anonymous
                   - data:/data:ro,nocopy
-                  - ./conf:/conf:rslave
+                  - ./conf:/conf:rslave,z
                   - {type: volume, source: ext, target: /ext, volume: {subpath: a}}
                   - {type: bind, source: /host, target: /host, bind: {create_host_path: true, recursive: disabled}}
                   - {type: tmpfs, target: /tmp, tmpfs: {size: 1g, mode: 01777}}

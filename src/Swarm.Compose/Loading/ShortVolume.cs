@@ -34,16 +34,16 @@ internal static class ShortVolume
                 case "rw":
                     break;
                 case "nocopy":
-                    entries["volume"] = Map(("nocopy", "true"));
+                    Set("volume", "nocopy", "true");
                     break;
                 case "cached" or "delegated" or "consistent":
                     entries["consistency"] = Scalar(mode);
                     break;
                 case "z" or "Z":
-                    entries["bind"] = Map(("selinux", mode));
+                    Set("bind", "selinux", mode);
                     break;
                 case "private" or "rprivate" or "shared" or "rshared" or "slave" or "rslave":
-                    entries["bind"] = Map(("propagation", mode));
+                    Set("bind", "propagation", mode);
                     break;
                 default:
                     throw Invalid(text);
@@ -53,8 +53,8 @@ internal static class ShortVolume
         return new ComposeMap(entries, at);
 
         ComposeScalar Scalar(string value) => new(value, IsQuoted: false, at);
-        ComposeMap Map((string Key, string Value) entry) =>
-            new(new OrderedDictionary<string, ComposeValue>(StringComparer.Ordinal) { [entry.Key] = Scalar(entry.Value) }, at);
+        void Set(string section, string key, string value) =>
+            entries[section] = (entries.GetValueOrDefault(section) as ComposeMap ?? ComposeMap.Empty(at)).With(key, Scalar(value));
     }
 
     private static FormatException Invalid(string text) =>
