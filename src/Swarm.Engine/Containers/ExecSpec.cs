@@ -24,6 +24,12 @@ internal static class ExecSpec
 
         // TERM in the specification describes the terminal of the container, not that of the exec.
         IReadOnlyList<string> own = isGiven ? spec.Process.Env : [.. spec.Process.Env.Where(entry => entry != TerminalVariable)];
+
+        // Likewise, a default HOME is that of the container's user.
+        own = container.Record.Config.Env?.Contains(ContainerUser.NoHome) == true ? own : [.. own.Where(one => one != ContainerUser.NoHome)];
+        var user = string.IsNullOrEmpty(request.User)
+            ? spec.Process.User
+            : ContainerUser.Resolve(rootfs, request.User, container.Record.HostConfig.GroupAdd);
         var environment = SpecWriter.Overlay(request.Tty ? SpecWriter.Overlay([TerminalVariable], own) : own, request.Env ?? []);
         var size = start.ConsoleSize is { Count: 2 } given ? given : request.ConsoleSize;
         return spec.Process with
@@ -31,14 +37,12 @@ internal static class ExecSpec
             Terminal = request.Tty,
             ConsoleSize = request.Tty && size is [> 0 and var height, > 0 and var width] ? new OciConsoleSize(height, width) : null,
             Args = request.Cmd!,
-            Env = environment,
+            Env = ContainerUser.WithHome(environment, rootfs, user.Uid),
             Capabilities = request.Privileged
                 ? new OciCapabilities(allCapabilities, allCapabilities, allCapabilities)
                 : spec.Process.Capabilities,
             Cwd = string.IsNullOrEmpty(request.WorkingDir) ? spec.Process.Cwd : request.WorkingDir,
-            User = string.IsNullOrEmpty(request.User)
-                ? spec.Process.User
-                : ContainerUser.Resolve(rootfs, request.User, container.Record.HostConfig.GroupAdd),
+            User = user,
         };
     }
 }

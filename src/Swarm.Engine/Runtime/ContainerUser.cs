@@ -6,6 +6,9 @@ namespace Swarm.Engine.Runtime;
 /// <summary>Resolves the user of a container's process with the container's own passwd(5) and group(5).</summary>
 public static class ContainerUser
 {
+    /// <summary>The variable of a user without an account.</summary>
+    public const string NoHome = "HOME=/";
+
     private const int MaximumFile = 4 << 20;
 
     /// <param name="user">A user, optionally with a group, each by name or id; empty for root.</param>
@@ -55,6 +58,13 @@ public static class ContainerUser
         additional.Add(gid);
         return new OciUser(uid, gid, [.. additional]);
     }
+
+    /// <summary>Adds HOME=/ for a user without an account, like runc. crun sets HOME only for the users of passwd.</summary>
+    public static IReadOnlyList<string> WithHome(IReadOnlyList<string> environment, string rootfs, uint uid) =>
+        environment.Any(entry => entry.StartsWith("HOME=", StringComparison.Ordinal))
+        || ReadTable(rootfs, "/etc/passwd").Any(f => f.Length >= 6 && TryId(f[2], out var id) && id == uid)
+            ? environment
+            : [.. environment, NoHome];
 
     private static uint GroupId(List<string[]> table, string name)
     {

@@ -122,14 +122,15 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
     {
         var (config, host) = (input.Container.Config, input.Container.HostConfig);
         string[] caps = [.. capabilities];
+        var user = ContainerUser.Resolve(input.Rootfs, config.User ?? "", host.GroupAdd);
         return new OciProcess
         {
             Terminal = config.Tty,
             ConsoleSize =
                 config.Tty && host.ConsoleSize is [> 0 and var height, > 0 and var width] ? new OciConsoleSize(height, width) : null,
-            User = ContainerUser.Resolve(input.Rootfs, config.User ?? "", host.GroupAdd),
+            User = user,
             Args = input.InitProgram.Length > 0 ? [InitPath, "--", .. input.Container.Command] : input.Container.Command,
-            Env = EnvironmentOf(config, input.Hostname),
+            Env = ContainerUser.WithHome(EnvironmentOf(config, input.Hostname), input.Rootfs, user.Uid),
             Cwd = string.IsNullOrEmpty(config.WorkingDir) ? "/" : config.WorkingDir,
             Capabilities = new OciCapabilities(caps, caps, caps),
             Rlimits = Rlimits(host.Ulimits),

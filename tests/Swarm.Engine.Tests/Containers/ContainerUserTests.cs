@@ -33,5 +33,12 @@ public sealed class ContainerUserTests : IDisposable
         Assert.Equal((400, "uids and gids must be in range 0-2147483647"), (error.Status, error.Message));
     }
 
+    [Theory]
+    [InlineData(6, "A=1", "A=1 HOME=/")]
+    [InlineData(6, "HOME=/own", "HOME=/own")]
+    [InlineData(7, "A=1", "A=1")]
+    public void User_without_an_account_is_at_home_in_the_root_directory(uint uid, string given, string environment) =>
+        Assert.Equal(environment, string.Join(' ', ContainerUser.WithHome([given], _rootfs[""], uid)));
+
     public void Dispose() => _rootfs.Dispose();
 }
