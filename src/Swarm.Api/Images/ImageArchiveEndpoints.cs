@@ -18,10 +18,10 @@ internal static class ImageArchiveEndpoints
 
         foreach (var name in names)
         {
-            RequestedPlatform.Check(context, new ApiVersion(1, 48), images, name);
+            RequestedPlatform.Resolve(context, new ApiVersion(1, 48), images, name);
         }
 
-        var saver = images.Save(names);
+        var saver = images.Save(names, RequestedPlatform.Of(context, new ApiVersion(1, 48)));
         context.Response.ContentType = "application/x-tar";
         AllowBlocking(context);
         await Task.Run(() => saver.WriteTo(context.Response.Body, context.RequestAborted), context.RequestAborted);

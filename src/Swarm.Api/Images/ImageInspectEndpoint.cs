@@ -11,13 +11,12 @@ internal static class ImageInspectEndpoint
 {
     public static Task InspectAsync(HttpContext context, ImageStore images, string name)
     {
-        var details = images.Inspect(name);
         if (context.QueryBool("manifests") && context.QueryString("platform").Length > 0 && context.ApiVersion() >= new ApiVersion(1, 49))
         {
             throw EngineException.BadRequest("conflicting options: manifests and platform options cannot both be set");
         }
 
-        RequestedPlatform.Check(context, new ApiVersion(1, 49), images, name);
+        var details = images.Inspect(RequestedPlatform.Resolve(context, new ApiVersion(1, 49), images, name));
         var image = details.Image;
         var data = new Dictionary<string, string>();
         if (details.LayerPaths is [var top, ..])
@@ -57,9 +56,8 @@ internal static class ImageInspectEndpoint
 
     public static Task HistoryAsync(HttpContext context, ImageStore images, string name)
     {
-        RequestedPlatform.Check(context, new ApiVersion(1, 48), images, name);
         var response = images
-            .History(name)
+            .History(RequestedPlatform.Resolve(context, new ApiVersion(1, 48), images, name))
             .Select(step => new HistoryItem(
                 step.Id,
                 step.Created?.ToUnixTimeSeconds() ?? 0,

@@ -16,11 +16,7 @@ internal static class ImagePushEndpoint
             throw EngineException.BadRequest("cannot push a digest reference");
         }
 
-        if (context.QueryString("platform").Length > 0)
-        {
-            throw EngineException.NotImplemented("pushing a single platform is not supported: an image is pushed with all its platforms");
-        }
-
+        var platform = context.QueryString("platform").Length > 0 ? RequestedPlatform.Of(context, new ApiVersion(1, 46)) : null;
         var tag = context.QueryString("tag");
         var allTags = tag.Length == 0 && reference.Tag is null;
         var auth = context.Request.Headers["X-Registry-Auth"].ToString();
@@ -30,7 +26,8 @@ internal static class ImagePushEndpoint
                 allTags,
                 auth.Length > 0 ? auth : null,
                 step => Report(step, report),
-                cancellation
+                cancellation,
+                platform
             )
         );
     }

@@ -7,17 +7,19 @@ using Swarm.Engine.Images;
 namespace Swarm.Api.Images;
 
 /// <summary>
-/// The `platform` parameter, an OCI platform in JSON. Local images have one platform, so a request for another one fails with 404.
+/// The `platform` parameter, an OCI platform in JSON. It selects an image of an index. Other images have one platform, so a
+/// request for another one fails with 404.
 /// </summary>
 internal static class RequestedPlatform
 {
+    /// <summary>Returns the name, or the id of the image that its index has for the platform.</summary>
     /// <param name="since">The first API version with this parameter. It is ignored for older clients.</param>
     /// <exception cref="EngineException">400: the platform is malformed. 404: the image has another platform.</exception>
-    public static void Check(HttpContext context, ApiVersion since, ImageStore images, string name)
+    public static string Resolve(HttpContext context, ApiVersion since, ImageStore images, string name)
     {
         if (Of(context, since) is { } platform)
         {
-            var image = images.Inspect(name).Image;
+            var image = images.Find(name, platform) ?? images.Inspect(name).Image;
             if (!platform.Fits(image.Os, image.Architecture))
             {
                 throw EngineException.NotFound(
@@ -25,7 +27,11 @@ internal static class RequestedPlatform
                         + $"match the specified platform ({platform})"
                 );
             }
+
+            return image.Id;
         }
+
+        return name;
     }
 
     /// <summary>Returns the requested platform, or <c>null</c> for any.</summary>
@@ -46,7 +52,7 @@ internal static class RequestedPlatform
             using var document = JsonDocument.Parse(text);
             var (os, architecture) = (Text(document, "os"), Text(document, "architecture"));
             return os.Length > 0 && architecture.Length > 0
-                ? ImagePlatform.Parse($"{os}/{architecture}")
+                ? ImagePlatform.Parse($"{os}/{architecture}/{Text(document, "variant")}".TrimEnd('/'))
                 : throw EngineException.BadRequest("both OS and Architecture must be provided");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)

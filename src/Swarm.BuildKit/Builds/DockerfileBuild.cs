@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
 using Swarm.Engine;
@@ -185,8 +186,19 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
         string? text,
         string session,
         CancellationToken cancellation
-    ) =>
-        IgnoreList.Parse(text ?? await (await FolderAsync(options, name, session, cancellation)).ReadAsync(IgnoreFile, cancellation) ?? "");
+    )
+    {
+        try
+        {
+            var folder = await FolderAsync(options, name, session, cancellation);
+            return IgnoreList.Parse(text ?? await folder.ReadAsync(IgnoreFile, cancellation) ?? "");
+        }
+        catch (EngineException e) when (e.InnerException is RpcException { StatusCode: StatusCode.NotFound })
+        {
+            // The client does not offer the folder. This is an error only for a step that copies from it.
+            return IgnoreList.Empty;
+        }
+    }
 
     /// <summary>Returns a folder of the client.</summary>
     /// <param name="session">The build's session, used unless the folder belongs to another one.</param>

@@ -64,7 +64,7 @@ public sealed record BuildOptions
     /// <summary>Resource limits and network of the containers of RUN steps.</summary>
     public HostConfig Host { get; init; } = new();
 
-    /// <summary>Hostname of these containers; <c>null</c> to use their ids.</summary>
+    /// <summary>Hostname of these containers; <c>null</c> for their ids, or for BuildKit's constant name.</summary>
     public string? Hostname { get; init; }
 
     /// <summary>Returns the X-Registry-Auth value for a registry host; <c>null</c> if there are no credentials.</summary>

@@ -12,11 +12,13 @@ internal sealed class BuildRun : IDisposable
     private readonly Stages _stages;
     private readonly List<IDisposable> _pins = [];
     private readonly Dictionary<NamedContext, Task<BuildContext>> _folders = [];
+    private readonly HashSet<string> _cleared = [];
     private readonly Lock _gate = new();
     private readonly StageOutput[] _outputs;
     private readonly Lazy<Task<StageResult>>[] _results;
     private readonly CancellationTokenSource _stop = new();
     private readonly bool _isFirst;
+    private DockerfileChecks? _checks;
 
     /// <param name="first">The run for another platform, whose state this one shares; <c>null</c> if there is none.</param>
     public BuildRun(
@@ -33,7 +35,7 @@ internal sealed class BuildRun : IDisposable
         _isFirst = first is null;
         if (first is not null)
         {
-            (_folders, _gate, _stop) = (first._folders, first._gate, first._stop);
+            (_folders, _cleared, _gate, _stop) = (first._folders, first._cleared, first._gate, first._stop);
         }
 
         Steps = first?.Steps ?? new SemaphoreSlim(concurrent);
@@ -83,7 +85,11 @@ internal sealed class BuildRun : IDisposable
             await emit(new BuildLine($"Step {step}/{StepCount} : {argument.Original}\n"));
         }
 
-        CheckNames();
+        if (Options.Session is null)
+        {
+            CheckNames(); // BuildKit only warns
+        }
+
         await using var cancelled = cancellation.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), _stop);
 
         // Docker's classic builder also builds stages that the target does not need.
@@ -92,7 +98,7 @@ internal sealed class BuildRun : IDisposable
             : _stages.RequiredStages(name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape));
         try
         {
-            if (Options.Session is { } session && _isFirst)
+            if (Options.Session is { } session)
             {
                 await CheckAsync(session, wanted);
             }
@@ -120,7 +126,7 @@ internal sealed class BuildRun : IDisposable
     /// <exception cref="EngineException">400: there are warnings, and they are configured as errors.</exception>
     private async Task CheckAsync(IBuildSession session, IReadOnlyCollection<int> wanted)
     {
-        var checks = new DockerfileChecks(
+        var checks = _checks = new DockerfileChecks(
             File,
             _stages,
             Options.Arguments,
@@ -129,6 +135,11 @@ internal sealed class BuildRun : IDisposable
             Builder.ConfigOf,
             Options.Ignored
         );
+        if (!_isFirst)
+        {
+            return;
+        }
+
         checks.Run(wanted); // syntax errors are reported by the build itself
         foreach (var warning in checks.Found)
         {
@@ -138,6 +149,20 @@ internal sealed class BuildRun : IDisposable
         if (checks.Violation is { } violation)
         {
             throw violation;
+        }
+    }
+
+    /// <summary>Warns a BuildKit client if the base image of a stage is for another platform.</summary>
+    /// <exception cref="EngineException">400: warnings are configured as errors.</exception>
+    public async Task CheckBaseAsync(Stage stage, string name, ImagePlatform expected, Image image)
+    {
+        if (Builder.PlatformOf(image.Id) is { } actual && _checks?.CheckBasePlatform(stage, name, expected, actual) is { } warning)
+        {
+            await Options.Session!.WarnAsync(warning);
+            if (_checks.ViolationOf([warning]) is { } violation)
+            {
+                throw violation;
+            }
         }
     }
 
@@ -203,6 +228,18 @@ internal sealed class BuildRun : IDisposable
             CultureInfo.InvariantCulture,
             $"[{platform}{name}{number}/{steps}] {instruction.Name}{instruction.Original[instruction.Name.Length..]}"
         );
+    }
+
+    /// <summary>Empties a cache mount before its first use in this build, unless another build is using it.</summary>
+    public void ClearOnce(string id)
+    {
+        lock (_gate)
+        {
+            if (_cleared.Add(id))
+            {
+                Builder.Caches.TryRemove(id);
+            }
+        }
     }
 
     /// <summary>Protects an image from pruning until the build ends.</summary>

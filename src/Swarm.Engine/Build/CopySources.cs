@@ -146,7 +146,7 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
             {
                 parts.RemoveAt(parts.Count - 1);
             }
-            else if (!rules.OtherImage && !word.StartsWith('/'))
+            else if (!rules.IsLenient && !rules.OtherImage && !word.StartsWith('/'))
             {
                 throw EngineException.BadRequest($"{rules.Instruction} failed: forbidden path outside the build context: {word} ()");
             }

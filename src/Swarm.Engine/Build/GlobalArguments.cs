@@ -15,6 +15,7 @@ internal static class GlobalArguments
         {
             Set(side + "PLATFORM", platform.ToString());
             Set(side + "OS", platform.Os);
+            Set(side + "OSVERSION", "");
             Set(side + "ARCH", platform.Architecture);
             Set(side + "VARIANT", platform.Variant);
         }
@@ -31,7 +32,9 @@ internal static class GlobalArguments
 
         return values;
 
-        void Set(string name, string? value) => values[name] = options.Arguments.GetValueOrDefault(name) ?? value;
+        // An ARG without a default keeps the value that the name has, such as that of TARGETARCH.
+        void Set(string name, string? value) =>
+            values[name] = options.Arguments.GetValueOrDefault(name) ?? value ?? values.GetValueOrDefault(name);
 
         bool IsOverridden(string name) => options.Arguments.GetValueOrDefault(name) is not null;
     }

@@ -139,7 +139,11 @@ public sealed partial class ImageBuilder
                 globals,
                 ConfigOf,
                 options.Ignored
-            );
+            )
+            {
+                // With a requested platform, a build would pull the image again.
+                PlatformOf = name => options is { Platform: null, Platforms.Count: 0 } ? PlatformOf(name) : null,
+            };
             var failure = checks.Run([.. stages.List.Select(stage => stage.Index)]) ?? checks.Violation;
             return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure)
             {
@@ -228,6 +232,10 @@ public sealed partial class ImageBuilder
                 Env = [.. config.Env ?? [], DefaultPath],
             };
     }
+
+    /// <summary>Returns the platform of a local image; <c>null</c> if it is not available or has none.</summary>
+    internal ImagePlatform? PlatformOf(string name) =>
+        Local.Images.State.Find(name)?.Document is { Architecture.Length: > 0 } document ? ImagePlatform.Of(document) : null;
 
     internal string NewFolder() => Path.Combine(_folder, Guid.NewGuid().ToString("N"));
 

@@ -41,8 +41,9 @@ internal sealed class PlatformBuilds : IDisposable
         run.Pin(id);
         var platform = run.Options.Platform ?? ImagePlatform.Own;
         var materials = run.Images.All.Concat(run.Options.Fetched?.All ?? []).OrderBy(material => material.Uri, StringComparer.Ordinal);
+        var isRequested = run.Options.Platforms.Count > 1 || run.Options is { Session: not null, Platform: not null };
         return new BuiltImage(
-            run.Options.Platforms.Count > 1 ? await WithPlatformAsync(run, id, platform, cancellation) : id,
+            isRequested ? await WithPlatformAsync(run, id, platform, cancellation) : id,
             platform,
             run.StageImages,
             [.. materials]
@@ -51,7 +52,7 @@ internal sealed class PlatformBuilds : IDisposable
 
     /// <summary>
     /// Returns the image with the platform that it was built for. A last stage with `FROM --platform=$BUILDPLATFORM` has
-    /// another one, but the images of an index must differ in their platforms.
+    /// another one, but BuildKit's clients get the platform that they request, and the images of an index must differ in theirs.
     /// </summary>
     private static async Task<string> WithPlatformAsync(BuildRun run, string id, ImagePlatform platform, CancellationToken cancellation)
     {

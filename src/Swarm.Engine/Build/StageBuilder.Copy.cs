@@ -1,3 +1,4 @@
+using System.Text;
 using Swarm.Engine.Build.Copying;
 using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Images;
@@ -27,8 +28,9 @@ internal sealed partial class StageBuilder
                     createdBy,
                     root =>
                     {
-                        using var target = new CopyTarget(root, BuildKitOwner.OrRoot(root, user), null, Builder.Local.Layers.Ids);
-                        target.MakeFolder(path);
+                        (uint, uint)? owner = user.Length > 0 ? BuildKitOwner.Of(root, user, out _) : null;
+                        using var target = new CopyTarget(root, owner, null, Builder.Local.Layers.Ids);
+                        target.MakeFolder(InstructionPath.Resolve("/", path));
                     },
                     cancellation
                 ),
@@ -87,7 +89,7 @@ internal sealed partial class StageBuilder
         }
 
         var destination = words[^1];
-        if ((rules.IsLenient ? words.Count - 1 : sources.List.Count) > 1 && !destination.EndsWith('/') && destination != ".")
+        if (!rules.IsLenient && sources.List.Count > 1 && !destination.EndsWith('/') && destination != ".")
         {
             throw EngineException.BadRequest(
                 $"When using {name} with more than one source file, the destination must be a directory and end with a /"
@@ -98,15 +100,24 @@ internal sealed partial class StageBuilder
         var options = new[] { ("chown", chown), ("chmod", chmod), ("unpack", flags.GetValueOrDefault("unpack", "")) }
             .Where(option => option.Item2.Length > 0)
             .Select(option => $"--{option.Item1}={option.Item2} ");
+
+        // A destination that is not written as a directory may be a link, which only BuildKit follows.
         var createdBy = ForClient(
             $"{string.Join(' ', _editor.Shell)} #(nop) {name} {string.Concat(options)}{hash} in {destination} ",
-            isSpecific: BuildKitOwner.HasGroupOfUser(chown)
+            isSpecific: BuildKitOwner.HasNames(chown) || chmod.Length > 0 || !(destination.EndsWith('/') || destination == ".")
         );
+        var isOwnerKnown = true;
         await StepAsync(
             createdBy,
             () => RunLimitedAsync(() => ChangeFilesAsync(createdBy, Copy, cancellation), cancellation),
             cancellation
         );
+
+        if (!isOwnerKnown && _step is not null)
+        {
+            var warning = $"warning: --chown={chown} names a user or group that the image does not have, so that name is ignored\n";
+            await _build.Options.Session!.StepOutputAsync(_step, isError: true, Encoding.UTF8.GetBytes(warning));
+        }
 
         HereDocument? DocumentOf(string word) =>
             HereDocumentWords.Parse(word) is { } opening ? instruction.Documents.LastOrDefault(one => one.Name == opening.Name) : null;
@@ -116,10 +127,14 @@ internal sealed partial class StageBuilder
             (uint, uint)? owner =
                 chown.Length == 0 ? null
                 : _build.Options.Session is null ? CopyTarget.Owner(root, chown)
-                : BuildKitOwner.Of(root, chown);
+                : BuildKitOwner.Of(root, chown, out isOwnerKnown);
+            var seesLinks = IsBuildKit && InstructionFlags.IsOn(flags, "link") != true;
             using var target = new CopyTarget(root, owner, mode, Builder.Local.Layers.Ids)
             {
-                RejectLinks = _build.Options.Session is not null && InstructionFlags.IsOn(flags, "link") != true,
+                RejectLinks = seesLinks,
+                FollowsFileLinks = seesLinks,
+                NewFolderMode = IsBuildKit ? ModeChange.Octal(chmod) : null,
+                KeepsArchiveModes = IsBuildKit,
             };
             var path = InstructionPath.Resolve(_editor.Config.WorkingDir ?? "", destination);
             var isFolder = destination.EndsWith('/') || destination is "." or ".." || destination.EndsWith("/.", StringComparison.Ordinal);
@@ -197,6 +212,7 @@ internal sealed partial class StageBuilder
         {
             return _build.FindContext(from) is { Image: { } given } ? await FetchAsync(given, cancellation)
                 : _build.Stage(from, _stage.Index) is { } stage ? (await stage.WaitAsync(cancellation)).Image
+                : from == "scratch" ? null
                 : await FetchAsync(from, cancellation);
         }
         catch (EngineException e)

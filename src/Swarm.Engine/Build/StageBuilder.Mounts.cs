@@ -64,9 +64,15 @@ internal sealed partial class StageBuilder
     private Task<CacheDirectories.CacheLease> TakeCacheAsync(RunMount mount, CacheSeed? seed, CancellationToken cancellation)
     {
         var id = mount.Id.Length > 0 ? mount.Id : TargetOf(mount);
+        id = seed is null ? id : $"{id} from {seed.Identity}";
+        if (_build.Options.NoCache || _isUncached)
+        {
+            _build.ClearOnce(id);
+        }
+
         return seed is null
             ? Builder.Caches.TakeAsync(mount, id, cancellation)
-            : Builder.Caches.TakeAsync(mount, $"{id} from {seed.Identity}", cancellation, () => Task.Run(Prepare, cancellation));
+            : Builder.Caches.TakeAsync(mount, id, cancellation, () => Task.Run(Prepare, cancellation));
 
         string Prepare()
         {

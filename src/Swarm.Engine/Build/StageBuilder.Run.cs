@@ -12,6 +12,9 @@ internal sealed partial class StageBuilder
     /// <summary>A directory on the container's own /dev, so that it leaves nothing in the image.</summary>
     private const string ScriptFolder = "/dev/pipes";
 
+    /// <summary>A constant name, so that programs that record their build host give the same files in every build.</summary>
+    private const string BuildKitHostname = "buildkitsandbox";
+
     private async Task RunAsync(Instruction instruction, CancellationToken cancellation)
     {
         var flags = InstructionFlags.Read(instruction, "mount", "network", "security");
@@ -28,7 +31,6 @@ internal sealed partial class StageBuilder
         var createdBy = string.Join(' ', shown.Count > 0 ? [$"|{shown.Count}", .. shown, .. command] : command);
         if (script is not null)
         {
-            mounts.Files.Add(script);
             createdBy += "\n" + Encoding.UTF8.GetString(script.Content);
         }
 
@@ -43,8 +45,22 @@ internal sealed partial class StageBuilder
         async Task RunAsync()
         {
             await MountAsync(wanted, mounts, cancellation);
+            if (script is not null)
+            {
+                await MountScriptAsync(script, mounts, cancellation);
+            }
+
             await this.RunAsync(command, createdBy, flags.GetValueOrDefault("network"), mounts, cancellation);
         }
+    }
+
+    /// <summary>Binds a script from a root file system of its own, because the file system of secrets is mounted with noexec.</summary>
+    private async Task MountScriptAsync(StepFile script, StepMounts mounts, CancellationToken cancellation)
+    {
+        var file = Path.Combine(mounts.Hold(new BuildRoot(Builder.Local.Rootfs, null)).Path, "script");
+        await File.WriteAllBytesAsync(file, script.Content, cancellation);
+        File.SetUnixFileMode(file, (UnixFileMode)script.Mode);
+        mounts.Bind(file, script.Path, false);
     }
 
     /// <param name="network"><c>null</c> for the network of the build.</param>
@@ -66,13 +82,8 @@ internal sealed partial class StageBuilder
 
                 // `RUN []` runs the image's own command.
                 Entrypoint = command.Count > 0 ? [""] : null,
-                Env =
-                [
-                    .. _editor.Config.Env ?? [],
-                    .. _editor.Arguments.NotOverriddenBy(_editor.Config.Env ?? [], visibleOnly: false),
-                    .. mounts.Environment,
-                ],
-                Hostname = _build.Options.Hostname,
+                Env = [.. _editor.Arguments.AddTo(_editor.Config.Env ?? []), .. mounts.Environment],
+                Hostname = _build.Options.Hostname ?? (IsBuildKit ? BuildKitHostname : null),
                 User = _editor.Config.User,
                 WorkingDir = _editor.Config.WorkingDir,
 

@@ -23,9 +23,14 @@ internal sealed partial class StageBuilder
     public StageBuilder(BuildRun build, Stage stage, StageOutput output)
     {
         (_build, _stage, _output) = (build, stage, output);
-        _editor = new ConfigEditor(new BuildArguments(build.Options.Arguments, build.Globals), build.File.Escape);
+        _editor = new ConfigEditor(
+            new BuildArguments(build.Options.Arguments, build.Globals) { IsBuildKit = IsBuildKit },
+            build.File.Escape
+        );
         _isUncached = build.Options.UncachedStages.Contains(stage.Name);
     }
+
+    private bool IsBuildKit => _build.Options.Session is not null;
 
     private ImageBuilder Builder => _build.Builder;
 
@@ -131,7 +136,16 @@ internal sealed partial class StageBuilder
             _build.Pin(_image.Id);
         }
 
+        if (_image is not null && parent is null && named is null)
+        {
+            await _build.CheckBaseAsync(_stage, name, _platform ?? ImagePlatform.Own, _image);
+        }
+
         _editor.Config = Builder.ConfigOf(_image);
+        if (_image is null && IsBuildKit)
+        {
+            _editor.Config = _editor.Config with { WorkingDir = "/" };
+        }
 
         if (named is { IsFolder: true })
         {
@@ -191,7 +205,7 @@ internal sealed partial class StageBuilder
         var auth = await _build.Options.RegistryAuth(reference.Host, cancellation);
         return _platform is null or { IsOwn: true }
             ? await Images.PullAsync(reference.Canonical, auth, ReportPull, cancellation)
-            : await Images.PullForeignAsync(reference, _platform, auth, ReportPull, cancellation);
+            : await Images.PullForeignAsync(reference, _platform, acceptsOther: IsBuildKit, auth, ReportPull, cancellation);
 
         void ReportPull(PullProgress progress)
         {

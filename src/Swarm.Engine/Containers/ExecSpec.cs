@@ -26,7 +26,8 @@ internal static class ExecSpec
         IReadOnlyList<string> own = isGiven ? spec.Process.Env : [.. spec.Process.Env.Where(entry => entry != TerminalVariable)];
 
         // Likewise, a default HOME is that of the container's user.
-        own = container.Record.Config.Env?.Contains(ContainerUser.NoHome) == true ? own : [.. own.Where(one => one != ContainerUser.NoHome)];
+        own =
+            container.Record.Config.Env?.Contains(ContainerUser.NoHome) == true ? own : [.. own.Where(one => one != ContainerUser.NoHome)];
         var user = string.IsNullOrEmpty(request.User)
             ? spec.Process.User
             : ContainerUser.Resolve(rootfs, request.User, container.Record.HostConfig.GroupAdd);

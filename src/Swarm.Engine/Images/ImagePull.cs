@@ -272,10 +272,13 @@ internal sealed class ImagePull(
         return image;
     }
 
+    /// <summary>Takes an image without an index even if it is not for the requested platform.</summary>
+    public bool AcceptsOther { get; init; }
+
     /// <summary>Rejects an image of another platform if the client requested a platform.</summary>
     private void CheckPlatform(ImageConfigDocument document)
     {
-        if (wanted is not null && document.Architecture is { Length: > 0 } architecture && !wanted.Runs(document.Os, architecture))
+        if (!AcceptsOther && document.Architecture is { Length: > 0 } architecture && wanted?.Runs(document.Os, architecture) == false)
         {
             throw EngineException.NotFound(
                 $"image with reference {reference.Familiar} was found but its platform ({document.Os ?? Os}/{architecture}) "

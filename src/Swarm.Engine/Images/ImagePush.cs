@@ -29,13 +29,22 @@ internal sealed class ImagePush(
     private readonly Lock _reporting = new();
 
     /// <summary>Pushes what the reference names on this node.</summary>
+    /// <param name="platform">The only platform to push; <c>null</c> for all.</param>
     /// <exception cref="EngineException">Status and text are those of Docker.</exception>
-    public async Task RunAsync(bool allTags, CancellationToken cancellation)
+    public async Task RunAsync(bool allTags, ImagePlatform? platform, CancellationToken cancellation)
     {
         Report(new PushProgress($"The push refers to repository [{reference.Name}]"));
-        foreach (var (name, root) in Tags(allTags))
+        var tags = Tags(allTags).ConvertAll(tag => (tag.Name, tag.Root, Part: platform is null ? tag.Root : Select(tag, platform)));
+        foreach (var (name, root, part) in tags)
         {
-            var pushed = await PushAsync(name, root, isLocal: true, cancellation);
+            // The digest of one image is not a name of its index.
+            var isWhole = part.Digest == root.Digest;
+            var pushed = await PushAsync(name, part, isLocal: isWhole, cancellation);
+            if (!isWhole)
+            {
+                store.Publish("push", name.Familiar, name.FamiliarName);
+            }
+
             Report(
                 new PushProgress(
                     $"{name.Tag}: digest: {pushed.Digest} size: {pushed.Size}",
@@ -77,6 +86,22 @@ internal sealed class ImagePush(
             content.Lease(index?.Blobs ?? []);
             return (name, index?.Root ?? content.AddImage(state.References[name.Canonical].ToString()));
         });
+    }
+
+    /// <summary>Returns the manifest of a tag for exactly this platform.</summary>
+    /// <exception cref="EngineException">404: there is none.</exception>
+    private Descriptor Select((ImageReference Name, Descriptor Root) tag, ImagePlatform platform)
+    {
+        var manifests = MediaTypes.IsIndex(tag.Root.MediaType)
+            ? StoredIndex.Read(store.Blobs, Digest.Parse(tag.Root.Digest)).Members.Keys
+            : [tag.Root.Digest];
+        var match = manifests
+            .Select(manifest => StoredImage.Read(store.Blobs, Digest.Parse(manifest)))
+            .FirstOrDefault(image => platform.IsSame(ImagePlatform.Of(image.Document)))
+            ?? throw EngineException.NotFound(
+                $"image with reference {tag.Name.Familiar} was found but does not provide the specified platform ({platform})"
+            );
+        return ManifestTree.Describe(store.Blobs, match.ManifestDigest);
     }
 
     /// <summary>Pushes an image or an index. Returns the descriptor of what the registry has.</summary>

@@ -15,27 +15,30 @@ public sealed class ImageSaver
     /// <summary>The images that were requested by another name than that of an index.</summary>
     private readonly HashSet<Digest> _alone = [];
 
-    internal ImageSaver(ImageStore store, IEnumerable<string> names)
+    internal ImageSaver(ImageStore store, IEnumerable<string> names, ImagePlatform? platform)
     {
         _store = store;
         var state = store.State;
         foreach (var name in names.SelectMany(name => ExpandTags(state, name)))
         {
-            var image = state.Find(name) ?? throw ImageStore.NoSuchImage(name);
+            var named = state.Find(name) ?? throw ImageStore.NoSuchImage(name);
+            var index = state.FindIndex(name);
+            var member = platform is null ? null : index?.For(platform);
+            var image = member is { } chosen ? state.Images.GetValueOrDefault(chosen) ?? throw ImageStore.NoSuchImage(name) : named;
+            index = member is null ? index : null;
             if (!_images.TryGetValue(image.Id, out var entry))
             {
                 entry = (image, []);
                 _images.Add(image.Id, entry);
             }
 
-            var index = state.FindIndex(name);
             _ = index is null ? _alone.Add(image.Id) : _indexes.TryAdd(index.Digest, (index, []));
 
             // An image selected by id is saved without a name.
             if (
                 ImageReference.TryParse(name, out _)?.WithDefaultTag() is { Digest: null } reference
                 && state.References.TryGetValue(reference.Canonical, out var id)
-                && id == image.Id
+                && id == named.Id
                 && !entry.Names.Contains(reference)
             )
             {

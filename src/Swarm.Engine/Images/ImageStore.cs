@@ -149,13 +149,18 @@ public sealed partial class ImageStore : IImageStore
     ) => new ImagePull(this, reference, platform, registryAuth, progress).RunAsync(cancellation);
 
     /// <summary>Pulls a base image for another platform without changing the tag of the local image.</summary>
+    /// <param name="acceptsOther">Takes an image without an index whatever its platform is.</param>
     internal Task<Image> PullForeignAsync(
         ImageReference reference,
         ImagePlatform platform,
+        bool acceptsOther,
         string? registryAuth,
         Action<PullProgress>? progress,
         CancellationToken cancellation
-    ) => new ImagePull(this, reference, platform, registryAuth, progress) { DigestOnly = true }.RunAsync(cancellation);
+    ) =>
+        new ImagePull(this, reference, platform, registryAuth, progress) { DigestOnly = true, AcceptsOther = acceptsOther }.RunAsync(
+            cancellation
+        );
 
     /// <summary>Pulls every tag of a repository in sequence: `docker pull --all-tags`.</summary>
     public async Task PullAllAsync(
@@ -175,18 +180,20 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Pushes an image, or all tags of a repository: `docker push`.</summary>
     /// <exception cref="EngineException">
-    /// 404: the tag does not exist. 401, 403: access was denied. 500: the registry is unreachable.
+    /// 404: the tag or its platform does not exist. 401, 403: access was denied. 500: the registry is unreachable.
     /// </exception>
+    /// <param name="platform">Pushes only the image of this platform, without an index; <c>null</c> for all.</param>
     public async Task PushAsync(
         ImageReference reference,
         bool allTags,
         string? registryAuth,
         Action<PushProgress>? progress,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        ImagePlatform? platform = null
     )
     {
         using var content = new ImageExport(this);
-        await new ImagePush(this, content, reference, registryAuth, progress).RunAsync(allTags, cancellation);
+        await new ImagePush(this, content, reference, registryAuth, progress).RunAsync(allTags, platform, cancellation);
     }
 
     /// <summary>Creates an image from a parent image and changes: `docker commit`, and each step of a build.</summary>
@@ -225,7 +232,10 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Prepares a `docker save`. Resolves the names now, so that errors are reported before any output.</summary>
     /// <exception cref="EngineException">404: an image does not exist.</exception>
-    public ImageSaver Save(IEnumerable<string> names) => new(this, names);
+    public ImageSaver Save(IEnumerable<string> names) => new(this, names, platform: null);
+
+    /// <summary>Prepares an archive in which each index is replaced by its image for a platform.</summary>
+    public ImageSaver Save(IEnumerable<string> names, ImagePlatform? platform) => new(this, names, platform);
 
     /// <summary>Returns the history of an image, newest entry first.</summary>
     /// <exception cref="EngineException">404: the image does not exist.</exception>

@@ -55,7 +55,8 @@ public sealed class DockerPluginTests : IAsyncLifetime
         Assert.DoesNotContain("CACHED", (await OkAsync(build)).Error, StringComparison.Ordinal);
         Assert.Equal("1\n4\nDockerfile", await _daemon.DockerOkAsync("run", "--rm", "made:1"));
         Assert.Equal(3, (await OkAsync(build)).Error.Split("CACHED").Length - 1);
-        await OkAsync(["build", "--no-cache", .. build[1..]]);
+        Write("new", "");
+        await OkAsync(build);
         Assert.StartsWith("2\n", await _daemon.DockerOkAsync("run", "--rm", "made:1"), StringComparison.Ordinal);
         Assert.Contains("exec.cachemount", (await OkAsync("buildx", "du", "--verbose")).Output, StringComparison.Ordinal);
     }

@@ -67,9 +67,13 @@ public sealed class BuildKitTests
         const string count =
             "RUN --mount=type=cache,target=/root/.cache/go echo x >> /root/.cache/go/log; wc -l < /root/.cache/go/log > /lines\n";
         await fixture.BuildAsync($"FROM busybox\n{count}", Options);
-        var image = await fixture.BuildAsync($"FROM busybox\n{count}", Options with { NoCache = true });
+        var image = await fixture.BuildAsync($"FROM busybox\nENV A=1\n{count}", Options);
         Assert.Equal("2 none", fixture.Run(image, "echo $(cat /lines) $(ls -d /root/.cache 2>/dev/null || echo none)"));
         Assert.Equal("/root/.cache/go", Assert.Single(fixture.Builder().Caches.List()).Id);
+
+        // A build without the cache starts with an empty directory, which its own steps share.
+        var again = await fixture.BuildAsync($"FROM busybox\n{count}{count}{count}{count}", Options with { NoCache = true });
+        Assert.Equal("4", fixture.Run(again, "cat /lines"));
     }
 
     [Fact]

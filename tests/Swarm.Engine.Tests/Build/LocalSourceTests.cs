@@ -49,7 +49,7 @@ public sealed class LocalSourceTests : IDisposable
     public async Task Kept_digests_give_the_cache_key_that_the_contents_give()
     {
         using var fixture = await BuildFixture.OpenAsync();
-        const string dockerfile = "FROM busybox\nCOPY a /\nCOPY d /d\n";
+        const string dockerfile = "FROM busybox\nCOPY a /\nCOPY d /d/\n";
         var archived = await fixture.File("a", "1", 0b111_101_101).File("d/b", "2", 0b111_101_101).BuildAsync(dockerfile);
         Assert.Equal(archived.Id, await IdAsync("2", Later));
         Assert.Equal(archived.Id, await IdAsync("2", FakeFolder.Time));

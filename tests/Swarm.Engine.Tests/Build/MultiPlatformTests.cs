@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Swarm.BuildKit.Protocol;
 using Swarm.Engine.Build;
 using Swarm.Engine.Images;
 using Swarm.Engine.Tests.Images;
@@ -68,6 +69,43 @@ public sealed class MultiPlatformTests
         Assert.Equal("s390x", other.Images.Find("app", Foreign)!.Architecture);
     }
 
+    [Fact]
+    public async Task Index_saved_for_one_platform_has_only_that_image_under_its_name()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await fixture.ExportAsync(Named("app"));
+        using var archive = new MemoryStream();
+        fixture.Images.Images.Save(["app"], Foreign).WriteTo(archive, default);
+
+        using var other = await ImageFixture.OpenAsync();
+        await other.Images.LoadAsync(new MemoryStream(archive.ToArray()), default);
+        Assert.Equal(Assert.Single(other.Images.List()).Id, other.Images.Find("app")!.Id);
+        Assert.Equal("s390x", other.Images.Find("app")!.Architecture);
+    }
+
+    [Fact]
+    public async Task Push_for_one_platform_sends_its_manifest_without_the_index()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await using var registry = await LocalRegistry.StartAsync();
+        var name = ImageReference.Parse($"{registry.Host}/app:1");
+        var index = (await fixture.ExportAsync(Named(name.Canonical)))["containerimage.digest"];
+        var images = fixture.Images.Images;
+
+        var missing = await Assert.ThrowsAsync<EngineException>(() =>
+            images.PushAsync(name, allTags: false, null, null, default, ImagePlatform.Parse("linux/riscv64"))
+        );
+        Assert.Equal(404, missing.Status);
+        Assert.EndsWith("does not provide the specified platform (linux/riscv64)", missing.Message, StringComparison.Ordinal);
+
+        await images.PushAsync(name, allTags: false, null, null, default, Foreign);
+        var repository = images.Registry.Repository(name.Host, name.Path, null);
+        await repository.PingAsync(default);
+        var pushed = (await repository.GetManifestAsync("1", default)).Manifest;
+        Assert.Equal(images.Find(name.Canonical, Foreign)!.Id, pushed.Config!.Digest);
+        Assert.Equal(images.Find(index)!.Id, images.Find(name.Canonical)!.Id);
+    }
+
     [Theory]
     [InlineData("mode=min", false)]
     [InlineData("mode=max,version=v1", true)]
@@ -112,6 +150,37 @@ public sealed class MultiPlatformTests
         await images.PushAsync(name, allTags: false, null, steps.Add, default);
         Assert.Equal(digest, steps[^1].Tag!.Digest);
         Assert.Equal(images.Find(name.Canonical)!.Id, images.Find(digest)!.Id);
+    }
+
+    /// <summary>The request that toSolveOpt of buildx 0.10 makes for `--push --cache-to type=inline`.</summary>
+    [Fact]
+    public async Task Request_of_buildx_0_10_pushes_an_index_with_provenance()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await using var registry = await LocalRegistry.StartAsync();
+        var name = ImageReference.Parse($"{registry.Host}/app:1");
+        var response = await fixture.ExportAsync(
+            new SolveRequest
+            {
+                ExporterDeprecated = "moby",
+                ExporterAttrsDeprecated =
+                {
+                    ["name"] = name.Canonical,
+                    ["push"] = "true",
+                    ["buildinfo-attrs"] = "1",
+                },
+                FrontendAttrs = { ["attest:provenance"] = "mode=min,inline-only=true" },
+                Cache = new() { Exports = { new CacheEntry { Type = "inline" } } },
+            }
+        );
+
+        // That client then pushes the name itself, which must not change it.
+        var steps = new List<PushProgress>();
+        await fixture.Images.Images.PushAsync(name, allTags: false, null, steps.Add, default);
+        Assert.Equal(response["containerimage.digest"], steps[^1].Tag!.Digest);
+        var repository = fixture.Images.Images.Registry.Repository(name.Host, name.Path, null);
+        await repository.PingAsync(default);
+        Assert.Equal(4, (await repository.GetManifestAsync("1", default)).Manifest.Manifests!.Count);
     }
 
     [Fact]

@@ -45,6 +45,46 @@ public sealed class PlatformTests
     }
 
     [Fact]
+    public async Task BuildKit_warns_about_a_local_base_of_another_platform()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await fixture.BuildAsync("FROM scratch\nLABEL a=b\n", Foreign with { Tags = ["other"] });
+        const string text = "FROM other\nLABEL c=d\n";
+        var detail = $"Base image other was pulled with platform \"linux/s390x\", expected \"{ImagePlatform.Own}\" for current build";
+
+        Assert.Equal([$"InvalidBaseImagePlatform 1: {detail}"], await WarningsAsync(text));
+        Assert.Empty(await WarningsAsync("# check=skip=InvalidBaseImagePlatform\n" + text));
+        Assert.Empty(await WarningsAsync("FROM --platform=s390x other AS s390x\nLABEL c=d\n"));
+        var error = await Assert.ThrowsAsync<EngineException>(() => WarningsAsync("# check=error=true\n" + text));
+        Assert.Equal("lint violation found for rules: InvalidBaseImagePlatform", error.Message);
+        Assert.Equal(detail, Assert.Single(fixture.Builder().Describe(new BuildOptions { DockerfileText = text }).Warnings).Detail);
+
+        async Task<string[]> WarningsAsync(string dockerfile)
+        {
+            var session = new FakeSession();
+            await fixture.BuildAsync(dockerfile, new BuildOptions { Session = session });
+            return [.. session.Warnings];
+        }
+    }
+
+    [Fact]
+    public async Task Only_BuildKit_builds_the_requested_platform_on_a_pulled_base_of_another_one()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await using var registry = await LocalRegistry.StartAsync();
+        var name = ImageReference.Parse($"{registry.Host}/box:1");
+        await fixture.BuildAsync("FROM scratch\nLABEL a=b\n", new BuildOptions { Tags = [name.Canonical] });
+        await fixture.Images.Images.PushAsync(name, allTags: false, null, null, default);
+        fixture.Images.Images.Remove(name.Canonical, force: false, prune: true, fixture.Images);
+        var text = $"FROM {name.Canonical}\nLABEL c=d\n";
+
+        Assert.Equal(404, (await fixture.GetErrorAsync(text, Foreign)).Status);
+        var session = new FakeSession();
+        Assert.Equal("s390x", (await fixture.BuildAsync(text, Foreign with { Session = session })).Architecture);
+        Assert.StartsWith("InvalidBaseImagePlatform 1:", Assert.Single(session.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Image_from_scratch_has_the_requested_platform()
     {
         using var fixture = await BuildFixture.OpenAsync();

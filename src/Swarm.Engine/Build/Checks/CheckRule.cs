@@ -33,6 +33,7 @@ public sealed partial record CheckRule(string Name, string Description)
         MultipleInstructionsDisallowed =
             new(nameof(MultipleInstructionsDisallowed), "Multiple instructions of the same type should not be used in the same stage"),
         LegacyKeyValueFormat = new(nameof(LegacyKeyValueFormat), "Legacy key/value format with whitespace separator should not be used"),
+        InvalidBaseImagePlatform = new(nameof(InvalidBaseImagePlatform), "Base image platform does not match expected target platform"),
         RedundantTargetPlatform =
             new(
                 nameof(RedundantTargetPlatform),

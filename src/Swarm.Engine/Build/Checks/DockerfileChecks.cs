@@ -33,12 +33,33 @@ internal sealed class DockerfileChecks(
     public IReadOnlyList<BuildWarning> Found => _found.FindAll(warning => _options.Applies(warning.Rule, [.. _comments[warning.Line]]));
 
     /// <summary>The error if warnings are configured to fail the build; <c>null</c> otherwise.</summary>
-    public EngineException? Violation =>
-        _options.AreErrors && Found.Count > 0
+    public EngineException? Violation => ViolationOf(Found);
+
+    /// <summary>
+    /// Returns the platform of a local image; <c>null</c> if it is not available. A build does not set this, because it checks
+    /// the images that it has resolved with <see cref="CheckBasePlatform"/>.
+    /// </summary>
+    public Func<string, ImagePlatform?> PlatformOf { get; init; } = static _ => null;
+
+    /// <inheritdoc cref="Violation"/>
+    public EngineException? ViolationOf(IReadOnlyList<BuildWarning> warnings) =>
+        _options.AreErrors && warnings.Count > 0
             ? EngineException.BadRequest(
-                $"lint violation found for rules: {string.Join(", ", Found.Select(warning => warning.Rule.Name).Distinct())}"
+                $"lint violation found for rules: {string.Join(", ", warnings.Select(warning => warning.Rule.Name).Distinct())}"
             )
             : null;
+
+    /// <summary>Returns the warning for a base image of another system or architecture; <c>null</c> if there is none.</summary>
+    public BuildWarning? CheckBasePlatform(Stage stage, string name, ImagePlatform expected, ImagePlatform actual) =>
+        expected.Fits(actual.Os, actual.Architecture)
+        || !_options.Applies(CheckRule.InvalidBaseImagePlatform, [.. _comments[stage.From.Line]])
+            ? null
+            : new BuildWarning(
+                CheckRule.InvalidBaseImagePlatform,
+                $"Base image {name} was pulled with platform \"{actual}\", expected \"{expected}\" for current build",
+                stage.From.Line,
+                stage.From.LastLine
+            );
 
     /// <summary>Runs all checks. Returns the syntax error that stopped them, or <c>null</c>.</summary>
     /// <param name="wanted">Stages that will be built.</param>
@@ -64,6 +85,17 @@ internal sealed class DockerfileChecks(
                 CheckFrom(stage, isNew: stage.Name.Length == 0 || names.Add(stage.Name));
                 var name = Expansion.Word(stage.Base, globals.GetValueOrDefault, file.Escape);
                 var parent = stages.Find(name, stage.Index) is >= 0 and var at && at < stage.Index ? checks[at] : null;
+                if (
+                    parent is null
+                    && stage.Platform.Length == 0
+                    && !isContext(name)
+                    && PlatformOf(name) is { } actual
+                    && CheckBasePlatform(stage, name, ImagePlatform.Own, actual) is { } warning
+                )
+                {
+                    _found.Add(warning);
+                }
+
                 checks.Add(
                     new StageChecks(
                         file,
@@ -176,7 +208,7 @@ internal sealed class DockerfileChecks(
             )
         )
         {
-            defaults[name] = value;
+            defaults[name] = value ?? defaults.GetValueOrDefault(name);
         }
 
         if (ImageReference.TryParse(Expansion.Word(stage.Base, defaults.GetValueOrDefault, file.Escape), out _) is null)

@@ -71,7 +71,7 @@ internal sealed class OutlineReader(
         Expansion.Word(stage.Platform, UseGlobal, file.Escape);
         var name = Expansion.Word(stage.Base, UseGlobal, file.Escape);
         var parent = _editors.GetValueOrDefault(stages.Find(name, stage.Index));
-        var editor = _editors[stage.Index] = new ConfigEditor(new BuildArguments(arguments, globals), file.Escape)
+        var editor = _editors[stage.Index] = new ConfigEditor(new BuildArguments(arguments, globals) { IsBuildKit = true }, file.Escape)
         {
             Config = parent?.Config ?? imageOf(name) ?? new ContainerConfig(),
         };

@@ -31,7 +31,7 @@ internal sealed partial class StageChecks(
         "WORKDIR",
     ];
 
-    private readonly ConfigEditor _editor = new(new BuildArguments(arguments, globals), file.Escape)
+    private readonly ConfigEditor _editor = new(new BuildArguments(arguments, globals) { IsBuildKit = true }, file.Escape)
     {
         Config = parent?._editor.Config ?? image ?? new ContainerConfig(),
     };
@@ -76,7 +76,7 @@ internal sealed partial class StageChecks(
         var words = instruction
             .Flags.Concat(Words.JsonOrSplit(instruction, file.Escape))
             .Where(word => instruction.Name != "ARG" || !_editor.Arguments.IsOverridden(word.Split('=', 2)[0]));
-        foreach (var name in Variables.Unknown(words, known, file.Escape).Where(name => !BuildArguments.IsPredefined(name)))
+        foreach (var name in UnknownIn(words, known, instruction.Name == "ARG").Where(name => !BuildArguments.IsPredefined(name)))
         {
             var suggestion = Suggestion.Nearest(name, [.. known.Keys]);
             Add(
@@ -85,6 +85,23 @@ internal sealed partial class StageChecks(
                 instruction
             );
         }
+    }
+
+    /// <param name="declares">Each word declares an argument that the next ones can use.</param>
+    private SortedSet<string> UnknownIn(IEnumerable<string> words, Dictionary<string, string?> known, bool declares)
+    {
+        var unknown = new SortedSet<string>(StringComparer.Ordinal);
+        var visible = new Dictionary<string, string?>(known);
+        foreach (var word in words)
+        {
+            unknown.UnionWith(Variables.Unknown([word], visible, file.Escape));
+            if (declares)
+            {
+                visible.TryAdd(word.Split('=', 2)[0], word);
+            }
+        }
+
+        return unknown;
     }
 
     private void Check(Instruction instruction)

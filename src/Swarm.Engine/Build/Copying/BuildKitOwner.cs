@@ -12,23 +12,18 @@ internal static class BuildKitOwner
     /// <summary>Maximum size of passwd and group in bytes, the same as BuildKit's.</summary>
     private const int MaxSize = 10 << 20;
 
-    /// <summary>Returns whether the group is the one that passwd has for the user.</summary>
-    public static bool HasGroupOfUser(string owner) => !owner.Contains(':', StringComparison.Ordinal) && !TryId(owner, out _);
+    /// <summary>Returns whether the owner depends on passwd or group.</summary>
+    public static bool HasNames(string owner) => owner.Split(':', 2).Any(part => !TryId(part, out _));
 
-    /// <exception cref="EngineException">400: unknown user or group.</exception>
-    public static (uint Uid, uint Gid) Of(string root, string owner)
+    /// <summary>Returns root in place of an unknown user, and the user's group in place of an unknown group.</summary>
+    /// <param name="isKnown">Whether the image has both names.</param>
+    public static (uint Uid, uint Gid) Of(string root, string owner, out bool isKnown)
     {
         var parts = owner.Split(':', 2);
-        var user = User(root, parts[0]) ?? throw Unknown("user", parts[0], "passwd");
-        return parts.Length == 1 ? user : (user.Uid, Group(root, parts[1]) ?? throw Unknown("group", parts[1], "group"));
-    }
-
-    /// <summary>Returns root in place of an unknown user, because USER may name one that the image does not have.</summary>
-    public static (uint Uid, uint Gid) OrRoot(string root, string owner)
-    {
-        var parts = owner.Split(':', 2);
-        var user = User(root, parts[0]) ?? (0, 0);
-        return parts.Length == 1 ? user : (user.Uid, Group(root, parts[1]) ?? user.Gid);
+        var user = User(root, parts[0]);
+        var group = parts.Length == 1 ? user?.Gid : Group(root, parts[1]);
+        isKnown = user is not null && group is not null;
+        return (user?.Uid ?? 0, group ?? user?.Gid ?? 0);
     }
 
     private static (uint Uid, uint Gid)? User(string root, string name) =>
@@ -48,9 +43,4 @@ internal static class BuildKitOwner
         id = 0;
         return text is "" or "root" || (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) && id <= int.MaxValue);
     }
-
-    private static EngineException Unknown(string kind, string name, string file) =>
-        EngineException.BadRequest(
-            $"unable to convert uid/gid chown string to host mapping: unable to find {kind} {name}: no matching entries in {file} file"
-        );
 }

@@ -12,8 +12,8 @@ internal sealed record CopyRules(string Instruction, bool OtherImage, bool Keeps
     public bool Parents { get; init; }
 
     /// <summary>
-    /// BuildKit behavior: a pattern may match nothing, and several files may be copied to a destination without a
-    /// trailing slash.
+    /// BuildKit behavior: a pattern may match nothing, ".." ends at the top of the context, and several sources may be copied to
+    /// a destination without a trailing slash.
     /// </summary>
     public bool IsLenient { get; init; }
 

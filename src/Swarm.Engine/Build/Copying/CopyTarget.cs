@@ -18,7 +18,8 @@ namespace Swarm.Engine.Build.Copying;
 /// <param name="ids">Maps the image's users to host ids.</param>
 internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Func<int, bool, int>? mode, IdMap ids) : IDisposable
 {
-    private const int FolderMode = 0b111_101_101;
+    private const int FolderMode = 0b111_101_101,
+        SetGroup = 0b010_000_000_000;
 
     /// <summary>The kernel's limit for symbolic links (path_resolution(7)).</summary>
     private const int MaxLinks = 40;
@@ -27,6 +28,15 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
 
     /// <summary>Rejects copying a directory onto a link to a directory, like BuildKit. Otherwise the link is followed.</summary>
     public bool RejectLinks { get; init; }
+
+    /// <summary>Writes a file whose destination is a link to where the link leads, like BuildKit. Otherwise it replaces the link.</summary>
+    public bool FollowsFileLinks { get; init; }
+
+    /// <summary>Mode of the directories that a copy creates, before a umask of 022; <c>null</c> for the usual one.</summary>
+    public int? NewFolderMode { get; init; }
+
+    /// <summary>The files of archives keep their modes in spite of --chmod, like with BuildKit.</summary>
+    public bool KeepsArchiveModes { get; init; }
 
     /// <summary>
     /// Resolves USER[:GROUP] like the classic builder, with the image's passwd and group files. The group defaults to one
@@ -90,7 +100,7 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
 
     private void CopyFolder(SafeFileHandle folder, CopySource source, string path, CancellationToken cancellation)
     {
-        OpenOrCreateFolder(path).Dispose();
+        OpenOrCreateFolder(path, NewFolderMode).Dispose();
         ArchiveTransfer.Run(
             archive => TreeArchiver.Write(DescriptorPath(folder), archive, ids: source.KeepsOwner ? ids : null, skips: source.Skips),
             archive =>
@@ -139,7 +149,7 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
                 new ExtractOptions
                 {
                     Owner = owner,
-                    Mode = mode,
+                    Mode = KeepsArchiveModes ? null : mode,
                     KeepRoot = true,
                     Ids = ids,
                     FollowDirectoryLinks = true,
@@ -156,8 +166,9 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
     {
         using var existing = OpenInRoot(_root, Relative(path), O_PATH, out _);
         var into = isFolder || path == "/" || (existing is not null && StatOf(existing).Kind == S_IFDIR);
+        path = FollowsFileLinks && !into ? FollowLinks(path) : path;
         var slash = path.LastIndexOf('/');
-        using var folder = OpenOrCreateFolder(into ? path : path[..slash]);
+        using var folder = OpenOrCreateFolder(into ? path : path[..slash], NewFolderMode);
         var name = Encoding.UTF8.GetBytes(into ? source.Name : path[(slash + 1)..]);
         using var target = Create(folder, name);
         var chunk = new byte[256 * 1024];
@@ -184,6 +195,28 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
         SetTime(target, new TarTime(stat.Modified.Seconds, (int)stat.Modified.Nanoseconds), name);
     }
 
+    /// <summary>Returns the path that a link leads to within the image, whether or not it exists. Other paths stay as they are.</summary>
+    private string FollowLinks(string path)
+    {
+        for (var links = 0; links < MaxLinks; links++)
+        {
+            var slash = path.LastIndexOf('/');
+            var name = Encoding.UTF8.GetBytes(path[(slash + 1)..]);
+            using var folder = OpenInRoot(_root, Relative(path[..slash]), O_DIRECTORY, out _);
+            if (folder is null || !TryStat(folder, name, out var stat) || stat.Kind != S_IFLNK)
+            {
+                return path;
+            }
+
+            // A relative link starts at the real place of its directory, which may itself be behind a link.
+            path = InstructionPath.Resolve(RealPath(folder)[RealPath(_root).Length..], Encoding.UTF8.GetString(ReadLink(folder, name)));
+        }
+
+        throw EngineException.BadRequest($"cannot copy to {path}: too many links");
+
+        static string RealPath(SafeFileHandle folder) => File.ResolveLinkTarget(DescriptorPath(folder), returnFinalTarget: false)!.FullName;
+    }
+
     /// <summary>Creates a file, replacing any existing file except a directory.</summary>
     private static SafeFileHandle Create(SafeFileHandle folder, byte[] name)
     {
@@ -200,7 +233,7 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
         return OpenAt(folder, name, O_WRONLY | O_CREAT | O_EXCL, out var errno) ?? throw Failure("create", name, errno);
     }
 
-    private SafeFileHandle OpenOrCreateFolder(string path, int links = 0)
+    private SafeFileHandle OpenOrCreateFolder(string path, int? newMode = null, int links = 0)
     {
         var at = Array.Empty<byte>();
         var folder = OpenInRoot(_root, at, O_DIRECTORY, out var errno) ?? throw Failure("open", at, errno);
@@ -212,7 +245,10 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
             var next = OpenInRoot(_root, at, O_DIRECTORY, out errno);
             if (next is null && errno == ENOENT)
             {
-                next = MakeDirectory(folder, name) == 0 ? OpenCreated(folder, name) : CreateLinkTarget(folder, name, above, links);
+                next =
+                    MakeDirectory(folder, name) == 0
+                        ? OpenCreated(folder, name, newMode)
+                        : CreateLinkTarget(folder, name, above, newMode, links);
             }
 
             folder.Dispose();
@@ -222,11 +258,22 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
         return folder;
     }
 
-    private SafeFileHandle OpenCreated(SafeFileHandle parent, byte[] name)
+    /// <summary>Completes a new directory. It keeps the group and the set-group-ID bit that it has inherited (mkdir(2)).</summary>
+    private SafeFileHandle OpenCreated(SafeFileHandle parent, byte[] name, int? newMode)
     {
         var made = OpenAt(parent, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno);
-        SetOwner(made, name);
-        ChangeMode(made, FolderMode, name);
+        var above = StatOf(parent);
+        var inherited = above.Mode & SetGroup;
+        if (owner is null && inherited != 0)
+        {
+            ChangeOwner(made, ids.ToHost(0, 0).Item1, above.Gid, name);
+        }
+        else
+        {
+            SetOwner(made, name);
+        }
+
+        ChangeMode(made, ((newMode ?? FolderMode) & FolderMode) | inherited, name);
         return made;
     }
 
@@ -237,10 +284,11 @@ internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Fun
     }
 
     /// <summary>Creates the missing target directory of a dangling link within the image.</summary>
-    private SafeFileHandle? CreateLinkTarget(SafeFileHandle parent, byte[] name, byte[] above, int links) =>
+    private SafeFileHandle? CreateLinkTarget(SafeFileHandle parent, byte[] name, byte[] above, int? newMode, int links) =>
         links < MaxLinks && TryStat(parent, name, out var stat) && stat.Kind == S_IFLNK
             ? OpenOrCreateFolder(
                 InstructionPath.Resolve("/" + Encoding.UTF8.GetString(above), Encoding.UTF8.GetString(ReadLink(parent, name))),
+                newMode,
                 links + 1
             )
             : null;

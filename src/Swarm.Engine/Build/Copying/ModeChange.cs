@@ -13,7 +13,7 @@ internal static class ModeChange
     /// <exception cref="EngineException">400: malformed mode.</exception>
     public static Func<int, bool, int> Parse(string text)
     {
-        if (text.Length <= 5 && text.All(c => c is >= '0' and <= '7') && Convert.ToInt32(text, 8) is <= 0b111_111_111_111 and var mode)
+        if (Octal(text) is { } mode)
         {
             return (_, _) => mode;
         }
@@ -26,6 +26,14 @@ internal static class ModeChange
             .ToList();
         return (before, isFolder) => clauses.Aggregate(before, (bits, clause) => clause(bits, isFolder));
     }
+
+    /// <summary>Returns the permission bits; <c>null</c> if the mode is not an octal number.</summary>
+    public static int? Octal(string text) =>
+        text.Length is > 0 and <= 5
+        && text.All(c => c is >= '0' and <= '7')
+        && Convert.ToInt32(text, 8) is <= 0b111_111_111_111 and var mode
+            ? mode
+            : null;
 
     /// <summary>Returns <c>null</c> if the clause is malformed.</summary>
     private static Func<int, bool, int>? Clause(string text)

@@ -12,7 +12,6 @@ namespace Swarm.Engine.Build.Dockerfiles;
 /// </summary>
 internal sealed class ConfigEditor(BuildArguments arguments, char escape)
 {
-    private const long MinimumInterval = 1_000_000;
     private static readonly string[] DefaultShell = ["/bin/sh", "-c"];
     private static readonly HashSet<string> AllowedInChange =
     [
@@ -89,7 +88,8 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     {
         RejectFlags(instruction);
         var comment = new StringBuilder("ARG");
-        foreach (var (name, value) in BuildArguments.Read(instruction, Lookup, Arguments.IsOverridden, escape))
+        var declared = BuildArguments.Read(instruction, Lookup, Arguments.IsOverridden, escape);
+        foreach (var (name, value) in arguments.IsBuildKit ? declared : declared.ToList())
         {
             arguments.Declare(name, value);
             comment.Append(' ').Append(name).Append(value is null ? "" : "=" + value);
@@ -122,9 +122,9 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
         RejectFlags(instruction);
         var comment = new StringBuilder("ENV");
         var environment = (Config.Env ?? []).ToList();
-        foreach (var (rawName, rawValue) in Words.Pairs(instruction, escape))
+        foreach (var (name, value) in ExpandedPairs(instruction))
         {
-            var (name, value) = (Expand(rawName), Expand(rawValue));
+            arguments.Override(name);
             var at = environment.FindIndex(entry => entry.Split('=', 2)[0] == name);
             var entry = $"{name}={value}";
             if (at >= 0)
@@ -209,11 +209,11 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
                 Healthcheck = new HealthConfig
                 {
                     Test = exec is null ? ["CMD-SHELL", text] : ["CMD", .. exec],
-                    Interval = Interval(flags, "interval"),
-                    Timeout = Interval(flags, "timeout"),
-                    StartPeriod = Interval(flags, "start-period"),
-                    StartInterval = Interval(flags, "start-interval"),
-                    Retries = Retries(flags),
+                    Interval = HealthFlags.Interval(flags, "interval"),
+                    Timeout = HealthFlags.Interval(flags, "timeout"),
+                    StartPeriod = HealthFlags.Interval(flags, "start-period"),
+                    StartInterval = HealthFlags.Interval(flags, "start-interval"),
+                    Retries = HealthFlags.Retries(flags),
                 },
             };
         }
@@ -225,41 +225,13 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
         return $"HEALTHCHECK {string.Join(' ', [.. instruction.Flags, instruction.Arguments])}";
     }
 
-    private static long? Interval(IReadOnlyDictionary<string, string> flags, string name)
-    {
-        if (!flags.TryGetValue(name, out var text) || text.Length == 0 || text == "0")
-        {
-            return null;
-        }
-
-        var duration = GoDuration.Parse(text);
-        return duration is 0 or >= MinimumInterval
-            ? duration
-            : throw EngineException.BadRequest($"Interval \"{name}\" cannot be less than 1ms");
-    }
-
-    private static int? Retries(IReadOnlyDictionary<string, string> flags)
-    {
-        if (!flags.TryGetValue("retries", out var text) || text.Length == 0)
-        {
-            return null;
-        }
-
-        return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var retries)
-            ? retries >= 0
-                ? retries
-                : throw EngineException.BadRequest($"--retries cannot be negative ({retries})")
-            : throw EngineException.BadRequest($"strconv.ParseInt: parsing \"{text}\": invalid syntax");
-    }
-
     private string Label(Instruction instruction)
     {
         RejectFlags(instruction);
         var labels = new Dictionary<string, string>(Config.Labels ?? []);
         var comment = new StringBuilder("LABEL");
-        foreach (var (rawName, rawValue) in Words.Pairs(instruction, escape))
+        foreach (var (name, value) in ExpandedPairs(instruction))
         {
-            var (name, value) = (Expand(rawName), Expand(rawValue));
             labels[name] = value;
             comment.Append(' ').Append(name).Append('=').Append(value);
         }
@@ -342,21 +314,34 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     {
         RejectFlags(instruction);
         var given = Expand(Required(instruction));
-        Config =
-            given.Length > 0
-                ? Config with
-                {
-                    WorkingDir = InstructionPath.Resolve(Config.WorkingDir ?? "", given),
-                }
-                : throw EngineException.BadRequest("cannot normalize nothing");
+        if (given.Length == 0 && !arguments.IsBuildKit)
+        {
+            throw EngineException.BadRequest("cannot normalize nothing");
+        }
+
+        // BuildKit keeps an absolute path as it is written.
+        var isKept = arguments.IsBuildKit && given.StartsWith('/');
+        Config = Config with { WorkingDir = isKept ? given : InstructionPath.Resolve(Config.WorkingDir ?? "", given) };
         return $"WORKDIR {Config.WorkingDir}";
+    }
+
+    /// <summary>Expands all pairs before any of them takes effect.</summary>
+    private List<(string Name, string Value)> ExpandedPairs(Instruction instruction)
+    {
+        var pairs = new List<(string, string)>();
+        foreach (var (name, value) in Words.Pairs(instruction, escape))
+        {
+            pairs.Add((Expand(name), Expand(value)));
+        }
+
+        return pairs;
     }
 
     public string Expand(string word) => Expansion.Word(word, Lookup, escape);
 
     public string? Lookup(string name)
     {
-        foreach (var entry in Config.Env ?? [])
+        foreach (var entry in arguments.Hides(name) ? [] : Config.Env ?? [])
         {
             if (entry.Length > name.Length && entry[name.Length] == '=' && entry.StartsWith(name, StringComparison.Ordinal))
             {

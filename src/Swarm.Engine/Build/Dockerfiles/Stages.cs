@@ -45,7 +45,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
 
         if (target.Length > 0)
         {
-            var at = stages.FindIndex(stage => stage.Name == target.ToLowerInvariant() || stage.Index.ToString() == target);
+            var at = stages.FindLastIndex(stage => stage.Name == target.ToLowerInvariant() || stage.Index.ToString() == target);
             stages = at >= 0 ? stages[..(at + 1)] : throw EngineException.BadRequest($"target stage \"{target}\" could not be found");
         }
 
@@ -66,11 +66,11 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
 
     /// <summary>
     /// Returns the index of a stage by name or number; -1 if the name is unknown. A number is returned as is, even if
-    /// no earlier stage has it.
+    /// no earlier stage has it. Of several stages with one name, the last one counts.
     /// </summary>
     public int Find(string name, int before)
     {
-        var at = List.Take(before).ToList().FindIndex(stage => stage.Name.Length > 0 && stage.Name == name.ToLowerInvariant());
+        var at = List.Take(before).ToList().FindLastIndex(stage => stage.Name.Length > 0 && stage.Name == name.ToLowerInvariant());
         return at < 0 && int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : at;
     }
 

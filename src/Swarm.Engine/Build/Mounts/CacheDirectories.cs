@@ -47,11 +47,17 @@ public sealed class CacheDirectories
     }
 
     /// <summary>Deletes a directory unless a step is using it.</summary>
-    public bool TryRemove(CacheDirectory folder)
+    public bool TryRemove(CacheDirectory folder) => TryDelete(Path.Combine(_root, folder.Key));
+
+    /// <summary>Deletes the directory of a mount unless a step is using it.</summary>
+    internal bool TryRemove(string id) => TryDelete(FolderOf(id));
+
+    private string FolderOf(string id) => Path.Combine(_root, Digest.Of(Encoding.UTF8.GetBytes(id)).Hex);
+
+    private bool TryDelete(string path)
     {
         lock (_gate)
         {
-            var path = Path.Combine(_root, folder.Key);
             if (_inUse.ContainsKey(path))
             {
                 return false;
@@ -148,7 +154,7 @@ public sealed class CacheDirectories
     /// <param name="create">Creates a missing directory at a path; <c>null</c> to return <c>null</c> instead.</param>
     private CacheLease? Open(string id, Action<string>? create)
     {
-        var folder = Path.Combine(_root, Digest.Of(Encoding.UTF8.GetBytes(id)).Hex);
+        var folder = FolderOf(id);
         var data = Path.Combine(folder, Data);
         lock (_gate)
         {

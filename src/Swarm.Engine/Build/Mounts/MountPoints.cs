@@ -10,6 +10,12 @@ namespace Swarm.Engine.Build.Mounts;
 /// </summary>
 internal sealed class MountPoints
 {
+    private const int Permissions = 0b111_111_111_111,
+        FolderMode = 0b111_101_101;
+
+    /// <summary>crun creates directories with the sticky bit. One that stays in the image must not keep it.</summary>
+    private const int CrunMode = 0b001_111_101_101;
+
     private readonly List<(byte[] Above, List<byte[]> Missing)> _created = [];
 
     /// <param name="root">The mounted root of the image.</param>
@@ -61,6 +67,11 @@ internal sealed class MountPoints
 
             if (stat.Kind == S_IFDIR)
             {
+                if ((stat.Mode & Permissions) == CrunMode)
+                {
+                    ChangeModeAt(folder, name, FolderMode);
+                }
+
                 Clean(OpenAt(folder, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno), missing.Skip(1));
                 Unlink(folder, name, directory: true); // fails if the step created files in it
             }
