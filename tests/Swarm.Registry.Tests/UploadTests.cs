@@ -96,6 +96,19 @@ public sealed class UploadTests
         Assert.Single(_ranges);
     }
 
+    [Fact]
+    public async Task Time_limit_applies_to_each_part_of_an_upload_and_not_to_the_whole()
+    {
+        var time = new FakeTimeProvider();
+        using var client = new RegistryClient(Quick, time);
+        var almost = Quick.UploadTimeout - TimeSpan.FromSeconds(1);
+        using var content = new BlobContent(new MemoryStream(_content), 0, client, _ => time.Advance(almost));
+        await content.CopyToAsync(Stream.Null);
+        Assert.False(content.Stalled.IsCancellationRequested);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(content.Stalled.IsCancellationRequested);
+    }
+
     private async Task UploadAsync(ScriptedRegistry registry, TimeProvider? time = null)
     {
         using var client = new RegistryClient(Quick, time ?? TimeProvider.System);
