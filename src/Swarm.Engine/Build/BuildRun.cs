@@ -95,7 +95,10 @@ internal sealed class BuildRun : IDisposable
         // Docker's classic builder also builds stages that the target does not need.
         var wanted = Options.Session is null
             ? [.. Enumerable.Range(0, _results.Length)]
-            : _stages.RequiredStages(name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape));
+            : _stages.RequiredStages(
+                name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape),
+                name => FindContext(name) is not null
+            );
         try
         {
             if (Options.Session is { } session)

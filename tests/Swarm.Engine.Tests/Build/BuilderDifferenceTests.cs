@@ -103,6 +103,29 @@ public sealed class BuilderDifferenceTests
     }
 
     [Fact]
+    public async Task Default_of_a_base_image_is_checked_without_the_value_of_the_client()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var session = new FakeSession();
+        var options = new BuildOptions
+        {
+            Session = session,
+            Arguments = new Dictionary<string, string?> { ["BASE"] = "busybox" },
+        };
+        await fixture.BuildAsync("ARG BASE\nFROM $BASE\n", options);
+        Assert.StartsWith("InvalidDefaultArgInFrom 2:", Assert.Single(session.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stage_that_a_named_context_replaces_is_not_built()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var options = BuildKit with { Contexts = new Dictionary<string, NamedContext> { ["base"] = new(Image: "busybox") } };
+        await fixture.BuildAsync("FROM busybox AS base\nRUN exit 1\nFROM base\nCOPY --from=base /bin/sh /copied\n", options);
+        Assert.Empty(fixture.Commands);
+    }
+
+    [Fact]
     public async Task Only_BuildKit_copies_a_file_through_a_link()
     {
         using var fixture = await BuildFixture.OpenAsync();

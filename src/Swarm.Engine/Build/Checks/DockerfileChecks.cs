@@ -201,7 +201,7 @@ internal sealed class DockerfileChecks(
             );
         }
 
-        var defaults = new Dictionary<string, string?>(globals);
+        var defaults = globals.Where(pair => !arguments.ContainsKey(pair.Key)).ToDictionary();
         foreach (
             var (name, value) in stages.Arguments.SelectMany(argument =>
                 BuildArguments.Read(argument, defaults.GetValueOrDefault, static _ => false, file.Escape)

@@ -76,7 +76,8 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
 
     /// <summary>Returns the last stage and all stages it depends on, in order.</summary>
     /// <param name="expand">Expands the variables in the name of a base image.</param>
-    public IReadOnlyList<int> RequiredStages(Func<string, string> expand)
+    /// <param name="isReplaced">Returns whether a named context takes the place of a stage; <c>null</c> if there are none.</param>
+    public IReadOnlyList<int> RequiredStages(Func<string, string> expand, Func<string, bool>? isReplaced = null)
     {
         var needed = new SortedSet<int>();
         var open = new Stack<int>([List.Count - 1]);
@@ -85,6 +86,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
             if (needed.Add(at))
             {
                 var sources = List[at].Instructions.SelectMany(InstructionFlags.Sources).Append(expand(List[at].Base));
+                sources = sources.Where(source => isReplaced?.Invoke(source) != true);
                 sources.Select(source => Find(source, at)).Where(source => source >= 0 && source < at).ToList().ForEach(open.Push);
             }
         }
