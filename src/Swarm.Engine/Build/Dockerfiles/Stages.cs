@@ -45,7 +45,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
 
         if (target.Length > 0)
         {
-            var at = stages.FindIndex(stage => stage.Name == target.ToLowerInvariant() || stage.Index.ToString() == target);
+            var at = stages.FindLastIndex(stage => stage.Name == target.ToLowerInvariant() || stage.Index.ToString() == target);
             stages = at >= 0 ? stages[..(at + 1)] : throw EngineException.BadRequest($"target stage \"{target}\" could not be found");
         }
 
@@ -66,17 +66,18 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
 
     /// <summary>
     /// Returns the index of a stage by name or number; -1 if the name is unknown. A number is returned as is, even if
-    /// no earlier stage has it.
+    /// no earlier stage has it. Of several stages with one name, the last one counts.
     /// </summary>
     public int Find(string name, int before)
     {
-        var at = List.Take(before).ToList().FindIndex(stage => stage.Name.Length > 0 && stage.Name == name.ToLowerInvariant());
+        var at = List.Take(before).ToList().FindLastIndex(stage => stage.Name.Length > 0 && stage.Name == name.ToLowerInvariant());
         return at < 0 && int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : at;
     }
 
     /// <summary>Returns the last stage and all stages it depends on, in order.</summary>
     /// <param name="expand">Expands the variables in the name of a base image.</param>
-    public IReadOnlyList<int> RequiredStages(Func<string, string> expand)
+    /// <param name="isReplaced">Returns whether a named context takes the place of a stage; <c>null</c> if there are none.</param>
+    public IReadOnlyList<int> RequiredStages(Func<string, string> expand, Func<string, bool>? isReplaced = null)
     {
         var needed = new SortedSet<int>();
         var open = new Stack<int>([List.Count - 1]);
@@ -85,6 +86,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
             if (needed.Add(at))
             {
                 var sources = List[at].Instructions.SelectMany(InstructionFlags.Sources).Append(expand(List[at].Base));
+                sources = sources.Where(source => isReplaced?.Invoke(source) != true);
                 sources.Select(source => Find(source, at)).Where(source => source >= 0 && source < at).ToList().ForEach(open.Push);
             }
         }
