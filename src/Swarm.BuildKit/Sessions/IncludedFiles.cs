@@ -28,6 +28,11 @@ internal sealed class IncludedFiles<T>(IgnoreList ignored)
             return [];
         }
 
+        if (_ignoredParents.Count == 0)
+        {
+            return [file];
+        }
+
         List<T> included = [.. _ignoredParents.Reverse().Select(parent => parent.Folder), file];
         _ignoredParents.Clear();
         return included;

@@ -250,17 +250,20 @@ internal static unsafe partial class DirectoryCalls
     }
 
     /// <summary>Lists a directory without "." and "..", in file system order, starting at the descriptor's current offset.</summary>
-    public static List<byte[]> Names(SafeFileHandle folder)
+    public static List<byte[]> Names(SafeFileHandle folder) => Entries(folder).ConvertAll(static entry => entry.Name);
+
+    /// <summary>Returns the same as <see cref="Names"/>, with the inode of each.</summary>
+    public static List<(byte[] Name, ulong Inode)> Entries(SafeFileHandle folder)
     {
         const int headerSize = 19;
-        var names = new List<byte[]>();
+        var entries = new List<(byte[], ulong)>();
         var buffer = stackalloc byte[32 * 1024];
         while (true)
         {
             var length = getdents64(folder, buffer, 32 * 1024);
             if (length == 0 || (length < 0 && Marshal.GetLastPInvokeError() == ENOENT)) // end of the directory, or it was removed
             {
-                return names;
+                return entries;
             }
 
             if (length < 0)
@@ -273,7 +276,7 @@ internal static unsafe partial class DirectoryCalls
                 var name = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(buffer + at + headerSize);
                 if (!name.SequenceEqual("."u8) && !name.SequenceEqual(".."u8))
                 {
-                    names.Add(name.ToArray());
+                    entries.Add((name.ToArray(), *(ulong*)(buffer + at)));
                 }
             }
         }

@@ -16,7 +16,6 @@ internal sealed class FileDigests
         }
     }
 
-    /// <summary>Returns the SHA-256 of a regular file of the copy; <c>null</c> if it is not known.</summary>
-    public byte[]? Find(in DirectoryCalls.Stat stat) =>
-        _files.TryGetValue(stat.Inode, out var file) && file.Describes(stat) ? file.Digest : null;
+    /// <summary>Returns a regular file of the copy; <c>null</c> if it is not known.</summary>
+    public IndexedFile? Find(ulong inode) => _files.GetValueOrDefault(inode);
 }

@@ -74,7 +74,7 @@ internal sealed class TreeHash : IDisposable
         if (stat.Kind == S_IFREG)
         {
             using var file = OpenInRoot(root, path, O_NONBLOCK, out errno) ?? throw Failure("open", path, errno);
-            hash.AddBytes(source.Digests?.Find(stat) ?? hash.DigestOf(file, path));
+            hash.AddBytes(source.Digests?.Find(stat.Inode)?.Digest ?? hash.DigestOf(file, path));
         }
 
         return "file:" + hash.Finish();
@@ -99,10 +99,21 @@ internal sealed class TreeHash : IDisposable
             throw EngineException.BadRequest($"directories are nested more than {MaxDepth} levels deep");
         }
 
-        foreach (var name in SortedNames(folder))
+        var entries = Entries(folder);
+        entries.Sort(static (left, right) => left.Name.AsSpan().SequenceCompareTo(right.Name));
+        foreach (var (name, inode) in entries)
         {
             byte[] below = path.Length == 0 ? name : [.. path, (byte)'/', .. name];
-            if (TryStat(folder, name, out var stat) && !_source.Skips(below, stat.Kind == S_IFDIR))
+            if (_source.Digests?.Find(inode) is { } known)
+            {
+                if (!_source.Skips(below, isFolder: false))
+                {
+                    // The files of a client's folder have no attributes, and their owners are not kept.
+                    AddHeader(name, new Stat { Mode = (ushort)(S_IFREG | known.File.Mode), Size = (ulong)known.File.Size });
+                    AddBytes(known.Digest);
+                }
+            }
+            else if (TryStat(folder, name, out var stat) && !_source.Skips(below, stat.Kind == S_IFDIR))
             {
                 AddMember(folder, name, below, stat, depth);
             }
@@ -115,14 +126,6 @@ internal sealed class TreeHash : IDisposable
     {
         _cancellation.ThrowIfCancellationRequested();
         AddHeader(name, stat);
-
-        // The files of a client's folder have no attributes.
-        if (stat.Kind == S_IFREG && _source.Digests?.Find(stat) is { } known)
-        {
-            AddBytes(known);
-            return;
-        }
-
         if (ExtendedAttributeCalls.GetAt(folder, name, "security.capability") is { } capability)
         {
             AddNumber(Capability);
