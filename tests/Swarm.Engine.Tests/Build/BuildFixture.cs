@@ -26,6 +26,9 @@ internal sealed class BuildFixture : IDisposable, IBuildContainers
     /// <summary>Commands that were executed rather than taken from the cache.</summary>
     public List<string> Commands { get; } = [];
 
+    /// <summary>The host name of the last container; <c>null</c> for its id.</summary>
+    public string? Hostname { get; private set; }
+
     /// <summary>Containers that have not been removed.</summary>
     public HashSet<string> Containers { get; } = [];
 
@@ -136,6 +139,7 @@ internal sealed class BuildFixture : IDisposable, IBuildContainers
         lock (Containers)
         {
             Containers.Add(id);
+            Hostname = request.Hostname;
         }
 
         return Task.FromResult<IBuildContainer>(new Step(this, id, request, files));

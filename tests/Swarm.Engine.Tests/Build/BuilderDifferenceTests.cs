@@ -217,4 +217,31 @@ public sealed class BuilderDifferenceTests
         const string dockerfile = "FROM busybox\nRUN --mount=type=cache,target=/k/c chmod 1755 /k; touch /k/kept\n";
         Assert.Equal("755", fixture.Run(await fixture.BuildAsync(dockerfile, BuildKit), "stat -c %a /k"));
     }
+
+    [Fact]
+    public async Task Only_BuildKit_runs_commands_with_a_constant_host_name()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        await fixture.BuildAsync("FROM busybox\nRUN echo classic\n");
+        Assert.Null(fixture.Hostname);
+        await fixture.BuildAsync("FROM busybox\nRUN echo other\n", BuildKit);
+        Assert.Equal("buildkitsandbox", fixture.Hostname);
+    }
+
+    [Fact]
+    public async Task Version_of_the_target_system_is_set_and_empty()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        const string dockerfile = "FROM busybox\nARG TARGETOSVERSION\nRUN echo \"[${TARGETOSVERSION-unset}]\" >/a\n";
+        Assert.Equal("[]", fixture.Run(await fixture.BuildAsync(dockerfile, BuildKit), "cat /a"));
+    }
+
+    [Fact]
+    public async Task Health_flags_of_zero_are_left_out_of_the_image()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var image = await fixture.BuildAsync("FROM busybox\nHEALTHCHECK --interval=0s --retries=0 --timeout=1s CMD true\n", BuildKit);
+        var health = image.Config.Healthcheck!;
+        Assert.Equal((null, null, 1_000_000_000), (health.Interval, health.Retries, health.Timeout));
+    }
 }
