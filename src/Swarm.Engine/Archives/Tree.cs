@@ -1,11 +1,15 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Swarm.Linux;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Archives;
 
-/// <summary>Deletes and links untrusted trees through descriptors: never follows a symbolic link and handles any depth.</summary>
+/// <summary>
+/// Deletes and links untrusted trees through descriptors: never follows a symbolic link and handles any depth. A deletion
+/// fails at a mount point and leaves the mounted files alone.
+/// </summary>
 internal static class Tree
 {
     /// <summary>
@@ -50,14 +54,14 @@ internal static class Tree
             return;
         }
 
-        using (var top = OpenAt(folder, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno))
+        using (var top = OpenUnmounted(folder, name))
         {
             var moved = 0;
             Empty(top, top, 1, ref moved);
             while (moved > 0)
             {
                 moved = 0;
-                using var again = OpenAt(folder, name, O_DIRECTORY, out errno) ?? throw Failure("open", name, errno);
+                using var again = OpenUnmounted(folder, name);
                 Empty(again, again, 1, ref moved);
             }
         }
@@ -103,13 +107,26 @@ internal static class Tree
                 continue;
             }
 
-            using (var child = OpenAt(folder, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno))
+            using (var child = OpenUnmounted(folder, name))
             {
                 Empty(child, top, depth + 1, ref moved);
             }
 
             Expect(Unlink(folder, name, directory: true), name);
         }
+    }
+
+    /// <exception cref="IOException">The directory is a mount point.</exception>
+    private static SafeFileHandle OpenUnmounted(SafeFileHandle parent, ReadOnlySpan<byte> name)
+    {
+        var folder = OpenAt(parent, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno);
+        if (StatOf(folder).MountId != StatOf(parent).MountId)
+        {
+            folder.Dispose();
+            throw Failure("unlink", name, LinuxError.Busy);
+        }
+
+        return folder;
     }
 
     private static void Expect(int errno, ReadOnlySpan<byte> name)

@@ -39,7 +39,8 @@ public sealed class VolumeUsers
         IReadOnlyList<string> users = [];
         if (!_volumes.TryRemove(name, () => (users = IdsOf(name)).Count == 0))
         {
-            throw EngineException.Conflict($"remove {name}: volume is in use - [{string.Join(", ", users)}]");
+            var by = users.Count > 0 ? $"- [{string.Join(", ", users)}]" : "by an export or import";
+            throw EngineException.Conflict($"remove {name}: volume is in use {by}");
         }
     }
 

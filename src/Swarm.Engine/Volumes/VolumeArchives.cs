@@ -58,17 +58,17 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             staged.Finish();
         });
 
-    private void WithData(string name, Action<string> use)
-    {
-        var user = "archive-" + VolumeStore.AnonymousName();
-        mounts.Acquire(user, [volumes.Inspect(name).Name]);
-        try
+    private void WithData(string name, Action<string> use) => volumes.Hold(name, () =>
         {
-            use(volumes.DataPath(name));
-        }
-        finally
-        {
-            mounts.Release(user);
-        }
-    }
+            var user = "archive-" + VolumeStore.AnonymousName();
+            mounts.Acquire(user, [name]);
+            try
+            {
+                use(volumes.DataPath(name));
+            }
+            finally
+            {
+                mounts.Release(user);
+            }
+        });
 }

@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Events;
+using Swarm.Engine.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;
@@ -34,6 +36,9 @@ public sealed partial class VolumeStore
     private readonly TimeProvider _time;
     private readonly EventBus _events;
     private readonly Lock _lock = new();
+
+    /// <summary>The volumes that are being exported or imported, once for each request.</summary>
+    private readonly List<string> _held = [];
     private ImmutableSortedDictionary<string, VolumeRecord> _volumes = ImmutableSortedDictionary.Create<string, VolumeRecord>(
         StringComparer.Ordinal
     );
@@ -47,7 +52,7 @@ public sealed partial class VolumeStore
             var file = Path.Combine(folder, RecordName);
             if (!File.Exists(file))
             {
-                Directory.Delete(folder, recursive: true);
+                DeleteFiles(folder);
                 continue;
             }
 
@@ -140,7 +145,7 @@ public sealed partial class VolumeStore
                 return true;
             }
 
-            if (!isUnused())
+            if (!isUnused() || _held.Contains(name))
             {
                 return false;
             }
@@ -153,7 +158,7 @@ public sealed partial class VolumeStore
             {
                 File.Delete(Path.Combine(folder, RecordName));
                 DurableFile.SyncDirectory(folder);
-                Directory.Delete(folder, recursive: true);
+                DeleteFiles(folder);
             }
 
             _events.Publish("volume", "destroy", name, Driver);
@@ -161,8 +166,30 @@ public sealed partial class VolumeStore
         }
     }
 
+    /// <summary>Protects a volume from removal while <paramref name="use"/> runs.</summary>
     /// <exception cref="EngineException">404: no such volume.</exception>
-    public VolumeView Inspect(string name) => View(Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume"));
+    internal void Hold(string name, Action use)
+    {
+        lock (_lock)
+        {
+            _held.Add(Get(name).Name);
+        }
+
+        try
+        {
+            use();
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _held.Remove(name);
+            }
+        }
+    }
+
+    /// <exception cref="EngineException">404: no such volume.</exception>
+    public VolumeView Inspect(string name) => View(Get(name));
 
     public VolumeView View(VolumeRecord volume) =>
         new()
@@ -173,6 +200,20 @@ public sealed partial class VolumeStore
             Options = volume.Options.Count > 0 ? volume.Options : null,
             Labels = volume.Anonymous && volume.Labels.Count == 0 ? AnonymousLabel : volume.Labels,
         };
+
+    private VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
+
+    /// <summary>A volume with driver options may still be mounted. The files of its device are not deleted.</summary>
+    private static void DeleteFiles(string folder)
+    {
+        var data = Path.Combine(folder, DataName);
+        if (Directory.Exists(data) && OverlayMount.IsMountPoint(data))
+        {
+            OverlayMount.Unmount(data);
+        }
+
+        Tree.Delete(folder);
+    }
 
     private static readonly ImmutableDictionary<string, string> Driver = ImmutableDictionary<string, string>.Empty.Add("driver", "local");
     private static readonly ImmutableDictionary<string, string> AnonymousLabel = ImmutableDictionary<string, string>.Empty.Add(
