@@ -113,6 +113,9 @@ internal sealed class OneNode : IAsyncDisposable
 
     public string Log() => string.Join('\n', File.ReadLines(Paths.Log).TakeLast(20).Select(line => line.Length < 600 ? line : line[..600]));
 
+    /// <summary>Returns the errors in the whole log.</summary>
+    public IEnumerable<string> Errors() => File.ReadLines(Paths.Log).Where(line => line.Contains("Z fail: ", StringComparison.Ordinal));
+
     public static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns files of containers, builds and images that no longer exist, and their mounts.</summary>

@@ -25,28 +25,31 @@ public static class CommitEndpoint
         var comment = context.QueryString("comment");
         var name = Name(context.QueryString("repo"), context.QueryString("tag"));
 
-        // A running container is paused, unless the client opts out, so that the image has a consistent state.
-        using var root = await engine.Files.LeaseRootAsync(container);
-        await using var frozen = await engine.Freezer.FreezeAsync(
-            container,
-            context.QueryBool("pause", fallback: true),
-            context.RequestAborted
-        );
-        var image = await ContainerFileAccess.ReadAsync(container, context.QueryString("container"), () => images.CommitAsync(
-                new ImageCommit
-                {
-                    ParentId = record.ImageId,
-                    Layer = images.UpperArchive(engine.Folders(container).Upper),
-                    Config = config,
-                    CreatedBy = string.Join(' ', record.Command),
-                    Author = context.QueryString("author"),
-                    Comment = comment,
-                    Name = name,
-                },
-                context.RequestAborted
-            ));
+        var image = await CommitFrozenAsync();
         engine.Publish(container, "commit", ("comment", comment), ("imageID", image.Id), ("imageRef", name?.Familiar ?? ""));
         await context.WriteJsonAsync(new Committed(image.Id), CommitJson.Default.Committed, StatusCodes.Status201Created);
+
+        // A running container is paused, unless the client opts out, so that the image has a consistent state.
+        // It runs again before the client gets the response.
+        async Task<Image> CommitFrozenAsync()
+        {
+            using var root = await engine.Files.LeaseRootAsync(container);
+            var pause = context.QueryBool("pause", fallback: true);
+            await using var frozen = await engine.Freezer.FreezeAsync(container, pause, context.RequestAborted);
+            var commit = new ImageCommit
+            {
+                ParentId = record.ImageId,
+                Layer = images.UpperArchive(engine.Folders(container).Upper),
+                Config = config,
+                CreatedBy = string.Join(' ', record.Command),
+                Author = context.QueryString("author"),
+                Comment = comment,
+                Name = name,
+            };
+            return await ContainerFileAccess.ReadAsync(container, context.QueryString("container"), () =>
+                images.CommitAsync(commit, context.RequestAborted)
+            );
+        }
     }
 
     private static ImageReference? Name(string repository, string tag)

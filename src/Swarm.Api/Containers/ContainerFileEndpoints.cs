@@ -23,28 +23,30 @@ internal static class ContainerFileEndpoints
         routes.MapGet("/containers/{id}/changes", context => ChangesAsync(context, engine));
     }
 
-    private static async Task StatAsync(HttpContext context, ContainerEngine engine)
-    {
-        using var files = await OpenAsync(context, engine);
-        SetStat(context, files);
-    }
+    private static Task StatAsync(HttpContext context, ContainerEngine engine) => WithFilesAsync(context, engine, (_, files) =>
+        {
+            SetStat(context, files);
+            return Task.CompletedTask;
+        });
 
-    private static async Task ReadAsync(HttpContext context, ContainerEngine engine)
-    {
-        using var files = await OpenAsync(context, engine);
-        SetStat(context, files);
-        context.Response.ContentType = Archive;
-        await context.WriteBlockingAsync(output => files.WriteArchive(context.QueryString("path"), output));
-        engine.Publish(Container(context, engine), "archive-path");
-    }
+    private static Task ReadAsync(HttpContext context, ContainerEngine engine) =>
+        WithFilesAsync(context, engine, async (container, files) =>
+        {
+            SetStat(context, files);
+            context.Response.ContentType = Archive;
+            await context.WriteBlockingAsync(output => files.WriteArchive(context.QueryString("path"), output));
+            engine.Publish(container, "archive-path");
+        });
 
     private static async Task WriteAsync(HttpContext context, ContainerEngine engine)
     {
         var keepKinds = context.QueryBool("noOverwriteDirNonDir");
         var asUser = context.QueryBool("copyUIDGID");
-        using var files = await OpenAsync(context, engine);
-        await context.ReadBlockingAsync(body => files.Extract(context.QueryString("path"), body, keepKinds, asUser));
-        engine.Publish(Container(context, engine), "extract-to-dir");
+        await WithFilesAsync(context, engine, async (container, files) =>
+        {
+            await context.ReadBlockingAsync(body => files.Extract(context.QueryString("path"), body, keepKinds, asUser));
+            engine.Publish(container, "extract-to-dir");
+        });
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 
@@ -66,11 +68,12 @@ internal static class ContainerFileEndpoints
         await context.WriteJsonAsync(changes.Count > 0 ? changes : null!, EngineJson.Default.IReadOnlyListFileSystemChange);
     }
 
-    private static Task<ContainerFiles> OpenAsync(HttpContext context, ContainerEngine engine)
+    private static async Task WithFilesAsync(HttpContext context, ContainerEngine engine, Func<Container, ContainerFiles, Task> use)
     {
-        var container = Container(context, engine);
+        var (container, named) = (Container(context, engine), context.RouteString("id"));
         ContainerFiles.CheckPath(context.QueryString("path"));
-        return engine.Files.OpenAsync(container, context.RouteString("id"));
+        using var files = await engine.Files.OpenAsync(container, named);
+        await ContainerFileAccess.ReadAsync(container, named, () => use(container, files));
     }
 
     private static void SetStat(HttpContext context, ContainerFiles files) =>

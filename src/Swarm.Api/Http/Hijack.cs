@@ -83,18 +83,26 @@ public static class Hijack
         }
     }
 
+    /// <exception cref="IOException">The client has disconnected.</exception>
     private static async Task SendHeadAsync(Socket socket, byte[] head, TimeProvider time)
     {
-        for (var sent = 0; sent < head.Length; )
+        try
         {
-            sent += await socket.SendAsync(head.AsMemory(sent));
-        }
+            for (var sent = 0; sent < head.Length; )
+            {
+                sent += await socket.SendAsync(head.AsMemory(sent));
+            }
 
-        // The kernel does not signal that the peer has read everything, so this polls.
-        var start = time.GetTimestamp();
-        while (LocalSocket.Unread((int)socket.Handle) > 0 && time.GetElapsedTime(start) < HeadTimeout)
+            // The kernel does not signal that the peer has read everything, so this polls.
+            var start = time.GetTimestamp();
+            while (LocalSocket.Unread((int)socket.Handle) > 0 && time.GetElapsedTime(start) < HeadTimeout)
+            {
+                await Task.Delay(HeadPoll, time);
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            await Task.Delay(HeadPoll, time);
+            throw new IOException("the client closed the connection", e);
         }
     }
 

@@ -81,9 +81,14 @@ public sealed partial class ContainerEngine
             Publish(container, "create");
             return container;
         }
-        catch
+        catch (Exception e)
         {
             _index.Release(name, id);
+            if (e is EngineException { Status: 500 } && _images.Find(image.Id) is null)
+            {
+                throw ImageStore.NoSuchImage(reference); // removed with its layers in the meantime
+            }
+
             throw;
         }
         finally

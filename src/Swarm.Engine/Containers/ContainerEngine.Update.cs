@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Runtime;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;
 
@@ -88,22 +89,27 @@ public sealed partial class ContainerEngine
         if (host.PidsLimit is <= 0 && container.Record.HostConfig.PidsLimit > 0)
         {
             // crun cannot remove this limit: it writes the given number.
-            await File.WriteAllTextAsync(
-                Path.Combine(Cgroups.FolderOf("pids", Specs.CgroupPath(container.Record)), "pids.max"),
-                "max",
-                cancellation
-            );
+            WriteLimit(container, "pids", "pids.max", "max");
         }
 
         if (resources.Cpu?.Quota is null && SpecResources.Of(container.Record.HostConfig, Cgroups).Cpu?.Quota is not null)
         {
             // Nor this one: the kernel refuses -1 in the form that crun writes.
             var (limit, none) = Cgroups.Mode == CgroupMode.V2 ? ("cpu.max", "max") : ("cpu.cfs_quota_us", "-1");
-            await File.WriteAllTextAsync(
-                Path.Combine(Cgroups.FolderOf("cpu", Specs.CgroupPath(container.Record)), limit),
-                none,
-                cancellation
-            );
+            WriteLimit(container, "cpu", limit, none);
+        }
+    }
+
+    /// <exception cref="EngineException">409: the container has just ended, and its cgroup is gone.</exception>
+    private void WriteLimit(Container container, string controller, string file, string value)
+    {
+        try
+        {
+            File.WriteAllText(Path.Combine(Cgroups.FolderOf(controller, Specs.CgroupPath(container.Record)), file), value);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException && !ChildProcess.Signal(container.State.Pid, 0))
+        {
+            throw new EngineException(409, $"container {container.Id} is not running", e);
         }
     }
 }

@@ -87,7 +87,7 @@ public sealed partial class ContainerFileAccess
         {
             return await read();
         }
-        catch (IOException e) when (container.Removing)
+        catch (Exception e) when (e is IOException or EngineException { Status: 500 } && container.Removing)
         {
             throw new EngineException(NotFound, $"No such container: {named}", e);
         }

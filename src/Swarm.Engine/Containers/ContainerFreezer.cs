@@ -67,37 +67,8 @@ public sealed partial class ContainerFreezer
     /// <param name="wanted">`false` leaves the container running.</param>
     public async Task<IAsyncDisposable> FreezeAsync(Container container, bool wanted, CancellationToken cancellation)
     {
-        var isFrozen =
-            wanted
-            && await container.Mailbox.RunAsync(async () =>
-            {
-                if (container.State.Status != ContainerStatus.Running)
-                {
-                    return false;
-                }
-
-                try
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    await _runtime.PauseAsync(container.Record, container.State.Pid);
-                    return true;
-                }
-                catch (EngineException error)
-                {
-                    NotFrozen(container.Id, error.Message);
-                    return false;
-                }
-            });
-        return new Thaw(
-            isFrozen
-                ? () =>
-                    container.Mailbox.RunAsync(() =>
-                        container.State.Status == ContainerStatus.Running
-                            ? _runtime.ResumeAsync(container.Record, container.State.Pid)
-                            : Task.CompletedTask
-                    )
-                : static () => Task.CompletedTask
-        );
+        var pid = wanted ? await container.Mailbox.RunAsync(() => TryFreezeAsync(container, cancellation)) : null;
+        return new Thaw(() => pid is { } frozen ? ThawAsync(container, frozen) : Task.CompletedTask);
     }
 
     /// <summary>Resumes a paused container, from within its mailbox.</summary>
@@ -131,6 +102,44 @@ public sealed partial class ContainerFreezer
         {
             NotThawed(e, container.Id);
             return true; // reported as paused, so that the user can try to unpause it
+        }
+    }
+
+    /// <summary>Returns the PID of the frozen container, or <c>null</c> if it is not running.</summary>
+    private async Task<int?> TryFreezeAsync(Container container, CancellationToken cancellation)
+    {
+        if (container.State.Status != ContainerStatus.Running)
+        {
+            return null;
+        }
+
+        try
+        {
+            cancellation.ThrowIfCancellationRequested();
+            await _runtime.PauseAsync(container.Record, container.State.Pid);
+            return container.State.Pid;
+        }
+        catch (EngineException error)
+        {
+            NotFrozen(container.Id, error.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Leaves a container alone that was paused or restarted in the meantime.</summary>
+    private async Task ThawAsync(Container container, int pid)
+    {
+        try
+        {
+            await container.Mailbox.RunAsync(() =>
+                container.State.Status == ContainerStatus.Running && container.State.Pid == pid
+                    ? _runtime.ResumeAsync(container.Record, pid)
+                    : Task.CompletedTask
+            );
+        }
+        catch (EngineException e) when (e.Status is 404 or 409)
+        {
+            // The container has ended or was removed, so nothing is frozen.
         }
     }
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
+using Swarm.Engine.Stats;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;
@@ -44,8 +45,10 @@ public sealed partial class ContainerProcesses
         }
 
         _cgroups.Require("list the processes of containers");
-        var file = _cgroups.ProcessesFile(_specs.CgroupPath(container.Record));
-        string[] pids = File.Exists(file) ? await File.ReadAllLinesAsync(file, cancellation) : [];
+
+        // The cgroup is gone if the container has just ended.
+        var listed = KernelCounters.Text(_cgroups.ProcessesFile(_specs.CgroupPath(container.Record)));
+        var pids = listed?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
         var given = arguments.Length > 0 ? arguments : DefaultPsArguments;
         if (
             PsAssignment().Match(given) is { Success: true } assignment
