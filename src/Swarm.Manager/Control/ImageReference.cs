@@ -10,11 +10,11 @@ internal static partial class ImageReference
     /// <summary>Maximum length of the repository name in characters, including the domain.</summary>
     private const int MaxNameLength = 255;
 
-    internal static bool IsValid(string reference)
-    {
-        var match = Grammar().Match(reference);
-        return match.Success && match.Groups["name"].Length <= MaxNameLength && !Digest().IsMatch(reference);
-    }
+    /// <summary>Capturing the name takes several times as long as matching, so it is skipped for a short reference.</summary>
+    internal static bool IsValid(string reference) =>
+        Grammar().IsMatch(reference)
+        && !Digest().IsMatch(reference)
+        && (reference.Length <= MaxNameLength || Grammar().Match(reference).Groups["name"].Length <= MaxNameLength);
 
     /// <summary>
     /// Matches a reference. The first segment is a domain only if it contains a dot, a port or capitals, or is
