@@ -21,6 +21,10 @@ internal sealed class BlobUpload(
     /// </summary>
     private const int MinExpectSize = 1 << 20;
 
+    /// <summary>Returns the address that completes an upload.</summary>
+    public static Uri WithDigest(Uri location, Digest digest) =>
+        new($"{location.AbsoluteUri}{(location.Query.Length > 0 ? "&" : "?")}digest={Uri.EscapeDataString(digest.ToString())}");
+
     public async Task RunAsync(Uri location, CancellationToken cancellation)
     {
         await using var content = open();
@@ -107,8 +111,7 @@ internal sealed class BlobUpload(
 
     private HttpRequestMessage Request(Uri location, Stream content, long from)
     {
-        var query = $"{(location.Query.Length > 0 ? "&" : "?")}digest={Uri.EscapeDataString(digest.ToString())}";
-        var request = new HttpRequestMessage(HttpMethod.Put, new Uri(location.AbsoluteUri + query))
+        var request = new HttpRequestMessage(HttpMethod.Put, WithDigest(location, digest))
         {
             Content = new BlobContent(content, from, client, progress),
         };

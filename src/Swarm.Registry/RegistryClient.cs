@@ -196,7 +196,7 @@ public sealed class RegistryClient : IDisposable
         var http = server ?? _clients.Of(registry, Options);
         (request.Version, request.VersionPolicy) = (http.DefaultRequestVersion, http.DefaultVersionPolicy);
         using var late = new CancellationTokenSource(Options.StallTimeout, Time);
-        var stalled = request.Content is BlobContent blob ? blob.Stalled : late.Token;
+        var stalled = request.Content is UploadContent upload ? upload.Stalled : late.Token;
         using var both = CancellationTokenSource.CreateLinkedTokenSource(stalled, cancellation);
         try
         {

@@ -54,6 +54,15 @@ public sealed partial class RegistryRepository
         return null;
     }
 
+    /// <summary>Uploads a blob whose digest is not known yet, without retries.</summary>
+    /// <param name="parts">The content. It may be enumerated again after an authentication challenge.</param>
+    /// <returns><c>null</c> if the transfer failed. <see cref="UploadBlobAsync"/> then succeeds or reports the reason.</returns>
+    /// <exception cref="RegistryException">The registry does not start the upload.</exception>
+    public Task<(Digest Digest, long Size)?> TryStreamBlobAsync(
+        IAsyncEnumerable<ReadOnlyMemory<byte>> parts,
+        CancellationToken cancellation
+    ) => new StreamedUpload(_client, this, parts).TryAsync(cancellation);
+
     /// <summary>Uploads a manifest, whose blobs must already exist, under a tag or digest.</summary>
     public async Task PutManifestAsync(string reference, byte[] content, string mediaType, CancellationToken cancellation)
     {

@@ -80,6 +80,32 @@ public sealed class UploadTests
         Assert.Equal(requests, _ranges.Count);
     }
 
+    /// <param name="isInterrupted">Whether the connection breaks. Otherwise, the registry refuses the digest.</param>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Failed_stream_is_reported_and_not_repeated(bool isInterrupted)
+    {
+        using var registry = Registry(
+            async (request, response) =>
+            {
+                if (isInterrupted)
+                {
+                    await request.InputStream.ReadExactlyAsync(new byte[Kept]);
+                    response.Abort();
+                    return;
+                }
+
+                await request.InputStream.CopyToAsync(Stream.Null);
+                await ScriptedRegistry.SendAsync(response, [], request.HttpMethod == "PATCH" ? 202 : 400);
+            }
+        );
+        using var client = new RegistryClient(Quick, TimeProvider.System);
+        var parts = new ReadOnlyMemory<byte>[] { _content }.ToAsyncEnumerable();
+        Assert.Null(await client.Writable(registry.Host, "a", null, []).TryStreamBlobAsync(parts, default));
+        Assert.Equal(isInterrupted ? 1 : 2, _ranges.Count);
+    }
+
     [Fact]
     public async Task Registry_may_take_minutes_to_store_a_blob()
     {
@@ -128,7 +154,7 @@ public sealed class UploadTests
                     case "POST":
                         response.Headers["Location"] = "/v2/a/blobs/uploads/1?state=x";
                         return ScriptedRegistry.SendAsync(response, [], 202);
-                    case "PUT":
+                    case "PUT" or "PATCH":
                         _ranges.Enqueue(request.Headers["Content-Range"] ?? "");
                         return receive(request, response);
                     case "GET":

@@ -18,6 +18,16 @@ internal static class ParallelGzip
     /// <param name="input">Must not be empty.</param>
     public static async Task CompressAsync(Stream input, Stream output)
     {
+        await foreach (var member in MembersAsync(input))
+        {
+            output.Write(member.Span);
+        }
+    }
+
+    /// <summary>Returns the members in their order. Each is valid until the next one is requested.</summary>
+    /// <param name="input">Must not be empty.</param>
+    public static async IAsyncEnumerable<ReadOnlyMemory<byte>> MembersAsync(Stream input)
+    {
         var parts = new Queue<Task<MemoryStream>>();
         var unused = new Stack<MemoryStream>();
         for (var length = PartSize; length == PartSize; )
@@ -33,7 +43,7 @@ internal static class ParallelGzip
             while (parts.Count >= (length == PartSize ? MaxParts : 1))
             {
                 var member = await parts.Dequeue();
-                member.WriteTo(output);
+                yield return member.GetBuffer().AsMemory(0, (int)member.Length);
                 member.SetLength(0);
                 unused.Push(member);
             }

@@ -26,6 +26,9 @@ internal sealed class ImagePush(
     private const int MinReportBytes = 256 * 1024;
     private const int ReportsPerLayer = 100;
 
+    /// <summary>Size in bytes from which a new layer is sent while it is compressed. For a smaller one, the registry is asked first.</summary>
+    internal const int MinStreamedSize = 8 << 20;
+
     private readonly Lock _reporting = new();
 
     /// <summary>Pushes what the reference names on this node.</summary>
@@ -239,6 +242,16 @@ internal sealed class ImagePush(
                 return known;
             }
 
+            if (
+                known is null
+                && IsLargeAndNew(layer, diffId)
+                && await LayerCompression.TryStreamAsync(store, diffId, repository, Pushing(id, layer.Size), stop.Token) is { } streamed
+            )
+            {
+                Report(new PushProgress("Pushed", id));
+                return streamed;
+            }
+
             var sent = await LayerCompression.CompressAsync(store, layer, diffId, content.Lease, stop.Token);
             if (await ExistsAsync(sent))
             {
@@ -246,19 +259,11 @@ internal sealed class ImagePush(
             }
 
             var digest = Digest.Parse(sent.Digest);
-            var next = 0L;
             var from = await repository.UploadBlobAsync(
                 digest,
                 mountCandidates,
                 () => store.Blobs.OpenRead(digest),
-                bytes =>
-                {
-                    if (bytes >= next)
-                    {
-                        next = bytes + Math.Max(sent.Size / ReportsPerLayer, MinReportBytes);
-                        Report(new PushProgress("Pushing", id, bytes, sent.Size));
-                    }
-                },
+                Pushing(id, sent.Size),
                 stop.Token
             );
             Report(new PushProgress(from is null ? "Pushed" : $"Mounted from {from}", id));
@@ -281,27 +286,42 @@ internal sealed class ImagePush(
         }
     }
 
+    /// <summary>Returns whether a layer is worth streaming: it is large and uncompressed, and no image of the registry has it.</summary>
+    private bool IsLargeAndNew(Descriptor layer, Digest diffId) =>
+        layer.Size >= MinStreamedSize && Digest.Parse(layer.Digest) == diffId && !RepositoriesWith([diffId]).Any();
+
     /// <summary>Returns other repositories of the same registry that probably have some of the layers.</summary>
     private List<string> MountCandidates(IEnumerable<StoredImage> images)
     {
         const int maxRepositories = 4;
+        var repositories = RepositoriesWith([.. images.SelectMany(image => image.Document.DiffIds)]);
+        return [.. repositories.Where(path => path != reference.Path).Distinct().Take(maxRepositories)];
+    }
+
+    /// <summary>Returns the repositories of the registry that this node has pushed one of the layers to, or pulled it from.</summary>
+    private IEnumerable<string> RepositoriesWith(HashSet<Digest> layers)
+    {
         var state = store.State;
-        var layers = images.SelectMany(image => image.Document.DiffIds).ToHashSet();
-        return
-        [
-            .. state
-                .References.Select(pair => (Name: ImageReference.Parse(pair.Key), Image: state.Images.GetValueOrDefault(pair.Value)))
-                .Where(pair =>
-                    pair.Name.HasDigest
-                    && pair.Name.Host == reference.Host
-                    && pair.Name.Path != reference.Path
-                    && pair.Image is not null
-                    && pair.Image.Document.DiffIds.Any(layers.Contains)
-                )
-                .Select(pair => pair.Name.Path)
-                .Distinct()
-                .Take(maxRepositories),
-        ];
+        return state
+            .References.Select(pair => (Name: ImageReference.Parse(pair.Key), Image: state.Images.GetValueOrDefault(pair.Value)))
+            .Where(pair =>
+                pair.Name.HasDigest && pair.Name.Host == reference.Host && pair.Image?.Document.DiffIds.Any(layers.Contains) == true
+            )
+            .Select(pair => pair.Name.Path);
+    }
+
+    /// <summary>Returns a receiver for the bytes of a layer that have been sent.</summary>
+    private Action<long> Pushing(string id, long total)
+    {
+        var next = 0L;
+        return bytes =>
+        {
+            if (bytes >= next)
+            {
+                next = bytes + Math.Max(total / ReportsPerLayer, MinReportBytes);
+                Report(new PushProgress("Pushing", id, bytes, total));
+            }
+        };
     }
 
     private void Report(PushProgress step)

@@ -26,6 +26,36 @@ internal static class LayerCompression
         }
 
         var digest = await Task.Run(() => WriteAsync(store, diffId, lease, cancellation), cancellation);
+        return Remember(store, diffId, digest, store.Blobs.SizeOf(digest));
+    }
+
+    /// <summary>Uploads an uncompressed layer while it is compressed. Returns <c>null</c> if the transfer failed.</summary>
+    /// <param name="progress">Receives the number of bytes that have been read from the layer.</param>
+    public static async Task<Descriptor?> TryStreamAsync(
+        ImageStore store,
+        Digest diffId,
+        RegistryRepository repository,
+        Action<long> progress,
+        CancellationToken cancellation
+    )
+    {
+        return await repository.TryStreamBlobAsync(PartsAsync(), cancellation) is var (digest, size)
+            ? Remember(store, diffId, digest, size)
+            : null;
+
+        async IAsyncEnumerable<ReadOnlyMemory<byte>> PartsAsync()
+        {
+            await using var plain = store.Blobs.OpenRead(diffId);
+            await foreach (var member in ParallelGzip.MembersAsync(plain))
+            {
+                yield return member;
+                progress(plain.Position);
+            }
+        }
+    }
+
+    private static Descriptor Remember(ImageStore store, Digest diffId, Digest digest, long size)
+    {
         if (store.CompressedLayers.Count >= MaxCompressedLayers)
         {
             store.CompressedLayers.Clear();
@@ -35,7 +65,7 @@ internal static class LayerCompression
         {
             MediaType = MediaTypes.OciLayerGzip,
             Digest = digest.ToString(),
-            Size = store.Blobs.SizeOf(digest),
+            Size = size,
         };
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Text;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Images;
 using Swarm.Engine.Tests.Archives;
@@ -24,6 +26,72 @@ public sealed class ImagePushTests
 
         var id = Digest.Of(layer).Hex[..12];
         Assert.Single(steps, step => step.Id == id && step.Status is "Pushed" or "Layer already exists");
+    }
+
+    [Fact]
+    public async Task Large_new_layer_is_streamed_once_and_has_the_same_digest_afterwards()
+    {
+        using var fixture = await ImageFixture.OpenAsync();
+        await using var target = await LocalRegistry.StartAsync(password: true);
+        var name = ImageReference.Parse($"{target.Host}/a:1");
+        var layer = await CommitLargeAsync(fixture, name);
+        var login = Convert.ToBase64String(
+            Encoding.UTF8.GetBytes($$"""{"username":"{{LocalRegistry.User}}","password":"{{LocalRegistry.Password}}"}""")
+        );
+        List<PushProgress> first = [],
+            second = [];
+
+        await fixture.Images.PushAsync(name, allTags: false, login, first.Add, default);
+        await fixture.RestartAsync();
+        await fixture.Images.PushAsync(name, allTags: false, login, second.Add, default);
+
+        // Only a streamed layer reports its progress in uncompressed bytes.
+        Assert.Contains(first, step => step.Status == "Pushing" && step.Total == layer.Length);
+        Assert.Contains(second, step => step.Status == "Layer already exists");
+        Assert.Equal(first[^1].Tag, second[^1].Tag);
+        using var other = await ImageFixture.OpenAsync();
+        Assert.Equal(
+            Digest.Of(layer).ToString(),
+            Assert.Single((await other.Images.PullAsync(name.Canonical, login, null, default)).DiffIds)
+        );
+    }
+
+    /// <param name="status">The response to a streamed upload.</param>
+    [Theory]
+    [InlineData(411)]
+    [InlineData(503)]
+    public async Task Layer_whose_stream_fails_is_sent_with_its_length(int status)
+    {
+        using var fixture = await ImageFixture.OpenAsync();
+        ConcurrentQueue<string> uploads = [];
+        using var target = new ScriptedRegistry(
+            async (request, response) =>
+            {
+                using var body = new MemoryStream();
+                await request.InputStream.CopyToAsync(body);
+                if (request.QueryString["digest"] == Digest.Of(body.ToArray()).ToString() || request.HttpMethod == "PATCH")
+                {
+                    uploads.Enqueue(request.HttpMethod);
+                }
+
+                response.Headers["Location"] = "/v2/a/blobs/uploads/1";
+                var answer = request.HttpMethod switch
+                {
+                    "PATCH" => status,
+                    "POST" => 202,
+                    "PUT" => 201,
+                    "HEAD" => 404,
+                    _ => 200,
+                };
+                await ScriptedRegistry.SendAsync(response, [], answer);
+            }
+        );
+        var name = ImageReference.Parse($"{target.Host}/a:1");
+        await CommitLargeAsync(fixture, name);
+
+        await fixture.Images.PushAsync(name, allTags: false, null, null, default);
+
+        Assert.Equal(["PATCH", "PUT", "PUT"], uploads); // the layer twice, and the configuration
     }
 
     /// <summary>Tools such as skopeo reject a manifest with the media types of both Docker and OCI.</summary>
@@ -77,5 +145,21 @@ public sealed class ImagePushTests
                 [MediaTypes.OciManifest, MediaTypes.OciManifest, MediaTypes.OciConfig, MediaTypes.OciLayerGzip],
                 [pushed.MediaType, pushed.Manifest.MediaType, pushed.Manifest.Config!.MediaType, pushed.Manifest.Layers![0].MediaType]
             );
+    }
+
+    /// <summary>Creates an image with one uncompressed layer that is large enough to be streamed, and returns the layer.</summary>
+    private static async Task<byte[]> CommitLargeAsync(ImageFixture fixture, ImageReference name)
+    {
+        var layer = Tar.Of(Tar.File("a", new string('x', ImagePush.MinStreamedSize))).ToArray();
+        await fixture.Images.CommitAsync(
+            new ImageCommit
+            {
+                Layer = output => output.Write(layer),
+                Config = new(),
+                Name = name,
+            },
+            default
+        );
+        return layer;
     }
 }
