@@ -16,6 +16,9 @@ internal sealed record BuildOutcome(IReadOnlyList<BuiltImage> Images)
     /// <summary>Text of the Dockerfile, or empty if the client named the images itself.</summary>
     public string Dockerfile { get; init; } = "";
 
+    /// <summary>The time that the exported images and files get; <c>null</c> to keep theirs.</summary>
+    public DateTimeOffset? SourceDate { get; init; }
+
     public DateTimeOffset Started { get; init; }
 
     public DateTimeOffset Finished { get; init; }

@@ -120,6 +120,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
         var client = await sessions.GetAsync(session, cancellation);
         var steps = new SessionBuild(job.Progress, client) { FileName = options.FileName };
         var build = read(client, steps);
+        var sourceDate = SourceDate.Read(options.All, SourceDate.Option);
         if (build.Address.StartsWith(UploadAddress, StringComparison.Ordinal))
         {
             var address = new Uri(build.Address);
@@ -152,6 +153,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
                 IsMultiPlatform = built.Images.Count > 1 || options.ForcesIndex,
                 Options = options.All,
                 Dockerfile = built.Dockerfile,
+                SourceDate = sourceDate,
                 Started = started,
                 Finished = time.GetUtcNow(),
             };
@@ -162,8 +164,11 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
             throw new StepFailure(SessionBuild.Explain(e), options.FileName, dockerfile ?? "", lines, e);
         }
 
-        LocalSource LocalSourceOf(string name) =>
-            new(client.SharedKey.Length > 0 ? $"{client.SharedKey} {name}" : "", (receiver, stopped) =>
+        // Each selection has a kept copy of its own, so that Dockerfiles with the same context do not replace each other's files.
+        LocalSource LocalSourceOf(string name) => PartOf(name, []) with { Select = paths => PartOf(name, paths) };
+
+        LocalSource PartOf(string name, IReadOnlyList<string> paths) =>
+            new(client.SharedKey.Length > 0 ? string.Join(' ', [client.SharedKey, name, .. paths]) : "", (receiver, stopped) =>
                 job.Progress.ShowAsync(
                     name == ContextFolder ? "[internal] load build context" : $"[context {name}] load from client",
                     async report =>
@@ -171,7 +176,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
                         var folder = await FolderAsync(options, name, session, stopped);
                         var rules =
                             name == ContextFolder && isFolder ? build.Ignored : await IgnoredAsync(options, name, null, session, stopped);
-                        await folder.SendAsync(rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
+                        await folder.SendAsync(paths, rules, receiver, bytes => report($"transferring {name}:", bytes), stopped);
                         return true;
                     }
                 )

@@ -13,19 +13,21 @@ internal sealed class FileSelection
     private const string Wildcards = "*?[\\";
 
     private readonly IgnoreList _ignored;
-    private readonly List<string> _only;
+
+    /// <summary><c>null</c> for all files.</summary>
+    private readonly List<string>? _only;
 
     /// <summary>Patterns that re-include ignored files, up to their first wildcard.</summary>
     private readonly List<string> _exceptions;
 
     /// <param name="only">
-    /// Paths to send, with the targets of symbolic links. If empty, all files are sent. For a path with a wildcard, the
-    /// whole folder above it is sent.
+    /// Paths to send, with the targets of symbolic links. If empty, all files are sent. For a wildcard before the last name
+    /// of a path, the whole folder above it is sent.
     /// </param>
     public FileSelection(string root, IReadOnlyList<string> only, IgnoreList ignored)
     {
         _ignored = ignored;
-        _only = [.. only.SelectMany(path => Follow(root, path))];
+        _only = only.Count > 0 ? [.. only.SelectMany(path => Expand(root, path)).SelectMany(path => Follow(root, path))] : null;
         _exceptions = [.. ignored.Lines.Where(line => line[0] == '!').Select(line => Literal(line[1..]))];
     }
 
@@ -36,7 +38,7 @@ internal sealed class FileSelection
     }
 
     private bool Skips(BuildFile file) =>
-        (_only.Count > 0 && !_only.Exists(path => IsRelated(path, file.Path)))
+        (_only is not null && !_only.Exists(path => IsRelated(path, file.Path)))
         || (_ignored.Excludes(file.Path) && !(file.IsFolder && _exceptions.Exists(path => IsRelated(path, file.Path))));
 
     /// <summary>Returns whether one path contains the other or is the same.</summary>
@@ -49,10 +51,29 @@ internal sealed class FileSelection
     private static string Literal(string pattern) =>
         string.Join('/', pattern.Split('/').TakeWhile(name => name.AsSpan().IndexOfAny(Wildcards) < 0));
 
+    /// <summary>Returns the paths that a wildcard in the last name matches. Another path is returned up to its first wildcard.</summary>
+    private static IEnumerable<string> Expand(string root, string path)
+    {
+        var above = Literal(path);
+        var rest = path[above.Length..].TrimStart('/');
+        var folder = Path.Combine(root, Follow(root, above).Last());
+        if (rest.Length == 0 || rest.Contains('/') || rest.Contains("**", StringComparison.Ordinal) || !Directory.Exists(folder))
+        {
+            return [above];
+        }
+
+        var pattern = IgnoreList.Parse("/" + rest);
+        return new DirectoryInfo(folder)
+            .EnumerateFileSystemInfos()
+            .Where(file => pattern.Excludes(file.Name))
+            .Select(file => $"{above}/{file.Name}")
+            .Append(path); // the name of a Dockerfile may look like a pattern
+    }
+
     /// <summary>Returns the symbolic links on a path, and the path that they lead to.</summary>
     private static IEnumerable<string> Follow(string root, string path)
     {
-        var names = new Stack<string>(Literal(path).Split('/').Reverse());
+        var names = new Stack<string>(path.Split('/').Reverse());
         var at = "";
         for (var links = 0; links <= MaxLinks && names.TryPop(out var name); )
         {

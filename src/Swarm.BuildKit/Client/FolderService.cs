@@ -14,9 +14,6 @@ namespace Swarm.BuildKit.Client;
 /// <param name="folders">Paths by name. The daemon can read no other folder.</param>
 internal sealed class FolderService(IReadOnlyDictionary<string, string> folders) : FileSync.FileSyncBase
 {
-    /// <summary>Suffix of the header that tells whether the values of another header are URL-encoded.</summary>
-    private const string Encoded = "-encoded";
-
     public override Task DiffCopy(
         IAsyncStreamReader<Packet> requestStream,
         IServerStreamWriter<Packet> responseStream,
@@ -30,8 +27,8 @@ internal sealed class FolderService(IReadOnlyDictionary<string, string> folders)
             using var files = BuildFiles.OfFolder(path);
             var selection = new FileSelection(
                 path,
-                [.. Values(context, "followpaths"), .. Values(context, "include-patterns")],
-                IgnoreList.Parse(string.Join('\n', Values(context, RepeatedHeader.Name)))
+                [.. Values(context, RepeatedHeader.Followed), .. Values(context, "include-patterns")],
+                IgnoreList.Parse(string.Join('\n', Values(context, RepeatedHeader.Excluded)))
             );
             await FolderSender.SendAsync(
                 files,
@@ -49,6 +46,6 @@ internal sealed class FolderService(IReadOnlyDictionary<string, string> folders)
     {
         var headers = context.GetHttpContext().Request.Headers;
         var values = headers[name].OfType<string>();
-        return headers[name + Encoded] == "1" ? values.Select(WebUtility.UrlDecode).OfType<string>() : values;
+        return headers[name + RepeatedHeader.Encoded] == "1" ? values.Select(WebUtility.UrlDecode).OfType<string>() : values;
     }
 }

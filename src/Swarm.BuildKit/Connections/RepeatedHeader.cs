@@ -1,18 +1,23 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using Grpc.Core;
 using Swarm.Api.Http;
 
 namespace Swarm.BuildKit.Connections;
 
 /// <summary>
-/// Sends every exclude pattern of a client's folder as a separate header field, which BuildKit's clients require. .NET's
+/// Sends every path and pattern for a client's folder as a separate header field, which BuildKit's clients require. .NET's
 /// HTTP client joins the values of a header, so the joined field is split on its way to the connection (RFC 9113 section
 /// 4.1, RFC 7541 section 6.2.2).
 /// </summary>
 internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
 {
-    public const string Name = "exclude-patterns";
+    public const string Excluded = "exclude-patterns",
+        Followed = "followpaths";
+
+    /// <summary>Suffix of the header that tells whether the values of another header are URL-encoded.</summary>
+    public const string Encoded = "-encoded";
 
     /// <summary>Maximum size of a HEADERS frame that every peer accepts, in bytes.</summary>
     private const int MaxFrameSize = 16 * 1024;
@@ -25,28 +30,40 @@ internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
     private const byte HeadersType = 1,
         Separator = (byte)',';
 
-    /// <summary>Start of a literal field without indexing, followed by its name.</summary>
-    private static readonly byte[] Field = [0, (byte)Name.Length, .. Encoding.ASCII.GetBytes(Name)];
+    /// <summary>The starts of the fields: a literal field without indexing, followed by its name.</summary>
+    private static readonly byte[][] Fields =
+    [
+        .. new[] { Excluded, Followed }.Select(byte[] (name) => [0, (byte)name.Length, .. Encoding.ASCII.GetBytes(name)]),
+    ];
 
     private static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
-    /// <summary>
-    /// Joins the values for one header. Returns <c>null</c> if there are none or if they exceed one frame.
-    /// </summary>
-    /// <param name="values">Values without commas.</param>
-    public static string? Join(IEnumerable<string> values)
+    /// <summary>Adds a header, unless there are no values or the headers would exceed one frame.</summary>
+    public static void TryAdd(Metadata headers, string name, IEnumerable<string> values)
     {
-        var joined = string.Join((char)Separator, values);
-        var size = joined.Length + ((joined.Count(c => c == Separator) + 1) * (Field.Length + sizeof(int)));
-        return joined.Length > 0 && size <= MaxFrameSize - OtherFields ? joined : null;
+        var joined = string.Join((char)Separator, values.Select(Uri.EscapeDataString));
+        if (joined.Length > 0 && headers.Sum(other => SizeOf(other.Value)) + SizeOf(joined) <= MaxFrameSize - OtherFields)
+        {
+            headers.Add(name, joined);
+            headers.Add(name + Encoded, "1");
+        }
+
+        static int SizeOf(string joined) => joined.Length + ((joined.Count(c => c == Separator) + 1) * (Fields[0].Length + sizeof(int)));
     }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         connection.ReadAsync(buffer, cancellationToken);
 
     /// <param name="buffer">Complete frames. The HTTP client never writes partial ones.</param>
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        connection.WriteAsync(buffer.Span.IndexOf(Field) < 0 ? buffer : SplitFields(buffer.Span), cancellationToken);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        foreach (var field in Fields)
+        {
+            buffer = buffer.Span.IndexOf(field) < 0 ? buffer : Split(buffer.Span, field);
+        }
+
+        return connection.WriteAsync(buffer, cancellationToken);
+    }
 
     protected override void Dispose(bool disposing)
     {
@@ -54,7 +71,7 @@ internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
         base.Dispose(disposing);
     }
 
-    private static ReadOnlyMemory<byte> SplitFields(ReadOnlySpan<byte> frames)
+    private static ReadOnlyMemory<byte> Split(ReadOnlySpan<byte> frames, byte[] field)
     {
         var output = new ArrayBufferWriter<byte>(frames.Length * 2);
         Span<byte> changed = stackalloc byte[FrameHeader];
@@ -68,7 +85,7 @@ internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
         {
             var header = frames[..FrameHeader];
             var payload = frames.Slice(FrameHeader, length);
-            var at = header[TypeAt] == HeadersType ? payload.IndexOf(Field) : -1;
+            var at = header[TypeAt] == HeadersType ? payload.IndexOf(field) : -1;
             if (at < 0)
             {
                 output.Write(frames[..(FrameHeader + length)]);
@@ -77,11 +94,11 @@ internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
             {
                 var fields = new ArrayBufferWriter<byte>(length * 2);
                 fields.Write(payload[..at]);
-                var rest = payload[(at + Field.Length)..];
+                var rest = payload[(at + field.Length)..];
                 var count = ReadLength(ref rest);
                 foreach (var range in rest[..count].Split(Separator))
                 {
-                    fields.Write(Field);
+                    fields.Write(field);
                     WriteLength(fields, rest[range].Length);
                     fields.Write(rest[range]);
                 }

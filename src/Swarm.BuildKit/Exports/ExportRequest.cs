@@ -1,3 +1,4 @@
+using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
 using Swarm.Engine;
 using Swarm.Engine.Images;
@@ -53,6 +54,12 @@ internal sealed record OutputRequest(int Number, string Type, OutputAnnotations 
     /// <summary>Whether local and tar have a folder for each platform; <c>null</c> for only if there are several.</summary>
     public bool? SplitsPlatforms { get; init; }
 
+    /// <summary>Overrides <see cref="BuildOutcome.SourceDate"/>.</summary>
+    public DateTimeOffset? OwnSourceDate { get; init; }
+
+    /// <summary>Whether the source date also applies to the files in an image.</summary>
+    public bool RewritesLayers { get; init; }
+
     public static OutputRequest Read(Exporter output, int number)
     {
         if (output.Type is not ("moby" or "image" or "oci" or "docker" or "local" or "tar"))
@@ -79,6 +86,8 @@ internal sealed record OutputRequest(int Number, string Type, OutputAnnotations 
                 IsFolder = output.Type is "oci" or "docker" && ExportRequest.Switch(output.Attrs, "tar") == false,
                 IsUncompressed = output.Attrs.GetValueOrDefault("compression") == "uncompressed",
                 SplitsPlatforms = ExportRequest.Switch(output.Attrs, "platform-split"),
+                OwnSourceDate = SourceDate.Read(output.Attrs, SourceDate.Attribute),
+                RewritesLayers = ExportRequest.Switch(output.Attrs, "rewrite-timestamp") ?? false,
             };
     }
 }

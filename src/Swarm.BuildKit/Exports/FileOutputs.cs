@@ -18,6 +18,8 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
 {
     private const UnixFileMode FolderMode = (UnixFileMode)0b111_101_101;
 
+    private DateTimeOffset FolderTime => context.Outcome.SourceDate ?? context.Outcome.Finished;
+
     public async Task SendFolderAsync(OutputRequest output, CancellationToken cancellation)
     {
         var client = await context.Client();
@@ -52,13 +54,6 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
 
         void Write(Stream archive)
         {
-            if (context.Outcome.Images is [var only] && !Splits(output))
-            {
-                using var root = Open(only);
-                root.WriteArchive(archive);
-                return;
-            }
-
             var writer = new TarWriter(archive);
             foreach (var image in context.Outcome.Images)
             {
@@ -91,6 +86,13 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
 
     private BuildFiles Open(BuiltImage image)
     {
+        var files = OpenWithProvenance(image);
+        files.Modified = context.Outcome.SourceDate;
+        return files;
+    }
+
+    private BuildFiles OpenWithProvenance(BuiltImage image)
+    {
         if (context.Provenance is not { Request: { IsDefault: false } request } provenance)
         {
             return builder.OpenFiles(image.Id);
@@ -113,10 +115,9 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
         }
     }
 
-    /// <summary>Copies the members of an image's archive, and puts them below a folder unless its name is empty.</summary>
+    /// <summary>Writes the files of an image, below a folder unless its name is empty.</summary>
     private void Append(TarWriter writer, BuiltImage image, string folder)
     {
-        var prefix = Encoding.UTF8.GetBytes(folder.Length > 0 ? folder + "/" : "");
         if (folder.Length > 0)
         {
             writer.Write(
@@ -125,31 +126,13 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
                     Type = TarEntryType.Directory,
                     Name = Encoding.UTF8.GetBytes(folder),
                     Mode = (int)FolderMode,
-                    Modified = new TarTime(context.Outcome.Finished.ToUnixTimeSeconds()),
+                    Modified = new TarTime(FolderTime.ToUnixTimeSeconds()),
                 }
             );
         }
 
-        using var archive = ArchivePipe.Open(output =>
-            Task.Run(() =>
-            {
-                using var root = Open(image);
-                root.WriteArchive(output);
-            })
-        );
-        var reader = new TarReader(archive);
-        while (reader.Next() is { } entry)
-        {
-            var link = entry.Type == TarEntryType.HardLink ? [.. prefix, .. entry.LinkName] : entry.LinkName;
-            writer.Write(entry with { Name = [.. prefix, .. entry.Name], LinkName = link });
-            for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
-            {
-                writer.WriteContent(chunk);
-            }
-        }
-
-        // The stream ends when the image has been unmounted.
-        archive.CopyTo(Stream.Null);
+        using var root = Open(image);
+        root.AppendTo(writer, folder);
     }
 
     private async Task SendBelowAsync(
@@ -164,7 +147,7 @@ internal sealed class FileOutputs(ImageBuilder builder, ExportContext context)
         try
         {
             using var call = new FileSend.FileSendClient(client.Invoker).DiffCopy(headers, cancellationToken: cancellation);
-            var files = root.List().Prepend(new BuildFile("", FolderMode, 0, context.Outcome.Finished, IsFolder: true, Link: null));
+            var files = root.List().Prepend(new BuildFile("", FolderMode, 0, FolderTime, IsFolder: true, Link: null));
             await FolderSender.SendAsync(root, files, call.ResponseStream, new BelowFolder(call.RequestStream, folder), sent, cancellation);
             await call.RequestStream.CompleteAsync();
             await call.ResponseStream.MoveNext(cancellation);

@@ -28,18 +28,46 @@ internal sealed class BuildOutputs(ImageBuilder builder, ImageStore images, Clie
         // The response describes the last image. The client needs the one in its folder, to write the folder's index.json.
         foreach (var output in exports.Outputs.OrderBy(output => output.IsFolder))
         {
+            var dated = context with { Outcome = await DateAsync(outcome, output, content, cancellation) };
             await (
                 output.Type switch
                 {
-                    "local" => new FileOutputs(builder, context).SendFolderAsync(output, cancellation),
-                    "tar" => new FileOutputs(builder, context).SendArchiveAsync(output, cancellation),
-                    "oci" or "docker" => new ImageOutputs(images, context).SendAsync(output, cancellation),
-                    _ => new ImageOutputs(images, context).StoreAsync(output, cancellation),
+                    "local" => new FileOutputs(builder, dated).SendFolderAsync(output, cancellation),
+                    "tar" => new FileOutputs(builder, dated).SendArchiveAsync(output, cancellation),
+                    "oci" or "docker" => new ImageOutputs(images, dated).SendAsync(output, cancellation),
+                    _ => new ImageOutputs(images, dated).StoreAsync(output, cancellation),
                 }
             );
         }
 
         await new CacheExports(context).WriteAsync(exports.Caches, cancellation);
         return new SolveResponse { ExporterResponse = { context.Response } };
+    }
+
+    /// <summary>Applies the source date of an output to the images.</summary>
+    private async Task<BuildOutcome> DateAsync(
+        BuildOutcome outcome,
+        OutputRequest output,
+        ImageExport content,
+        CancellationToken cancellation
+    )
+    {
+        outcome = outcome with { SourceDate = output.OwnSourceDate ?? outcome.SourceDate };
+        if (outcome.SourceDate is not { } time || output.Type is "local" or "tar")
+        {
+            return outcome;
+        }
+
+        var dating = new ImageDating(images, content, time, output.RewritesLayers);
+        List<BuiltImage> dated = [];
+        foreach (var image in outcome.Images)
+        {
+            dated.Add(image with { Id = await dating.RunAsync(image.Id, image.Base, cancellation) });
+        }
+
+        return outcome with
+        {
+            Images = dated,
+        };
     }
 }

@@ -11,36 +11,29 @@ namespace Swarm.BuildKit.Sessions;
 internal sealed class ClientFolder(ClientSession client, string name)
 {
     /// <summary>Sends the folder to a receiver.</summary>
+    /// <param name="only">Paths to send, including the targets of symbolic links. Empty for the whole folder.</param>
     /// <inheritdoc cref="FolderTransfer.RunAsync"/>
-    public Task SendAsync(IgnoreList ignored, IFolderReceiver receiver, Action<long> received, CancellationToken cancellation) =>
-        FolderTransfer.RunAsync(client, Headers(null, ignored), ignored, receiver, received, cancellation);
+    public Task SendAsync(
+        IReadOnlyList<string> only,
+        IgnoreList ignored,
+        IFolderReceiver receiver,
+        Action<long> received,
+        CancellationToken cancellation
+    )
+    {
+        // A client without one of these headers lists more files than necessary.
+        var headers = new Metadata { { "dir-name", name } };
+        RepeatedHeader.TryAdd(headers, RepeatedHeader.Excluded, ignored.Lines);
+        RepeatedHeader.TryAdd(headers, RepeatedHeader.Followed, only);
+        return FolderTransfer.RunAsync(client, headers, ignored, receiver, received, cancellation);
+    }
 
     /// <summary>Returns the text of a small file, or <c>null</c> if it does not exist.</summary>
     /// <exception cref="EngineException">400: the file is too large.</exception>
     public async Task<string?> ReadAsync(string path, CancellationToken cancellation)
     {
         var file = new TextReceiver(path);
-        await FolderTransfer.RunAsync(client, Headers(path, IgnoreList.Empty), IgnoreList.Empty, file, static _ => { }, cancellation);
+        await SendAsync([path], IgnoreList.Empty, file, static _ => { }, cancellation);
         return file.Text;
-    }
-
-    /// <param name="only">A path to read, including the targets of symbolic links, or <c>null</c> for the whole folder.</param>
-    /// <param name="ignored">Patterns of files that the client neither lists nor opens.</param>
-    private Metadata Headers(string? only, IgnoreList ignored)
-    {
-        var headers = new Metadata { { "dir-name", name } };
-        if (only is not null)
-        {
-            headers.Add("followpaths", Uri.EscapeDataString(only));
-            headers.Add("followpaths-encoded", "1");
-        }
-
-        if (RepeatedHeader.Join(ignored.Lines.Select(Uri.EscapeDataString)) is { } patterns)
-        {
-            headers.Add(RepeatedHeader.Name, patterns);
-            headers.Add(RepeatedHeader.Name + "-encoded", "1");
-        }
-
-        return headers;
     }
 }

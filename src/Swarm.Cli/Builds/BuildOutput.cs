@@ -14,6 +14,9 @@ internal sealed record BuildOutput(OutputType Type, string Destination, string N
 {
     private const string StandardOutput = "-";
 
+    /// <summary>The fields that only the engine reads.</summary>
+    private Dictionary<string, string> Forwarded { get; init; } = [];
+
     private bool IsFile => Type is OutputType.Files or OutputType.Archive && Destination != StandardOutput;
 
     /// <summary>Reads --output, --load and --push.</summary>
@@ -61,9 +64,9 @@ internal sealed record BuildOutput(OutputType Type, string Destination, string N
     public Exporter? ToExporter() =>
         Type switch
         {
-            OutputType.Folder or OutputType.Files => new Exporter { Type = "tar" },
+            OutputType.Folder or OutputType.Files => new Exporter { Type = "tar", Attrs = { Forwarded } },
             OutputType.None => null,
-            _ => new Exporter { Type = "moby", Attrs = { ["name"] = Names, ["push"] = Pushes ? "true" : "false" } },
+            _ => new Exporter { Type = "moby", Attrs = { Forwarded, { "name", Names }, { "push", Pushes ? "true" : "false" } } },
         };
 
     /// <summary>Writes the archive that the engine sends.</summary>
@@ -107,7 +110,7 @@ internal sealed record BuildOutput(OutputType Type, string Destination, string N
         var fields = FlagFields.Parse(text);
         var destination = fields.GetValueOrDefault("dest", "");
         names = fields.GetValueOrDefault("name", names);
-        return fields.GetValueOrDefault("type", "") switch
+        var output = fields.GetValueOrDefault("type", "") switch
         {
             "local" => new BuildOutput(OutputType.Folder, Required(destination, "local"), "", false),
             "tar" => new BuildOutput(OutputType.Files, destination.Length > 0 ? destination : StandardOutput, "", false),
@@ -119,6 +122,7 @@ internal sealed record BuildOutput(OutputType Type, string Destination, string N
             "" => throw new CommandException("type is required for output"),
             var type => throw new CommandException($"unsupported output type \"{type}\": use local, tar, image, registry, docker or oci"),
         };
+        return output with { Forwarded = fields.Where(field => field.Key is "source-date-epoch" or "rewrite-timestamp").ToDictionary() };
     }
 
     private static void CheckName(string name)

@@ -19,6 +19,11 @@ internal static class FrontendFlags
             options["build-arg:" + name] = value;
         }
 
+        if (Environment.GetEnvironmentVariable("SOURCE_DATE_EPOCH") is { Length: > 0 } sourceDate)
+        {
+            options.TryAdd("build-arg:SOURCE_DATE_EPOCH", sourceDate);
+        }
+
         foreach (var (name, value) in Values.Map(flags.Labels.Value))
         {
             options["label:" + name] = value;

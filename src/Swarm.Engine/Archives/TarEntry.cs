@@ -40,6 +40,15 @@ public sealed record TarEntry
 
     /// <summary>The name as text, for messages and for names known to be ASCII.</summary>
     public string NameText => Encoding.UTF8.GetString(Name);
+
+    /// <summary>Returns this member in a directory.</summary>
+    /// <param name="prefix">The directory with a trailing slash, or empty.</param>
+    public TarEntry Below(byte[] prefix) =>
+        this with
+        {
+            Name = [.. prefix, .. Name],
+            LinkName = Type == TarEntryType.HardLink ? [.. prefix, .. LinkName] : LinkName,
+        };
 }
 
 /// <param name="Seconds">Seconds since 1970-01-01 UTC; negative for earlier times.</param>

@@ -18,19 +18,31 @@ public sealed class TarWriter(Stream output)
     private long _left;
     private int _padding;
 
+    /// <summary>Changes each entry before it is written, except for its size.</summary>
+    internal Func<TarEntry, TarEntry>? Edit { get; set; }
+
+    /// <summary>Another archive that receives the same members.</summary>
+    internal TarWriter? Mirror { get; init; }
+
+    /// <summary>
+    /// Creates a writer for a layer. Its times are whole seconds, like in Docker, because a fraction costs 1 KiB for each file.
+    /// </summary>
+    internal static TarWriter OfLayer(Stream output) =>
+        new(output) { Edit = static entry => entry with { Modified = new TarTime(entry.Modified.Seconds) } };
+
     /// <summary>Begins a member. Exactly <see cref="TarEntry.Size"/> bytes must follow through <see cref="WriteContent"/>.</summary>
     public void Write(TarEntry entry)
     {
         EndContent();
+        entry = Edit?.Invoke(entry) ?? entry;
+        Mirror?.Write(entry);
         var name = entry.Type == TarEntryType.Directory ? [.. entry.Name, (byte)'/'] : entry.Name;
         var records = Records(entry, name);
         if (records.Length > 0)
         {
             WriteHeader((byte)'x', "PaxHeaders/entry"u8, [], 0b110_100_100, 0, 0, records.Length, 0, 0, 0);
-            _left = records.Length;
-            _padding = Padding(records.Length);
-            WriteContent(records);
-            EndContent();
+            output.Write(records);
+            output.Write(Zeros.AsSpan(0, Padding(records.Length)));
         }
 
         WriteHeader(
@@ -64,7 +76,21 @@ public sealed class TarWriter(Stream output)
         }
 
         output.Write(bytes);
+        Mirror?.WriteContent(bytes);
         _left -= bytes.Length;
+    }
+
+    /// <summary>Writes the remaining members of another archive.</summary>
+    public void Append(TarReader reader)
+    {
+        while (reader.Next() is { } entry)
+        {
+            Write(entry);
+            for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
+            {
+                WriteContent(chunk);
+            }
+        }
     }
 
     /// <summary>Writes the end of the archive and leaves the stream open.</summary>
@@ -72,6 +98,7 @@ public sealed class TarWriter(Stream output)
     {
         EndContent();
         output.Write(Zeros);
+        Mirror?.Finish();
     }
 
     private void EndContent()

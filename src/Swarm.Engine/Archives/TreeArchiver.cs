@@ -51,12 +51,30 @@ public sealed class TreeArchiver
     )
     {
         var writer = new TarWriter(output);
-        using (var folder = OpenRoot(root))
-        {
-            new TreeArchiver(writer, whiteouts, ids ?? IdMap.None, skips).WriteFolder(folder, [], 1);
-        }
-
+        Append(root, writer, whiteouts, ids, skips);
         writer.Finish();
+    }
+
+    /// <summary>Writes the upper directory of an overlay as a layer.</summary>
+    internal static void WriteLayer(string upper, Stream output, IdMap ids)
+    {
+        var writer = TarWriter.OfLayer(output);
+        Append(upper, writer, WhiteoutForm.Overlay, ids);
+        writer.Finish();
+    }
+
+    /// <summary>Writes the content of <paramref name="root"/> without ending the archive.</summary>
+    /// <inheritdoc cref="Write"/>
+    internal static void Append(
+        string root,
+        TarWriter writer,
+        WhiteoutForm whiteouts = WhiteoutForm.Literal,
+        IdMap? ids = null,
+        Func<byte[], bool, bool>? skips = null
+    )
+    {
+        using var folder = OpenRoot(root);
+        new TreeArchiver(writer, whiteouts, ids ?? IdMap.None, skips).WriteFolder(folder, [], 1);
     }
 
     /// <summary>Writes a file, or a folder with everything in it, under the name <paramref name="asName"/>.</summary>

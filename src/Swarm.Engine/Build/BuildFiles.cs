@@ -22,8 +22,22 @@ public sealed class BuildFiles : IDisposable
     /// <summary>Opens a folder of a client. Disposal leaves it as it is.</summary>
     public static BuildFiles OfFolder(string path) => new(path, null, IdMap.None);
 
-    /// <summary>Writes the files as a tar archive. Blocking.</summary>
-    public void WriteArchive(Stream output) => TreeArchiver.Write(_root, output, ids: _ids);
+    /// <summary>The time that all files are listed and archived with; <c>null</c> for their own.</summary>
+    public DateTimeOffset? Modified { get; set; }
+
+    /// <summary>Writes the files to a tar archive without ending it. Blocking.</summary>
+    /// <param name="folder">Directory of the files in the archive; empty for its root.</param>
+    public void AppendTo(TarWriter writer, string folder)
+    {
+        var prefix = Encoding.UTF8.GetBytes(folder.Length > 0 ? folder + "/" : "");
+        writer.Edit = entry =>
+            entry.Below(prefix) with
+            {
+                Modified = Modified is { } time ? new(time.ToUnixTimeSeconds()) : entry.Modified,
+            };
+        TreeArchiver.Append(_root, writer, ids: _ids);
+        writer.Edit = null;
+    }
 
     /// <summary>Lists files, directories and symbolic links by name, each directory before its content. Blocking.</summary>
     /// <param name="skips">Returns whether to omit a file, or a directory without reading it; <c>null</c> omits nothing.</param>
@@ -32,7 +46,7 @@ public sealed class BuildFiles : IDisposable
         using var root = OpenRoot(_root);
         foreach (var file in List(root, "", skips ?? (static _ => false)))
         {
-            yield return file;
+            yield return Modified is { } time ? file with { Modified = time } : file;
         }
     }
 

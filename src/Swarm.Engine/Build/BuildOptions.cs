@@ -92,7 +92,11 @@ public sealed record NamedContext(string? Image = null, RemoteSource? Remote = n
 /// <summary>A directory on the client, which lists its files before sending them.</summary>
 /// <param name="Key">Identifies the directory across builds; empty to disable caching.</param>
 /// <param name="SendAsync">Sends the directory to a receiver.</param>
-public sealed record LocalSource(string Key, Func<ClientFolders.IFolderReceiver, CancellationToken, Task> SendAsync);
+public sealed record LocalSource(string Key, Func<ClientFolders.IFolderReceiver, CancellationToken, Task> SendAsync)
+{
+    /// <summary>Returns a source with only these paths and the targets of their links; <c>null</c> if the client sends all.</summary>
+    public Func<IReadOnlyList<string>, LocalSource>? Select { get; init; }
+}
 
 /// <summary>Files to fetch from a remote location.</summary>
 /// <param name="Address">A git repository (URL#REF:DIRECTORY) or an HTTP(S) URL of a file.</param>

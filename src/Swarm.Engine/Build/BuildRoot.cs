@@ -33,15 +33,14 @@ internal sealed class BuildRoot : IDisposable
 
     public string Path { get; }
 
+    /// <summary>The upper directory of the overlay.</summary>
+    public string Changes => _store.UpperPath(_id);
+
     /// <summary>Mounts the files of a directory, which changes to the root leave as it is.</summary>
     public static BuildRoot Over(RootfsStore store, string folder) => new(store, null, folder);
 
-    /// <summary>Unmounts the root and returns the directory with the changes.</summary>
-    public string Finish()
-    {
-        _store.Unmount(_id);
-        return _store.UpperPath(_id);
-    }
+    /// <summary>Unmounts the root, which completes <see cref="Changes"/>.</summary>
+    public void Finish() => _store.Unmount(_id);
 
     public void Dispose() => _store.Remove(_id);
 }

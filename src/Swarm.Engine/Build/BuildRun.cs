@@ -11,7 +11,7 @@ internal sealed class BuildRun : IDisposable
 {
     private readonly Stages _stages;
     private readonly List<IDisposable> _pins = [];
-    private readonly Dictionary<NamedContext, Task<BuildContext>> _folders = [];
+    private readonly Dictionary<(NamedContext, string Paths), Task<BuildContext>> _folders = [];
     private readonly HashSet<string> _cleared = [];
     private readonly Lock _gate = new();
     private readonly StageOutput[] _outputs;
@@ -19,6 +19,7 @@ internal sealed class BuildRun : IDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly bool _isFirst;
     private DockerfileChecks? _checks;
+    private IReadOnlyList<int> _wanted = [];
 
     /// <param name="first">The run for another platform, whose state this one shares; <c>null</c> if there is none.</param>
     public BuildRun(
@@ -67,6 +68,9 @@ internal sealed class BuildRun : IDisposable
     public IReadOnlyList<string> StageImages =>
         [.. _results.Where(result => result.IsValueCreated).Select(result => result.Value.Result.Image?.Id).OfType<string>()];
 
+    /// <summary>See <see cref="StageResult.Base"/>. Set by a successful run.</summary>
+    public string? BaseImage { get; private set; }
+
     public int StepCount => _stages.Steps;
 
     /// <summary>Values of the ARGs before the first FROM.</summary>
@@ -93,7 +97,7 @@ internal sealed class BuildRun : IDisposable
         await using var cancelled = cancellation.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), _stop);
 
         // Docker's classic builder also builds stages that the target does not need.
-        var wanted = Options.Session is null
+        var wanted = _wanted = Options.Session is null
             ? [.. Enumerable.Range(0, _results.Length)]
             : _stages.RequiredStages(
                 name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape),
@@ -177,18 +181,27 @@ internal sealed class BuildRun : IDisposable
         );
 
     /// <summary>Returns a directory with the files of a named context. It exists until the build ends.</summary>
-    public Task<BuildContext> FolderAsync(NamedContext context)
+    /// <param name="isWhole">The caller may need files that no instruction of the Dockerfile names.</param>
+    public Task<BuildContext> FolderAsync(NamedContext context, bool isWhole)
     {
+        var paths =
+            isWhole || context.Local?.Select is null
+                ? null
+                : UsedPaths.Of(_wanted.SelectMany(stage => _stages.List[stage].Instructions), File.Escape, from =>
+                    ReferenceEquals(context, from.Length > 0 ? FindContext(from) : Options.ContextFiles)
+                );
+        var key = (context, string.Join('\n', paths ?? []));
         lock (_gate)
         {
-            return _folders.TryGetValue(context, out var folder) ? folder : _folders[context] = Task.Run(UnpackAsync);
+            return _folders.TryGetValue(key, out var folder) ? folder : _folders[key] = Task.Run(UnpackAsync);
         }
 
         async Task<BuildContext> UnpackAsync()
         {
+            var local = paths is null ? context.Local : context.Local!.Select!(paths);
             var files = context.Remote is { } remote
                 ? await Remotes.FolderAsync(remote, _stop.Token)
-                : await BuildContext.ReceiveAsync(context.Local!, Builder.FolderCopies, Builder.NewFolder(), _stop.Token);
+                : await BuildContext.ReceiveAsync(local!, Builder.FolderCopies, Builder.NewFolder(), _stop.Token);
             lock (_gate)
             {
                 _pins.Add(files);
@@ -304,6 +317,7 @@ internal sealed class BuildRun : IDisposable
             await emit(new BuildLine($"[Warning] One or more build-args [{string.Join(' ', unused)}] were not consumed\n"));
         }
 
+        BaseImage = result?.Base;
         return result?.Image?.Id
             ?? (
                 Options.Session is null
@@ -327,4 +341,5 @@ internal sealed class BuildRun : IDisposable
 
 /// <param name="Image"><c>null</c> for FROM scratch without further instructions.</param>
 /// <param name="Arguments">Arguments that the stage declared.</param>
-internal sealed record StageResult(Image? Image, BuildArguments Arguments);
+/// <param name="Base">Id of the image that this stage or its first parent stage started from; <c>null</c> for scratch.</param>
+internal sealed record StageResult(Image? Image, BuildArguments Arguments, string? Base);

@@ -24,7 +24,11 @@ public sealed class BuiltImages(IReadOnlyList<BuiltImage> images, string dockerf
 
 /// <param name="Stages">Ids of the last images of all stages that were built.</param>
 /// <param name="Materials">The images, repositories and downloads that the build used.</param>
-public sealed record BuiltImage(string Id, ImagePlatform Platform, IReadOnlyList<string> Stages, IReadOnlyList<BuildMaterial> Materials);
+public sealed record BuiltImage(string Id, ImagePlatform Platform, IReadOnlyList<string> Stages, IReadOnlyList<BuildMaterial> Materials)
+{
+    /// <summary>Id of the image that the built steps follow; <c>null</c> for scratch.</summary>
+    public string? Base { get; init; }
+}
 
 /// <summary>An input of a build, for its provenance.</summary>
 /// <param name="Uri">A package URL for an image, or else the address. An address may contain credentials.</param>

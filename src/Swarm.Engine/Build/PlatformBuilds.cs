@@ -47,7 +47,10 @@ internal sealed class PlatformBuilds : IDisposable
             platform,
             run.StageImages,
             [.. materials]
-        );
+        )
+        {
+            Base = run.BaseImage,
+        };
     }
 
     /// <summary>

@@ -26,11 +26,12 @@ internal sealed partial class StageBuilder
             () =>
                 ChangeFilesAsync(
                     createdBy,
-                    root =>
+                    (root, _) =>
                     {
-                        (uint, uint)? owner = user.Length > 0 ? BuildKitOwner.Of(root, user, out _) : null;
+                        (uint, uint)? owner = user.Length > 0 ? BuildKitOwner.Of(root, user, out var _) : null;
                         using var target = new CopyTarget(root, owner, null, Builder.Local.Layers.Ids);
                         target.MakeFolder(InstructionPath.Resolve("/", path));
+                        return false;
                     },
                     cancellation
                 ),
@@ -122,7 +123,7 @@ internal sealed partial class StageBuilder
         HereDocument? DocumentOf(string word) =>
             HereDocumentWords.Parse(word) is { } opening ? instruction.Documents.LastOrDefault(one => one.Name == opening.Name) : null;
 
-        void Copy(string root)
+        bool Copy(string root, Stream layer)
         {
             (uint, uint)? owner =
                 chown.Length == 0 ? null
@@ -138,20 +139,37 @@ internal sealed partial class StageBuilder
             };
             var path = InstructionPath.Resolve(_editor.Config.WorkingDir ?? "", destination);
             var isFolder = destination.EndsWith('/') || destination is "." or ".." || destination.EndsWith("/.", StringComparison.Ordinal);
+            if (sources.List is [var only] && target.TryCopyAsLayer(only, path, layer, Images.Time.GetUtcNow(), cancellation))
+            {
+                return true;
+            }
+
             foreach (var source in sources.List)
             {
                 cancellation.ThrowIfCancellationRequested();
                 target.Copy(source, path, isFolder, name == "ADD" ? InstructionFlags.IsOn(flags, "unpack") : false, cancellation);
             }
+
+            return false;
         }
     }
 
     /// <summary>Mounts the current image, applies a change and commits it as a layer.</summary>
-    private async Task ChangeFilesAsync(string createdBy, Action<string> change, CancellationToken cancellation)
+    /// <param name="change">Receives the root and the layer's archive. Returns whether it has written the archive itself.</param>
+    private async Task ChangeFilesAsync(string createdBy, Func<string, Stream, bool> change, CancellationToken cancellation)
     {
         using var root = new BuildRoot(Builder.Local.Rootfs, _image);
-        await Task.Run(() => change(root.Path), cancellation);
-        await CommitAsync(createdBy, root.Finish(), inUse: false, cancellation);
+        await CommitAsync(createdBy, Write, cancellation, root.Changes);
+
+        void Write(Stream layer)
+        {
+            var isWritten = change(root.Path, layer);
+            root.Finish();
+            if (!isWritten)
+            {
+                Images.UpperArchive(root.Changes)(layer);
+            }
+        }
     }
 
     /// <summary>Resolves the source of a COPY: the context, an earlier stage or an image.</summary>
@@ -160,7 +178,7 @@ internal sealed partial class StageBuilder
     {
         if (from is null)
         {
-            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files) : _build.Context);
+            return new Origin(_build.Options.ContextFiles is { } files ? await _build.FolderAsync(files, _isInTrigger) : _build.Context);
         }
 
         if (from.Length == 0)
@@ -175,7 +193,7 @@ internal sealed partial class StageBuilder
 
         if (_build.FindContext(from) is { IsFolder: true } named)
         {
-            return new Origin(await _build.FolderAsync(named));
+            return new Origin(await _build.FolderAsync(named, _isInTrigger));
         }
 
         var image = await ResolveSourceAsync(from, cancellation);

@@ -16,7 +16,9 @@ internal sealed partial class StageBuilder
     private readonly bool _isUncached;
     private ImagePlatform? _platform;
     private Image? _image;
+    private string? _base;
     private bool _cached;
+    private bool _isInTrigger;
     private BuildStep? _step;
     private int _steps;
 
@@ -44,7 +46,9 @@ internal sealed partial class StageBuilder
             _build.HasBaseImage(_stage) ? ReportAsync(_stage.From, () => ResolveBaseAsync(cancellation)) : ResolveBaseAsync(cancellation)
         );
         await WriteImageIdAsync(cancellation);
+        _isInTrigger = true;
         await RunTriggersAsync(cancellation);
+        _isInTrigger = false;
         foreach (var instruction in _stage.Instructions)
         {
             await WriteTitleAsync(step++, instruction, cancellation);
@@ -57,7 +61,7 @@ internal sealed partial class StageBuilder
             await _output.WriteAsync(new BuildLine(ImageId: _image.Id), cancellation);
         }
 
-        return new StageResult(_image, _editor.Arguments);
+        return new StageResult(_image, _editor.Arguments, _base);
     }
 
     private Task DispatchAsync(Instruction instruction, CancellationToken cancellation) =>
@@ -126,6 +130,7 @@ internal sealed partial class StageBuilder
             parent is not null ? parent.Image
             : name == "scratch" || named is { IsFolder: true } or { Image: "scratch" } ? null
             : await FetchAsync(named?.Image ?? name, cancellation);
+        _base = parent is not null ? parent.Base : _image?.Id;
         if (parent is not null && _build.Options.Session is not null)
         {
             _editor.Arguments.Inherit(parent.Arguments); // like BuildKit; the classic builder does not inherit arguments
@@ -149,7 +154,7 @@ internal sealed partial class StageBuilder
 
         if (named is { IsFolder: true })
         {
-            await CommitContextAsync(await _build.FolderAsync(named), cancellation);
+            await CommitContextAsync(await _build.FolderAsync(named, isWhole: true), cancellation);
         }
     }
 

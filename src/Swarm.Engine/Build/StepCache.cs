@@ -68,6 +68,7 @@ internal sealed class StepCache
         var candidates = state.Images.Values.Where(image =>
             image.Parent == parentImage?.Id
             && image.Document.History is [.., { } last]
+            && image.Document.History.Count != parentImage?.Document.History?.Count // a dated copy of the parent is not a step
             && last.CreatedBy == createdBy
             && IsSame(image.Document.Config, wanted)
         );

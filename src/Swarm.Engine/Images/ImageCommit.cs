@@ -14,7 +14,7 @@ public sealed record ImageCommit
     /// </summary>
     public Action<Stream>? Layer { get; init; }
 
-    /// <summary>The directory that the layer is archived from, if the store may move it; <c>null</c> if it must stay.</summary>
+    /// <summary>A directory that has the layer's files once it is written, and that the store may move; <c>null</c> for none.</summary>
     public string? LayerFolder { get; init; }
 
     /// <summary>The configuration that containers inherit. Host names, attach flags and the image name are removed.</summary>

@@ -63,11 +63,7 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
 
     private async Task<Image> RunAsync(StoredImage? parent, CancellationToken cancellation)
     {
-        // Hashing the archive keeps only one processor busy, so another measures the folder.
-        var ingesting = Task.Run(() => commit.Layer is null ? null : Ingest(commit.Layer, cancellation), cancellation);
-        var measuring = Task.Run(() => commit.LayerFolder is null ? 0 : TreeSize.OfContent(commit.LayerFolder), cancellation);
-        await Task.WhenAll(ingesting, measuring);
-        var layer = await ingesting;
+        var (layer, size) = commit.Layer is { } write ? await Task.Run(() => Ingest(write, cancellation), cancellation) : (null, 0);
         var layers = (parent?.Manifest.Layers ?? []).ToList();
         var diffIds = (parent?.Document.DiffIds ?? []).ToList();
         if (layer is { } diffId)
@@ -112,7 +108,7 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
         {
             if (layer is { } made && commit.LayerFolder is { } folder)
             {
-                store.Layers.Adopt(image.Document.DiffIds.SkipLast(1).ToList(), made, folder, await measuring);
+                store.Layers.Adopt(image.Document.DiffIds.SkipLast(1).ToList(), made, folder, size);
             }
 
             await store.UnpackAsync(image, _ => Task.CompletedTask, _ => { }, cancellation);
@@ -170,15 +166,16 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
         };
     }
 
-    /// <summary>Writes the layer and returns its digest; <c>null</c> if it is empty.</summary>
-    private Digest? Ingest(Action<Stream> write, CancellationToken cancellation)
+    /// <summary>Writes the layer. Returns its digest, which is <c>null</c> if it is empty, and the size of its folder.</summary>
+    private (Digest? Layer, long Size) Ingest(Action<Stream> write, CancellationToken cancellation)
     {
         using var ingest = store.Blobs.Begin(MaxLayerSize);
         using var writeBack = new WriteBack(commit.LayerFolder);
         using var stream = new IngestStream(ingest, cancellation) { Written = writeBack.Add };
         write(stream);
+        var size = commit.LayerFolder is null ? 0 : TreeSize.OfContent(commit.LayerFolder);
         writeBack.Finish();
-        return stream.IsEmptyArchive ? null : ingest.Commit(digest => Lease(digest));
+        return (stream.IsEmptyArchive ? null : ingest.Commit(digest => Lease(digest)), size);
     }
 
     /// <summary>Leases a blob before writing it, so that it cannot be pruned in between.</summary>

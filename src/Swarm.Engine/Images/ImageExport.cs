@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Images;
@@ -9,6 +10,7 @@ namespace Swarm.Engine.Images;
 public sealed class ImageExport(ImageStore store) : IDisposable
 {
     private readonly List<Digest> _leased = [];
+    private readonly ConcurrentQueue<IDisposable> _pins = [];
 
     /// <summary>Returns the manifest of a local image, with its platform.</summary>
     /// <param name="annotations">Added to the manifest.</param>
@@ -131,6 +133,11 @@ public sealed class ImageExport(ImageStore store) : IDisposable
 
     public void Dispose()
     {
+        while (_pins.TryDequeue(out var pin))
+        {
+            pin.Dispose();
+        }
+
         store.Blobs.Release(_leased);
         if (_leased.Count > 0)
         {
@@ -139,6 +146,8 @@ public sealed class ImageExport(ImageStore store) : IDisposable
 
         _leased.Clear();
     }
+
+    internal void Pin(Digest image) => _pins.Enqueue(store.Pin(image.ToString()));
 
     internal void Lease(Digest blob) => Lease([blob]);
 

@@ -38,6 +38,12 @@ public sealed record ImageHistory(
                 break;
             }
 
+            // A dated copy and its parent end at the same entry.
+            if (steps[at].Id != Missing)
+            {
+                continue;
+            }
+
             steps[at] = steps[at] with
             {
                 Id = image.Id.ToString(),

@@ -83,7 +83,9 @@ public sealed class ImageSaver
                 archive.Add(ManifestTree.Describe(_store.Blobs, image.ManifestDigest), [.. names.Except(indexNames)]);
             }
 
-            archive.AddForDocker(image, names, image.Parent is { } parent && _images.ContainsKey(parent) ? parent : null);
+            // Docker refuses a parent whose history is not shorter, such as the original of a dated copy.
+            var parent = image.Parent is { } id ? _images.GetValueOrDefault(id).Image : null;
+            archive.AddForDocker(image, names, parent?.Document.History?.Count != image.Document.History?.Count ? parent?.Id : null);
         }
 
         archive.WriteTo(output, cancellation);

@@ -218,7 +218,7 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Returns a writer for the layer of a container's changes, for <see cref="ImageCommit.Layer"/>.</summary>
     /// <param name="upper">The upper directory of the container's overlay.</param>
-    public Action<Stream> UpperArchive(string upper) => output => TreeArchiver.Write(upper, output, WhiteoutForm.Overlay, Layers.Ids);
+    public Action<Stream> UpperArchive(string upper) => output => TreeArchiver.WriteLayer(upper, output, Layers.Ids);
 
     /// <summary>Loads the images of a `docker save` archive or an OCI layout, compressed or not.</summary>
     /// <returns>The loaded references or ids, as printed by Docker.</returns>

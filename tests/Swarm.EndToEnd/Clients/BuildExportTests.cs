@@ -90,6 +90,52 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
         Assert.Equal("content\ncontent", own.Output);
     }
 
+    /// <summary>The folder "large" has a file that a transfer would report.</summary>
+    [DockerPluginFact]
+    public async Task Clients_send_only_the_used_paths_and_the_targets_of_their_links()
+    {
+        Write(".dockerignore", "*.log\nconf/private.txt\n");
+        Write("Dockerfile", "FROM scratch\nCOPY conf/*.txt link/file /\nCOPY --from=named used /\n");
+        await RunAsync(
+            builder.Daemon,
+            "mkdir conf large real && head -c 5000000 /dev/zero >large/file && echo 1 >conf/a.txt && echo 2 >large/target "
+                + "&& echo 3 >real/file && echo 4 >large/used && touch conf/private.txt && ln -s ../large/target conf/b.txt && ln -s real link"
+        );
+        await BuildAsync("$0");
+        InstallBuildx();
+        await BuildAsync("docker buildx");
+
+        async Task BuildAsync(string client)
+        {
+            var built = await RunAsync(builder.Daemon, $"{client} build --build-context named=large -o - . | tar xO");
+            Assert.Equal("1\n2\n3\n4", built.Output);
+            Assert.Contains("transferring context: ", built.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("MB", built.Error, StringComparison.Ordinal);
+        }
+    }
+
+    [DockerPluginFact]
+    public async Task Source_date_makes_builds_of_both_clients_reproducible()
+    {
+        Write("Dockerfile", "FROM box AS made\nWORKDIR /out\nRUN --network=none echo x >file\nFROM scratch\nCOPY --from=made /out /out\n");
+        const string image = "build -q --no-cache --target made -o type=image,name=dated,rewrite-timestamp=true .",
+            date = "export SOURCE_DATE_EPOCH=1000000000 TZ=UTC";
+        var own = await RunAsync(builder.Daemon, $"{date} && $0 {image}");
+        InstallBuildx();
+        var other = await RunAsync(builder.Daemon, $"{date} && docker buildx {image}");
+        Assert.Equal(own.Output, other.Output);
+        Assert.Equal(
+            $"{own.Output} 2001-09-09T01:46:40Z",
+            await builder.Daemon.DockerOkAsync("inspect", "-f", "{{.Id}} {{.Created}}", "dated")
+        );
+
+        var files = await RunAsync(
+            builder.Daemon,
+            $"{date} && docker buildx build -o files -o type=tar,dest=a.tar . && tar xf a.tar && stat -c %Y files/out/file out/file out"
+        );
+        Assert.Equal("1000000000\n1000000000\n1000000000", files.Output);
+    }
+
     private void InstallBuildx()
     {
         var plugins = Directory.CreateDirectory(Path.Combine(_folder, "config", "cli-plugins")).FullName;

@@ -24,6 +24,7 @@ public sealed class BuildCacheTests
         var mode = await fixture.File("f", "two", mode: 0b111_101_101).BuildAsync(dockerfile);
         Assert.NotEqual(other.Id, mode.Id);
         fixture.Reset();
+        fixture.Images.Time.Advance(TimeSpan.FromSeconds(1));
         Assert.NotEqual(
             mode.Id,
             (await fixture.File("f", "two", mode: 0b111_101_101).BuildAsync(dockerfile, new BuildOptions { NoCache = true })).Id

@@ -16,7 +16,7 @@ namespace Swarm.Engine.Build.Copying;
 /// <param name="owner">Owner of all copied files; <c>null</c> for root, except that archives and other images keep their owners.</param>
 /// <param name="mode">See <see cref="ModeChange"/>; <c>null</c> to keep the mode of the source.</param>
 /// <param name="ids">Maps the image's users to host ids.</param>
-internal sealed class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Func<int, bool, int>? mode, IdMap ids) : IDisposable
+internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? owner, Func<int, bool, int>? mode, IdMap ids) : IDisposable
 {
     private const int FolderMode = 0b111_101_101,
         SetGroup = 0b010_000_000_000;
