@@ -12,6 +12,16 @@ internal static class ParallelGzip
     /// <summary>Size of a part in bytes. A change gives every larger layer another digest.</summary>
     public const int PartSize = 1 << 20;
 
+    /// <summary>The sample of a part: this many evenly spread pieces of this many bytes.</summary>
+    private const int Pieces = 16,
+        PieceSize = 2048;
+
+    /// <summary>By this factor, the sample may grow without the search for repetitions.</summary>
+    private const double MaxGrowth = 1.03;
+
+    private static readonly ZLibCompressionOptions Searching = new() { CompressionLevel = 6 },
+        RunsOnly = new() { CompressionLevel = 6, CompressionStrategy = ZLibCompressionStrategy.RunLengthEncoding };
+
     /// <summary>Number of parts in memory. The others are compressed while one is read or written.</summary>
     private static readonly int MaxParts = Math.Min(Environment.ProcessorCount, 8) + 2;
 
@@ -53,12 +63,30 @@ internal static class ParallelGzip
     /// <param name="part">Returned to the pool.</param>
     private static MemoryStream Compress(byte[] part, int length, MemoryStream member)
     {
-        using (var gzip = new GZipStream(member, CompressionLevel.Optimal, leaveOpen: true))
+        using (var gzip = new GZipStream(member, OptionsFor(part.AsSpan(0, length)), leaveOpen: true))
         {
             gzip.Write(part, 0, length);
         }
 
         ArrayPool<byte>.Shared.Return(part);
         return member;
+    }
+
+    /// <summary>The search for repetitions takes most of the time, and finds nothing in files that are compressed already.</summary>
+    private static ZLibCompressionOptions OptionsFor(ReadOnlySpan<byte> part) =>
+        part.Length == PartSize && SampleSize(part, RunsOnly) <= SampleSize(part, Searching) * MaxGrowth ? RunsOnly : Searching;
+
+    private static long SampleSize(ReadOnlySpan<byte> part, ZLibCompressionOptions options)
+    {
+        using var sample = new MemoryStream();
+        using (var deflate = new DeflateStream(sample, options, leaveOpen: true))
+        {
+            for (var at = 0; at < PartSize; at += PartSize / Pieces)
+            {
+                deflate.Write(part.Slice(at, PieceSize));
+            }
+        }
+
+        return sample.Length;
     }
 }
