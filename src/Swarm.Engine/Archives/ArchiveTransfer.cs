@@ -9,7 +9,10 @@ internal static class ArchiveTransfer
     private const int ChunkSize = 64 * 1024,
         Ahead = 32 * ChunkSize;
 
+    /// <summary>Both ends block, so they wake each other directly. A detour through the thread pool would leave a core idle.</summary>
     private static readonly PipeOptions Options = new(
+        readerScheduler: PipeScheduler.Inline,
+        writerScheduler: PipeScheduler.Inline,
         pauseWriterThreshold: Ahead,
         resumeWriterThreshold: Ahead / 2,
         minimumSegmentSize: ChunkSize,
@@ -22,7 +25,7 @@ internal static class ArchiveTransfer
     {
         var pipe = new Pipe(Options);
         using var cancelled = cancellation.UnsafeRegister(static state => ((PipeReader)state!).CancelPendingRead(), pipe.Reader);
-        var writing = Task.Run(
+        var writing = Task.Factory.StartNew(
             () =>
             {
                 try
@@ -37,7 +40,9 @@ internal static class ArchiveTransfer
                     pipe.Writer.Complete(e);
                 }
             },
-            CancellationToken.None
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
         );
         try
         {

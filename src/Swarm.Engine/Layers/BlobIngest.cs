@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
@@ -7,23 +8,24 @@ using Swarm.Registry;
 namespace Swarm.Engine.Layers;
 
 /// <summary>
-/// A blob being written to a <see cref="BlobStore"/>. Another thread hashes a full buffer while the next one is filled.
+/// A blob being written to a <see cref="BlobStore"/>. A thread of its own hashes the full buffers while the next one is filled.
 /// Not thread-safe.
 /// </summary>
 public sealed class BlobIngest : IDisposable
 {
-    private const int BufferSize = 512 * 1024;
+    private const int BufferSize = 512 * 1024,
+        MaxFullBuffers = 4;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly SafeFileHandle _file;
     private readonly string _path;
     private readonly string _folder;
     private readonly long _limit;
+    private readonly BlockingCollection<byte[]> _full = new(MaxFullBuffers);
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferSize);
 
-    /// <summary>The previous buffer, which <see cref="_hashing"/> reads.</summary>
-    private byte[]? _full;
-    private Task _hashing = Task.CompletedTask;
+    /// <summary><c>null</c> until a buffer is full.</summary>
+    private Task? _hashing;
     private int _buffered;
     private long _written;
     private bool _committed;
@@ -78,7 +80,7 @@ public sealed class BlobIngest : IDisposable
     /// </param>
     public Digest Commit(Action<Digest> before)
     {
-        _hashing.Wait();
+        EndHashing();
         _hash.AppendData(_buffer, 0, _buffered);
         var digest = Digest.FromHash(_hash.GetHashAndReset());
         before(digest);
@@ -92,15 +94,11 @@ public sealed class BlobIngest : IDisposable
     /// <summary>Deletes an uncommitted blob. Writes nothing, so it also works on a full disk.</summary>
     public void Dispose()
     {
-        _hashing.Wait();
+        EndHashing();
+        _full.Dispose();
         _file.Dispose();
         _hash.Dispose();
         ArrayPool<byte>.Shared.Return(_buffer);
-        if (_full is not null)
-        {
-            ArrayPool<byte>.Shared.Return(_full);
-        }
-
         if (!_committed)
         {
             File.Delete(_path);
@@ -109,11 +107,25 @@ public sealed class BlobIngest : IDisposable
 
     private void HandOver()
     {
-        var full = _buffer;
-        RandomAccess.Write(_file, full.AsSpan(0, BufferSize), _written);
+        RandomAccess.Write(_file, _buffer.AsSpan(0, BufferSize), _written);
         _written += BufferSize;
-        _hashing.Wait();
-        _hashing = Task.Run(() => _hash.AppendData(full, 0, BufferSize));
-        (_buffer, _full, _buffered) = (_full ?? ArrayPool<byte>.Shared.Rent(BufferSize), full, 0);
+        _hashing ??= Task.Factory.StartNew(HashFullBuffers, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _full.Add(_buffer);
+        (_buffer, _buffered) = (ArrayPool<byte>.Shared.Rent(BufferSize), 0);
+    }
+
+    private void HashFullBuffers()
+    {
+        foreach (var buffer in _full.GetConsumingEnumerable())
+        {
+            _hash.AppendData(buffer, 0, BufferSize);
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private void EndHashing()
+    {
+        _full.CompleteAdding();
+        _hashing?.Wait();
     }
 }
