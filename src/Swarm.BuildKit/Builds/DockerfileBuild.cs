@@ -116,6 +116,11 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
     )
     {
         var (started, request) = (time.GetUtcNow(), await job.Request);
+        if (request.SourcePolicy is { Rules.Count: > 0 })
+        {
+            throw EngineException.NotImplemented("source policies are not supported: replace images with named contexts");
+        }
+
         var session = request.Session;
         var client = await sessions.GetAsync(session, cancellation);
         var steps = new SessionBuild(job.Progress, client) { FileName = options.FileName };

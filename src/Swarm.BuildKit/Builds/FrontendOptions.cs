@@ -37,6 +37,10 @@ internal sealed class FrontendOptions(IReadOnlyDictionary<string, string> values
     public BuildOptions Read(ClientSession client, IBuildSession session)
     {
         var platforms = Platforms();
+        if (Find("contextsubdir") is { Length: > 0 } && Find("context") is { Length: > 0 })
+        {
+            throw EngineException.NotImplemented("contextsubdir is not supported: for a git repository, use URL#REF:DIRECTORY");
+        }
 
         // The names of stages, or an empty value for all stages.
         var uncached = Find("no-cache");

@@ -184,12 +184,7 @@ internal sealed class BuildRun : IDisposable
     /// <param name="isWhole">The caller may need files that no instruction of the Dockerfile names.</param>
     public Task<BuildContext> FolderAsync(NamedContext context, bool isWhole)
     {
-        var paths =
-            isWhole || context.Local?.Select is null
-                ? null
-                : UsedPaths.Of(_wanted.SelectMany(stage => _stages.List[stage].Instructions), File.Escape, from =>
-                    ReferenceEquals(context, from.Length > 0 ? FindContext(from) : Options.ContextFiles)
-                );
+        var paths = isWhole || context.Local?.Select is null ? null : PathsOf(context);
         var key = (context, string.Join('\n', paths ?? []));
         lock (_gate)
         {
@@ -276,6 +271,17 @@ internal sealed class BuildRun : IDisposable
             Steps.Dispose();
             _stop.Dispose();
         }
+    }
+
+    /// <inheritdoc cref="UsedPaths.Of"/>
+    private IReadOnlyList<string>? PathsOf(NamedContext context)
+    {
+        var stages = _wanted.Select(stage => _stages.List[stage]).ToList();
+        return stages.Exists(stage => IsContext(Expansion.Word(stage.Base, Globals.GetValueOrDefault, File.Escape)))
+            ? null
+            : UsedPaths.Of(stages.SelectMany(stage => stage.Instructions), File.Escape, IsContext);
+
+        bool IsContext(string name) => ReferenceEquals(context, name.Length > 0 ? FindContext(name) : Options.ContextFiles);
     }
 
     private async Task<StageResult> RunStageAsync(Stage stage, CancellationToken cancellation)

@@ -136,6 +136,17 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
         Assert.Equal("1000000000\n1000000000\n1000000000", files.Output);
     }
 
+    /// <summary>A build that ignored the policy would use the image that it denies.</summary>
+    [DockerPluginFact]
+    public async Task Build_with_a_source_policy_is_refused()
+    {
+        InstallBuildx();
+        Write("Dockerfile", "FROM box\n");
+        Write("policy.json", """{ "rules": [{ "action": "DENY", "selector": { "identifier": "docker-image://*" } }] }""");
+        var refused = await RunAsync(builder.Daemon, "! EXPERIMENTAL_BUILDKIT_SOURCE_POLICY=policy.json docker buildx build .");
+        Assert.Contains("source policies are not supported", refused.Error, StringComparison.Ordinal);
+    }
+
     private void InstallBuildx()
     {
         var plugins = Directory.CreateDirectory(Path.Combine(_folder, "config", "cli-plugins")).FullName;
