@@ -14,8 +14,9 @@ internal sealed class FileSelection
 
     private readonly IgnoreList _ignored;
 
-    /// <summary><c>null</c> for all files.</summary>
-    private readonly List<string>? _only;
+    /// <summary>The paths to send with all that is below them, and the folders that lead there. The empty path is the root.</summary>
+    private readonly HashSet<string> _only,
+        _above;
 
     /// <summary>Patterns that re-include ignored files, up to their first wildcard.</summary>
     private readonly List<string> _exceptions;
@@ -27,7 +28,8 @@ internal sealed class FileSelection
     public FileSelection(string root, IReadOnlyList<string> only, IgnoreList ignored)
     {
         _ignored = ignored;
-        _only = only.Count > 0 ? [.. only.SelectMany(path => Expand(root, path)).SelectMany(path => Follow(root, path))] : null;
+        _only = only.Count > 0 ? [.. only.SelectMany(path => Expand(root, path)).SelectMany(path => Follow(root, path))] : [""];
+        _above = [.. _only.SelectMany(WithFolders)];
         _exceptions = [.. ignored.Lines.Where(line => line[0] == '!').Select(line => Literal(line[1..]))];
     }
 
@@ -38,8 +40,17 @@ internal sealed class FileSelection
     }
 
     private bool Skips(BuildFile file) =>
-        (_only is not null && !_only.Exists(path => IsRelated(path, file.Path)))
+        !(_only.Contains("") || _above.Contains(file.Path) || WithFolders(file.Path).Any(_only.Contains))
         || (_ignored.Excludes(file.Path) && !(file.IsFolder && _exceptions.Exists(path => IsRelated(path, file.Path))));
+
+    /// <summary>Returns a path and the folders above it, except the root.</summary>
+    private static IEnumerable<string> WithFolders(string path)
+    {
+        for (var end = path.Length; end > 0; end = path.LastIndexOf('/', end - 1))
+        {
+            yield return path[..end];
+        }
+    }
 
     /// <summary>Returns whether one path contains the other or is the same.</summary>
     private static bool IsRelated(string path, string other) => Contains(path, other) || Contains(other, path);

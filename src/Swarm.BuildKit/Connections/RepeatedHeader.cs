@@ -39,12 +39,19 @@ internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
     private static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
     /// <summary>Adds a header, unless there are no values or the headers would exceed one frame.</summary>
-    public static void TryAdd(Metadata headers, string name, IEnumerable<string> values)
+    public static void TryAdd(Metadata headers, string name, IReadOnlyList<string> values)
     {
-        var joined = string.Join((char)Separator, values.Select(Uri.EscapeDataString));
-        if (joined.Length > 0 && headers.Sum(other => SizeOf(other.Value)) + SizeOf(joined) <= MaxFrameSize - OtherFields)
+        // Old clients do not decode, so values are encoded only if they must be.
+        var isPlain = values.All(value => value.All(c => c is >= '!' and <= '~' and not (char)Separator));
+        var joined = string.Join((char)Separator, isPlain ? values : values.Select(Uri.EscapeDataString));
+        if (joined.Length == 0 || headers.Sum(other => SizeOf(other.Value)) + SizeOf(joined) > MaxFrameSize - OtherFields)
         {
-            headers.Add(name, joined);
+            return;
+        }
+
+        headers.Add(name, joined);
+        if (!isPlain)
+        {
             headers.Add(name + Encoded, "1");
         }
 

@@ -26,7 +26,7 @@ internal sealed class ImagePush(
     private const int MinReportBytes = 256 * 1024;
     private const int ReportsPerLayer = 100;
 
-    /// <summary>Size in bytes from which a new layer is sent while it is compressed. For a smaller one, the registry is asked first.</summary>
+    /// <summary>Size in bytes from which a new layer is sent while it is compressed.</summary>
     internal const int MinStreamedSize = 8 << 20;
 
     private readonly Lock _reporting = new();

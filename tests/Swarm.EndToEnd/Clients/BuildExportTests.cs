@@ -99,7 +99,8 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
         await RunAsync(
             builder.Daemon,
             "mkdir conf large real && head -c 5000000 /dev/zero >large/file && echo 1 >conf/a.txt && echo 2 >large/target "
-                + "&& echo 3 >real/file && echo 4 >large/used && touch conf/private.txt && ln -s ../large/target conf/b.txt && ln -s real link"
+                + "&& echo 3 >real/file && echo 4 >large/used && touch conf/private.txt "
+                + "&& ln -s ../large/target conf/b.txt && ln -s real link"
         );
         await BuildAsync("$0");
         InstallBuildx();

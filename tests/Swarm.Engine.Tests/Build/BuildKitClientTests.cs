@@ -65,6 +65,17 @@ public sealed class BuildKitClientTests
         Assert.Null(images.Find("old:2"));
     }
 
+    /// <summary>Old clients, such as docker 20.10, would take an encoded value for a path.</summary>
+    [Theory]
+    [InlineData("src/*.go", "a,src/*.go", null)]
+    [InlineData("b,ü", "a,b%2C%C3%BC", "1")]
+    public void Paths_are_encoded_only_if_they_must_be(string path, string sent, string? isEncoded)
+    {
+        var headers = new Metadata();
+        RepeatedHeader.TryAdd(headers, RepeatedHeader.Followed, ["a", path]);
+        Assert.Equal((sent, isEncoded), (headers.GetValue("followpaths"), headers.GetValue("followpaths-encoded")));
+    }
+
     /// <summary>Go's os.FileMode has these bits in other places than the kernel.</summary>
     [Theory]
     [InlineData(0b100_111_101_101, false, (1u << 23) | 0b111_101_101)]
