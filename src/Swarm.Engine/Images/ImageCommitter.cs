@@ -9,7 +9,8 @@ namespace Swarm.Engine.Images;
 /// <summary>Creates an image from an <see cref="ImageCommit"/>. The index refers to it only after all content is durable.</summary>
 internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeProvider time)
 {
-    private const long MaxLayerSize = 256L << 30;
+    /// <summary>Maximum size in bytes of a layer that this node writes.</summary>
+    public const long MaxLayerSize = 256L << 30;
 
     private readonly List<Digest> _blobs = [];
 

@@ -13,8 +13,6 @@ namespace Swarm.Engine.Images;
 /// <param name="rewritesLayers">Also gives the time to each newer file of the built layers.</param>
 public sealed class ImageDating(ImageStore store, ImageExport content, DateTimeOffset time, bool rewritesLayers)
 {
-    private const long MaxLayerSize = 256L << 30;
-
     /// <summary>Returns the id of the copy.</summary>
     /// <param name="baseId"><c>null</c> for an image that was built from scratch.</param>
     /// <exception cref="EngineException">404: one of the images does not exist.</exception>
@@ -61,7 +59,7 @@ public sealed class ImageDating(ImageStore store, ImageExport content, DateTimeO
     {
         var latest = time.ToUnixTimeSeconds();
         using var plain = Decompression.Open(store.Blobs.OpenRead(blob));
-        using var ingest = store.Blobs.Begin(MaxLayerSize);
+        using var ingest = store.Blobs.Begin(ImageCommitter.MaxLayerSize);
         using var output = new IngestStream(ingest, cancellation);
         var writer = new TarWriter(output)
         {

@@ -7,7 +7,6 @@ namespace Swarm.Engine.Images;
 /// <summary>Compresses layers that leave this node. The same layer always gives the same bytes.</summary>
 internal static class LayerCompression
 {
-    private const long MaxLayerSize = 256L << 30;
     private const int MaxCompressedLayers = 10_000;
 
     /// <summary>Returns the compressed layer: gzip or zstd.</summary>
@@ -71,7 +70,7 @@ internal static class LayerCompression
 
     private static async Task<Digest> WriteAsync(ImageStore store, Digest diffId, Action<Digest> lease, CancellationToken cancellation)
     {
-        using var ingest = store.Blobs.Begin(MaxLayerSize);
+        using var ingest = store.Blobs.Begin(ImageCommitter.MaxLayerSize);
         using (var target = new IngestStream(ingest, cancellation))
         using (var plain = store.Blobs.OpenRead(diffId))
         {
