@@ -2,24 +2,22 @@ namespace Swarm.EndToEnd.Released;
 
 /// <summary>
 /// Opens data that earlier versions stored. COMMIT.tar.xz is a data root, as the daemon of that commit left it at a
-/// power failure. COMMIT.txt describes its content: docker commands, each after "$ ", with their output. Each new
-/// format adds such a pair.
+/// power failure. COMMIT.txt describes its content: commands, each after "$ ", with their output. They run in
+/// the daemon's network. Each release adds such a pair.
 /// </summary>
 public sealed class ReleasedDataTests : IAsyncLifetime
 {
     private static readonly string Samples = Path.Combine(AppContext.BaseDirectory, "Released");
     private DaemonEnvironment _environment = null!;
 
-    public static TheoryData<string> Commits =>
-        [.. Directory.EnumerateFiles(Samples, "*.txt").Select(file => Path.GetFileNameWithoutExtension(file))];
-
     public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
     public async Task DisposeAsync() => await _environment.DisposeAsync();
 
     [Theory]
-    [MemberData(nameof(Commits))]
-    public async Task Data_root_of_a_released_version_opens_completely(string commit)
+    [InlineData("25764fb", 4, "0/0 (2/2 completed)", "1/1", "3/3")]
+    [InlineData("6a584857", 3, "0/0 (1/1 completed)", "1/1", "2/2")]
+    public async Task Data_root_of_a_released_version_opens_completely(string commit, int tasks, params string[] replicas)
     {
         // Restores the address and hostname that the node had.
         const string setUp =
@@ -39,16 +37,13 @@ public sealed class ReleasedDataTests : IAsyncLifetime
         try
         {
             // Until the agent has reported, the store still lists the tasks from before the power failure as running.
-            await daemon.UntilAsync("the containers of all four tasks run", async () =>
-                (await daemon.DockerAsync("ps", "--quiet", "--filter", "label=com.docker.swarm.task.id")).Output.Split('\n').Length == 4
+            await daemon.UntilAsync("the containers of all tasks run", async () =>
+                (await daemon.DockerAsync("ps", "--quiet", "--filter", "label=com.docker.swarm.task.id")).Output.Split('\n').Length == tasks
                     ? "yes"
                     : null
             );
             await daemon.UntilAsync("the services are running", async () =>
-                (await daemon.DockerAsync("service", "ls", "--format", "{{.Replicas}}"))
-                    .Output.Split('\n')
-                    .Order()
-                    .SequenceEqual(["0/0 (2/2 completed)", "1/1", "3/3"])
+                (await daemon.DockerAsync("service", "ls", "--format", "{{.Replicas}}")).Output.Split('\n').Order().SequenceEqual(replicas)
                     ? "yes"
                     : null
             );
@@ -57,7 +52,9 @@ public sealed class ReleasedDataTests : IAsyncLifetime
             foreach (var line in expected.Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal)))
             {
                 output.Add(line);
-                output.Add((await Shell.RunAsync("sh", ["-c", line[2..]], ("DOCKER_HOST", daemon.Host))).Output);
+                var script =
+                    $"export DOCKER_HOST={daemon.Host}; cd {_environment.Folder}; swarm() {{ {LabFixture.Binary} \"$@\"; }}; {line[2..]}";
+                output.Add((await _environment.InsideAsync("sh", "-c", script)).Output);
             }
 
             Assert.Equal(expected.TrimEnd('\n'), string.Join('\n', output));
