@@ -80,11 +80,11 @@ internal sealed class ClusterNetworks(
         await RemoveAsync(perNode.FindStrays());
         if (tables.Ingress is null)
         {
-            await ingress.RemoveAsync();
+            ingress.Remove();
         }
         else
         {
-            await ingress.UpdateAsync();
+            ingress.Update();
         }
 
         if (tables.All.IsEmpty)
@@ -94,19 +94,19 @@ internal sealed class ClusterNetworks(
     }
 
     /// <summary>Restores links and rules that another program removed.</summary>
-    public async Task RepairAsync()
+    public void Repair()
     {
         var wasIngressBroken = overlays.Repair();
-        if (await ingress.RepairAsync() || wasIngressBroken)
+        if (ingress.Repair() || wasIngressBroken)
         {
-            await ingress.UpdateAsync();
+            ingress.Update();
         }
     }
 
     /// <summary>Removes all overlay networks of this node, after its containers.</summary>
-    public async Task TeardownAsync()
+    public void Teardown()
     {
-        await ingress.RemoveAsync();
+        ingress.Remove();
         overlays.Leave();
         tables.Delete();
     }
@@ -126,7 +126,7 @@ internal sealed class ClusterNetworks(
         names.SetTables(now.Values);
         await RemoveAsync(before.Keys.Where(id => !now.ContainsKey(id)));
         services.Update(before, now);
-        if (await ingress.UpdateAsync() is { } fault)
+        if (ingress.Update() is { } fault)
         {
             faults.Add(fault);
         }
@@ -144,7 +144,7 @@ internal sealed class ClusterNetworks(
             await containers.DisconnectAllAsync(id);
             if (!await perNode.TryRemoveAsync(id))
             {
-                await ingress.LeaveAsync(id);
+                ingress.Leave(id);
                 overlays.Remove(id);
             }
         }

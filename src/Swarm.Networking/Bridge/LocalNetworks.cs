@@ -43,7 +43,7 @@ internal sealed partial class LocalNetworks(
             }
 
             await firewall.ReloadAsync(CancellationToken.None);
-            await ingress.UpdateAsync(); // other nodes have no route to the new subnet: its clients are masqueraded
+            ingress.Update(); // other nodes have no route to the new subnet: its clients are masqueraded
             return record;
         }
         catch (Exception error)

@@ -150,7 +150,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         {
             RepairBridges();
             await _firewall.RepairAsync();
-            await Cluster.RepairAsync();
+            Cluster.Repair();
         }
         catch (Exception error) when (error is NetworkFault or IOException)
         {
@@ -167,7 +167,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
             Containers.Delete(sandbox);
         }
 
-        await Cluster.TeardownAsync();
+        Cluster.Teardown();
         Local.DeleteLinks();
         Default.Forget();
         Sandboxes.DeleteFolders();

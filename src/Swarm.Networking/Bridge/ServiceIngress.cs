@@ -21,7 +21,7 @@ internal sealed partial class ServiceIngress(
     /// Publishes the service ports listed in the ingress network's table. The network's links must exist.
     /// </summary>
     /// <returns>The fault that prevented it, or `null`.</returns>
-    public async Task<NetworkFault?> UpdateAsync()
+    public NetworkFault? Update()
     {
         if (!options.ManagesFirewall || tables.Ingress is not { } table || overlays.Find(table.Network.Id) is null)
         {
@@ -32,7 +32,7 @@ internal sealed partial class ServiceIngress(
         var localSubnets = networks.Bridges.SelectMany(network => network.Record.Pools).Select(pool => pool.Subnet).ToList();
         try
         {
-            await ingress.ApplyAsync(tables.NodeId, table, localSubnets);
+            ingress.Apply(tables.NodeId, table, localSubnets);
             return null;
         }
         catch (IOException error)
@@ -43,22 +43,22 @@ internal sealed partial class ServiceIngress(
     }
 
     /// <summary>Restores what another program removed.</summary>
-    /// <returns>True if the veth is missing. <see cref="UpdateAsync"/> creates it again.</returns>
-    public Task<bool> RepairAsync() => ingress.RepairAsync();
+    /// <returns>True if the veth is missing. <see cref="Update"/> creates it again.</returns>
+    public bool Repair() => ingress.Repair();
 
     /// <summary>Withdraws all ports if the network is the ingress network.</summary>
-    public async Task LeaveAsync(string networkId)
+    public void Leave(string networkId)
     {
         if (_networkId == networkId)
         {
-            await RemoveAsync();
+            Remove();
         }
     }
 
     /// <summary>Withdraws all ports, also those of an earlier run.</summary>
-    public async Task RemoveAsync()
+    public void Remove()
     {
-        await ingress.RemoveAsync();
+        ingress.Remove();
         _networkId = null;
     }
 }

@@ -49,14 +49,19 @@ public sealed class FlowSocket : IDisposable
         }
     }
 
-    /// <returns>False if the kernel, before 6.11, cannot filter deletions.</returns>
+    /// <returns>False if the kernel cannot filter this deletion, as none before 6.12 can.</returns>
     private bool TryDeleteAnsweredBy(IPAddress address)
     {
-        var ipv6 = address.AddressFamily == AddressFamily.InterNetworkV6;
-        var request = Request(DeleteFlow, FlagAck, ipv6 ? FamilyInet6 : FamilyInet)
+        if (address.AddressFamily == AddressFamily.InterNetworkV6)
+        {
+            // Many kernels invert the comparison of IPv6 addresses (ctnetlink_filter_match_tuple), and would delete all other flows.
+            return false;
+        }
+
+        var request = Request(DeleteFlow, FlagAck, FamilyInet)
             .Nest(FlowReply | NestedBit)
             .Nest(TupleAddresses | NestedBit)
-            .Add(ipv6 ? TupleSource6 : TupleSource, address.GetAddressBytes())
+            .Add(TupleSource, address.GetAddressBytes())
             .End()
             .End()
             .Nest(FlowFilter | NestedBit)

@@ -165,6 +165,29 @@ internal static class RouteConstants
         PriorityFilter = 0,
         LinkHeader = 0;
 
+    // nf_tables.h: other parts of the rules of published service ports
+    public const ushort FibDestination = 1,
+        FibResult = 2,
+        FibFlags = 3,
+        OptionType = 2,
+        OptionOffset = 3,
+        OptionLength = 4,
+        OptionKind = 6,
+        OptionSource = 7; // NFTA_FIB_, NFTA_EXTHDR_
+    public const int FibAddressType = 3,
+        FibOfDestination = 2,
+        RouteTypeLocal = 2,
+        OptionOfTcp = 1,
+        VerdictDrop = 0;
+    public const int MetaOutputName = 7,
+        TrackOwnDirection = 1,
+        TrackStatus = 2,
+        TrackStatusTranslated = 0x20; // NFT_CT_DIRECTION, NFT_CT_STATUS, IPS_DST_NAT
+    public const int HookLocalIn = 1,
+        HookForward = 2,
+        HookPostRouting = 4,
+        PriorityNatSource = 100;
+
     // rtnetlink(7), linux/rtnetlink.h
     public const ushort NewLink = 16,
         DeleteLink = 17,

@@ -18,6 +18,9 @@ internal sealed class RuleBatch(byte family, string table)
 
     public bool IsEmpty => _messages.Count == 0;
 
+    /// <summary>Number of rules that the batch adds.</summary>
+    public int Rules { get; private set; }
+
     /// <summary>Replaces the table by an empty one.</summary>
     public RuleBatch Recreate()
     {
@@ -72,6 +75,7 @@ internal sealed class RuleBatch(byte family, string table)
         var rule = Message(NewRule, FlagCreate | FlagAppend).Add(RuleTable, table).Add(RuleChain, chain).Nest(RuleParts | NestedBit);
         fill(new RuleExpressions(rule));
         _messages.Add(rule.End());
+        Rules++;
         return this;
     }
 

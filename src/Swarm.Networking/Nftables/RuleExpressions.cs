@@ -24,12 +24,20 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     public RuleExpressions IsProtocol(byte protocol) => Meta(MetaProtocol).Is([protocol]);
 
     /// <summary>Matches packets that arrived through a link.</summary>
-    public RuleExpressions IsFromLink(string link)
-    {
-        var name = new byte[LinkNameBytes];
-        Encoding.ASCII.GetBytes(link, name);
-        return Meta(MetaInputName).Is(name);
-    }
+    public RuleExpressions IsFromLink(string link) => Meta(MetaInputName).Is(LinkName(link));
+
+    /// <summary>Matches packets that leave through a link.</summary>
+    public RuleExpressions IsToLink(string link) => Meta(MetaOutputName).Is(LinkName(link));
+
+    /// <summary>Matches packets whose destination is an address of this namespace.</summary>
+    public RuleExpressions IsToLocalAddress() =>
+        Add("fib", () =>
+                rule.AddBigEndian(FibDestination, First).AddBigEndian(FibResult, FibAddressType).AddBigEndian(FibFlags, FibOfDestination)
+            )
+            .Is(BitConverter.GetBytes(RouteTypeLocal));
+
+    /// <summary>Matches the first packet of a connection.</summary>
+    public RuleExpressions IsNew() => Track(TrackState).And(BitConverter.GetBytes(TrackStateNew)).Is(new byte[sizeof(int)], not: true);
 
     /// <summary>Loads metadata of the packet into a register.</summary>
     public RuleExpressions Meta(int key, int register = First) =>
@@ -58,7 +66,8 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
         );
 
     /// <summary>Masks the first register.</summary>
-    public RuleExpressions And(byte[] mask) =>
+    /// <param name="flipped">Bits to invert afterwards.</param>
+    public RuleExpressions And(byte[] mask, byte[]? flipped = null) =>
         Add("bitwise", () =>
             rule.AddBigEndian(BitwiseSource, First)
                 .AddBigEndian(BitwiseDestination, First)
@@ -67,7 +76,7 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
                 .Add(DataValue, mask)
                 .End()
                 .Nest(BitwiseXor | NestedBit)
-                .Add(DataValue, new byte[mask.Length])
+                .Add(DataValue, flipped ?? new byte[mask.Length])
                 .End()
         );
 
@@ -75,16 +84,17 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     public RuleExpressions Immediate(byte[] value) =>
         Add("immediate", () => rule.AddBigEndian(ImmediateRegister, First).Nest(ImmediateData | NestedBit).Add(DataValue, value).End());
 
-    /// <summary>Matches if the first register is in the set.</summary>
-    public RuleExpressions IsIn(string set) => Add("lookup", () => rule.Add(LookupSet, set).AddBigEndian(LookupSource, First));
+    /// <summary>Matches if a register is in the set.</summary>
+    public RuleExpressions IsIn(string set, int register = First) =>
+        Add("lookup", () => rule.Add(LookupSet, set).AddBigEndian(LookupSource, register));
 
     /// <summary>Looks up a register in a map and loads the result into the first register.</summary>
     public RuleExpressions Map(string map, int register = First) =>
         Add("lookup", () => rule.Add(LookupSet, map).AddBigEndian(LookupSource, register).AddBigEndian(LookupDestination, First));
 
-    /// <summary>Continues at the chain that the map has for the first register.</summary>
-    public RuleExpressions GotoByMap(string map) =>
-        Add("lookup", () => rule.Add(LookupSet, map).AddBigEndian(LookupSource, First).AddBigEndian(LookupDestination, Verdict));
+    /// <summary>Continues at the chain that the map has for a register.</summary>
+    public RuleExpressions GotoByMap(string map, int register = First) =>
+        Add("lookup", () => rule.Add(LookupSet, map).AddBigEndian(LookupSource, register).AddBigEndian(LookupDestination, Verdict));
 
     /// <summary>Loads a random number below <paramref name="modulus"/>: four bytes in the machine's order.</summary>
     public RuleExpressions Random(int modulus, int register) =>
@@ -103,6 +113,42 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     /// <summary>Changes the destination port to the first register.</summary>
     public RuleExpressions TranslatePort(byte family) =>
         Add("nat", () => rule.AddBigEndian(NatType, NatDestination).AddBigEndian(NatFamily, family).AddBigEndian(NatPortRegister, First));
+
+    /// <summary>Changes the source to the address of the link through which the packet leaves.</summary>
+    public RuleExpressions Masquerade() => Add("masq", () => rule);
+
+    /// <summary>Lowers the maximum segment size that a TCP SYN announces (RFC 9293, 3.7.1), and matches only such packets.</summary>
+    public RuleExpressions LimitSegmentSize(int bytes)
+    {
+        const byte tcp = 6,
+            flagsOffset = 13,
+            syn = 2,
+            segmentSize = 2,
+            valueOffset = 2;
+        return IsProtocol(tcp)
+            .Load(TransportHeader, flagsOffset, 1)
+            .And([syn])
+            .Is([0], not: true)
+            .Immediate([(byte)(bytes >> 8), (byte)bytes])
+            .Add("exthdr", () =>
+                rule.AddBigEndian(OptionSource, First)
+                    .Add(OptionType, [segmentSize])
+                    .AddBigEndian(OptionOffset, valueOffset)
+                    .AddBigEndian(OptionLength, sizeof(ushort))
+                    .AddBigEndian(OptionKind, OptionOfTcp)
+            );
+    }
+
+    /// <summary>Discards the packet.</summary>
+    public RuleExpressions Drop() =>
+        Add("immediate", () =>
+            rule.AddBigEndian(ImmediateRegister, Verdict)
+                .Nest(ImmediateData | NestedBit)
+                .Nest(DataVerdict | NestedBit)
+                .AddBigEndian(VerdictCode, VerdictDrop)
+                .End()
+                .End()
+        );
 
     /// <summary>Rejects the packet with a TCP reset.</summary>
     public RuleExpressions Reset() => Add("reject", () => rule.AddBigEndian(RejectType, RejectReset));
@@ -123,6 +169,13 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     /// </summary>
     public RuleExpressions SetZoneOfOriginalDirection() =>
         Add("ct", () => rule.AddBigEndian(TrackKey, TrackZone).Add(TrackDirection, [0]).AddBigEndian(TrackSource, First));
+
+    private static byte[] LinkName(string link)
+    {
+        var name = new byte[LinkNameBytes];
+        Encoding.ASCII.GetBytes(link, name);
+        return name;
+    }
 
     private RuleExpressions Add(string name, Func<NetlinkRequest> data)
     {

@@ -23,6 +23,8 @@ internal readonly record struct SetShape(int KeyType, int KeyBytes, SetValue Val
         Address = 7,
         Address6 = 8,
         LinkAddress = 9,
+        Protocol = 12,
+        Port = 13,
         Mark = 19,
         VerdictType = unchecked((int)0xffffff00);
 

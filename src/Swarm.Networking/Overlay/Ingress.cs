@@ -46,12 +46,12 @@ internal sealed partial class Ingress(
     /// <param name="localSubnets">
     /// Subnets of this node's own networks. Other nodes have no route to them, so clients there are masqueraded.
     /// </param>
-    public async Task ApplyAsync(string nodeId, NetworkTable table, IReadOnlyList<IPNetwork> localSubnets)
+    public void Apply(string nodeId, NetworkTable table, IReadOnlyList<IPNetwork> localSubnets)
     {
         var own = IngressPorts.Own(nodeId, table);
         if (own.Count == 0)
         {
-            await RemoveAsync();
+            Remove();
             return;
         }
 
@@ -78,7 +78,7 @@ internal sealed partial class Ingress(
                 .SelectMany(endpoint => NeighboursOf(endpoint, index)),
         ]);
         route.Put([.. added.Select(address => RouteTo(address, index))], _applied is null ? MarkRules() : []);
-        await UpdateRulesAsync(new State(overlay, localSubnets, endpoints, ports));
+        UpdateRules(new State(overlay, localSubnets, endpoints, ports));
         var gone = known.Except(endpoints).ToList();
         route.Remove([.. gone.Select(address => RouteTo(address, index))], []);
         route.Remove([.. gone.Select(address => new LinkEntry(LinkEntryKind.Neighbour, index, MacAddresses.Of(address), address))]);
@@ -89,14 +89,14 @@ internal sealed partial class Ingress(
     /// Withdraws all ports, also those of an earlier run. The link is deleted last: while it exists, there may be
     /// something to remove. Another program may have deleted only the link, so the rules are checked, too.
     /// </summary>
-    public async Task RemoveAsync()
+    public void Remove()
     {
         if (_applied is null && route.FindLink(_link) is null && RuleCount.Of(host, _rules.Name) == 0)
         {
             return;
         }
 
-        await NftOneShot.ApplyAsync(host, _rules.Delete() + "\n", CancellationToken.None);
+        host.Run(() => _rules.Delete().Apply("withdraw published ports"));
         Release(_claimed.ToList());
         route.Remove([], MarkRules());
         DeleteLink();
@@ -104,8 +104,8 @@ internal sealed partial class Ingress(
     }
 
     /// <summary>Restores rules that another program removed.</summary>
-    /// <returns>True if the veth is missing. Only <see cref="ApplyAsync"/> creates it again.</returns>
-    public async Task<bool> RepairAsync()
+    /// <returns>True if the veth is missing. Only <see cref="Apply"/> creates it again.</returns>
+    public bool Repair()
     {
         if (_applied is null)
         {
@@ -115,7 +115,7 @@ internal sealed partial class Ingress(
         if (RuleCount.Of(host, _rules.Name) != _rules.Count)
         {
             LogRepairing(logger, _rules.Name);
-            await ReloadAsync(_applied);
+            Reload(_applied);
         }
 
         return route.FindLink(_link) is null;
@@ -215,13 +215,13 @@ internal sealed partial class Ingress(
         }
     }
 
-    private async Task UpdateRulesAsync(State now)
+    private void UpdateRules(State now)
     {
         var before = _applied;
         _applied = null; // until the change succeeds
         if (before is null || !before.LocalSubnets.SequenceEqual(now.LocalSubnets))
         {
-            await ReloadAsync(now);
+            Reload(now);
         }
         else if (_rules.Change(before.Ports, now.Ports) is { IsEmpty: false } change)
         {
@@ -232,7 +232,7 @@ internal sealed partial class Ingress(
             catch (NetlinkException error)
             {
                 LogReloading(logger, error.Message);
-                await ReloadAsync(now);
+                Reload(now);
             }
         }
 
@@ -249,15 +249,15 @@ internal sealed partial class Ingress(
         ]);
     }
 
-    private Task ReloadAsync(State now) =>
-        NftOneShot.ApplyAsync(host, _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets) + "\n", CancellationToken.None);
+    private void Reload(State now) =>
+        host.Run(() => _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets).Apply("write the rules of published ports"));
 
-    private List<MarkRule> MarkRules() =>
-        [
-            .. ((ReadOnlySpan<bool>)[false, true])
-                .ToArray()
-                .Select(ipv6 => new MarkRule(ipv6, RoutePriority, _rules.Mark, IngressRules.Mask, _rules.RoutingTable)),
-        ];
+    /// <summary>A kernel that was started with ipv6.disable=1 refuses rules of that family, and also their deletion.</summary>
+    private List<MarkRule> MarkRules()
+    {
+        var rule = new MarkRule(false, RoutePriority, _rules.Mark, IngressRules.Mask, _rules.RoutingTable);
+        return Socket.OSSupportsIPv6 ? [rule, rule with { IPv6 = true }] : [rule];
+    }
 
     private TableRoute RouteTo(IPAddress address, int index) =>
         new(_rules.RoutingTable, new IPNetwork(address, IpAddresses.Bits(address.AddressFamily)), null, index);

@@ -86,15 +86,7 @@ internal static class ReturnPath
             .Chain(Arrive, "filter", HookPreRouting, PriorityMangle)
             .Chain(Depart, "route", HookLocalOut, PriorityMangle)
             .Chain(Translate, "nat", HookPreRouting, PriorityNatDestination)
-            .Rule(Arrive, rule =>
-                rule.IsFromLink(link)
-                    .Track(TrackState)
-                    .And(BitConverter.GetBytes(TrackStateNew))
-                    .Is(new byte[sizeof(int)], not: true)
-                    .Load(LinkHeader, SourceOffset, MacBytes)
-                    .Map(Nodes)
-                    .SetTrackMark()
-            )
+            .Rule(Arrive, rule => rule.IsFromLink(link).IsNew().Load(LinkHeader, SourceOffset, MacBytes).Map(Nodes).SetTrackMark())
             .Rule(Arrive, rule => IsMarked(rule.IsFromLink(link)).Track(TrackMark).SetMark())
             .Rule(Depart, rule => IsMarked(rule).Track(TrackMark).SetMark());
         if (separates)

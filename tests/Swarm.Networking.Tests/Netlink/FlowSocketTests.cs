@@ -79,6 +79,30 @@ public sealed class FlowSocketTests : IAsyncLifetime, IDisposable
         Assert.Equal([First], OpenFlows());
     }
 
+    [Fact]
+    public async Task Only_flows_of_the_named_IPv6_address_are_deleted()
+    {
+        IPAddress[] addresses = [IPAddress.Parse("fd00::1"), IPAddress.Parse("fd00::2")];
+        await NftOneShot.ApplyAsync(
+            _ns,
+            "table ip6 t { chain c { type filter hook input priority 0; ct state new; }; }\n",
+            CancellationToken.None
+        );
+        using var route = RouteSocket.In(_ns);
+        using var sender = _ns.Run(() => new Socket(AddressFamily.InterNetworkV6, SocketType.Dgram, ProtocolType.Udp));
+        foreach (var address in addresses)
+        {
+            route.AddAddress("lo", address, 128);
+            await Waiting.UntilAsync("the flow is tracked", () => Send(address));
+        }
+
+        _flows.DeleteAnsweredBy(new HashSet<IPAddress> { addresses[0] });
+        Assert.Equal([addresses[1]], OpenFlows());
+
+        // The kernel adds the route to a new address a moment later.
+        bool Send(IPAddress to) => Record.Exception(() => sender.SendTo([1], new IPEndPoint(to, 9))) is null && OpenFlows().Contains(to);
+    }
+
     private List<IPAddress> OpenFlows()
     {
         var open = new List<IPAddress>();

@@ -64,6 +64,16 @@ public sealed class OverlayLifeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Nft_of_this_machine_can_list_the_rules_of_published_ports()
+    {
+        await WebAsync();
+        var rules = Cluster.Shell(_net.Hosts["h1"], "nft list table inet swarm_ingress_swarm0");
+        Assert.Contains($"tcp . {Port} : goto choose_1", rules, StringComparison.Ordinal);
+        Assert.Matches("(?s)maxseg size set \\d+.*ip saddr 127.0.0.0/8 masquerade.*numgen random mod 1 map @backends", rules);
+        Assert.DoesNotMatch("(?i)error|invalid|unknown", rules);
+    }
+
+    [Fact]
     public async Task Flushed_rules_in_a_container_are_restored_by_the_next_change()
     {
         var vip = await WebAsync();
