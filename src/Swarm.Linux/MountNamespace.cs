@@ -131,7 +131,7 @@ public static partial class MountNamespace
             if (
                 (flags & Bind) != 0
                 && (flags & remountable) != 0
-                && mount(null, target, null, Bind | Remount | (flags & remountable), 0) != 0
+                && mount(null, target, null, Bind | Remount | (flags & remountable) | MountFlags.Restrictions(target), 0) != 0
             )
             {
                 throw LinuxError.Last("mount " + target);
@@ -145,7 +145,8 @@ public static partial class MountNamespace
 
     /// <summary>Makes a mount read-only.</summary>
     /// <param name="top">The root of the mount, either a directory or a file.</param>
-    public static void MakeReadOnly(SafeFileHandle top) => Mount(null, PathOf(top), Bind | Remount | ReadOnly);
+    public static void MakeReadOnly(SafeFileHandle top) =>
+        Mount(null, PathOf(top), Bind | Remount | ReadOnly | MountFlags.Restrictions(PathOf(top)));
 
     /// <summary>
     /// Bind-mounts <paramref name="path"/> on itself with shared propagation, so that mounts below it appear in other

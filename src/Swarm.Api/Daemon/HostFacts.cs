@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Swarm.Linux;
 
 namespace Swarm.Api.Daemon;
 
@@ -23,7 +24,7 @@ public sealed record HostFacts
 
     public static HostFacts Read()
     {
-        var release = File.Exists("/etc/os-release") ? OsRelease(File.ReadLines("/etc/os-release")) : [];
+        var release = OsRelease(OptionalFile.Lines("/etc/os-release"));
         return new HostFacts
         {
             Hostname = File.ReadAllText("/proc/sys/kernel/hostname").Trim(),

@@ -50,5 +50,7 @@ public sealed record EngineOptions
     internal string RuntimeStatePath => Path.Combine(ExecRoot, "runtime");
     internal string SharedMemoryPath => Path.Combine(ExecRoot, "shm");
     internal string SubpathsPath => Path.Combine(ExecRoot, "subpaths");
-    internal string SeccompPath => Path.Combine(DataRoot, "seccomp");
+
+    /// <summary>Volatile, because a filter allows only the system calls that the machine's libseccomp knew when it was compiled.</summary>
+    internal string SeccompPath => Path.Combine(ExecRoot, "seccomp");
 }

@@ -3,6 +3,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Files;
 using Swarm.Engine.Images;
 using Swarm.Engine.Records;
+using Swarm.Engine.Runtime;
 using Swarm.Engine.Volumes;
 using Swarm.Linux;
 
@@ -24,7 +25,7 @@ public sealed partial class ContainerEngine
     /// <param name="imageVolumes">Also create the volumes that the image declares, not only those of the request.</param>
     /// <exception cref="EngineException">404: no such image; 409: the name is in use; 400, 501: a setting is invalid or
     /// not supported.</exception>
-    public async Task<Container> CreateAsync(
+    public Task<Container> CreateAsync(
         string name,
         ContainerCreateRequest request,
         CancellationToken cancellation,
@@ -32,6 +33,46 @@ public sealed partial class ContainerEngine
         ImagePlatform? platform = null,
         IReadOnlyList<PrivateFile>? privateFiles = null,
         bool imageVolumes = true
+    ) =>
+        CreateAsync(
+            name,
+            request,
+            reference => _images.Find(reference, platform),
+            warnings,
+            platform,
+            privateFiles,
+            imageVolumes,
+            cancellation
+        );
+
+    /// <summary>
+    /// Creates a container that needs no image, to try the machine. Its process only waits, and ends after a minute. The container
+    /// is then removed, also if the daemon was killed in between.
+    /// </summary>
+    /// <param name="request">The settings, without an image and a command.</param>
+    public Task<Container> CreateIdleAsync(string name, ContainerCreateRequest request, CancellationToken cancellation)
+    {
+        const string program = "/idle";
+        var idle = request with
+        {
+            Image = "scratch",
+            Cmd = [program, "--pause"],
+            HostConfig = (request.HostConfig ?? new HostConfig()) with { AutoRemove = true, Init = false },
+        };
+        var file = new PrivateFile(Destination: program, Source: InitProgram.ExtractBuiltIn(_options.DataRoot));
+        var empty = new Image { Id = "", Config = new ImageConfig() };
+        return CreateAsync(name, idle, _ => empty, warnings: null, platform: null, [file], imageVolumes: false, cancellation);
+    }
+
+    private async Task<Container> CreateAsync(
+        string name,
+        ContainerCreateRequest request,
+        Func<string, Image?> findImage,
+        List<string>? warnings,
+        ImagePlatform? platform,
+        IReadOnlyList<PrivateFile>? privateFiles,
+        bool imageVolumes,
+        CancellationToken cancellation
     )
     {
         request = request.WithoutNulls();
@@ -43,7 +84,7 @@ public sealed partial class ContainerEngine
         LogOptions.Check(host.LogConfig!.Type!, host.LogConfig.Config);
         _options.Runtimes.Check(asked.Runtime);
         var reference = request.Image is { Length: > 0 } named ? named : throw EngineException.BadRequest("no command specified");
-        var image = _images.Find(reference, platform) ?? throw ImageStore.NoSuchImage(reference);
+        var image = findImage(reference) ?? throw ImageStore.NoSuchImage(reference);
         if (platform?.Runs(image.Os, image.Architecture) == false)
         {
             throw EngineException.NotFound(
@@ -84,7 +125,7 @@ public sealed partial class ContainerEngine
         catch (Exception e)
         {
             _index.Release(name, id);
-            if (e is EngineException { Status: 500 } && _images.Find(image.Id) is null)
+            if (e is EngineException { Status: 500 } && findImage(image.Id) is null)
             {
                 throw ImageStore.NoSuchImage(reference); // removed with its layers in the meantime
             }

@@ -101,7 +101,19 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var health = new ContainerHealth(Execs, _events, time, _ended.Token);
         _teardown = new ContainerTeardown(_store, _index, _runtime, resources, rootfs, _imageMounts, VolumeUsers, logger);
         _removal = new ContainerRemoval(_store, _index, _teardown, Logs, _events);
-        var starter = new ContainerStarter(options, _store, _index, resources, _etcFiles, namespaces, Specs, seccomp, _shims, Cgroups);
+        var starter = new ContainerStarter(
+            options,
+            _store,
+            _index,
+            resources,
+            _etcFiles,
+            namespaces,
+            Specs,
+            seccomp,
+            _runtime,
+            _shims,
+            Cgroups
+        );
         var runs = new ContainerRuns(starter, states, health, Logs, Networking, _removal, _events, time, _ended.Token);
         var monitor = new RunMonitor(_store, _teardown, time, logger, _ended.Token);
         var delays = new RestartDelays(_index, time, _ended.Token);

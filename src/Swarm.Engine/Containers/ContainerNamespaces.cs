@@ -1,4 +1,5 @@
 using Swarm.Engine.Records;
+using Swarm.Engine.Runtime;
 using Swarm.Engine.UserNamespaces;
 using Swarm.Linux;
 
@@ -16,6 +17,20 @@ internal sealed class ContainerNamespaces(string folder, IdMap ids)
 
     /// <summary>Returns the host's ids of the container's root, or `null` if they are 0.</summary>
     public (uint Uid, uint Gid)? RootOf(ContainerRecord record) => IsRemapped(record) ? ids.Root : null;
+
+    /// <summary>
+    /// Returns the host's ids of a process's user, or `null` for root. The user must own the standard streams to open them again as
+    /// /dev/stdout, and crun before 1.3 does not see to that.
+    /// </summary>
+    public (uint Uid, uint Gid)? StreamOwner(ContainerRecord record, OciUser user)
+    {
+        if (IsRemapped(record))
+        {
+            return ids.ToHost(user.Uid, user.Gid);
+        }
+
+        return user.Uid == 0 ? null : (user.Uid, user.Gid);
+    }
 
     /// <summary>Returns the path of the user namespace that the container joins, or "" for the host's.</summary>
     /// <exception cref="EngineException">400: the container shares a namespace with one that uses the host's user

@@ -78,7 +78,8 @@ internal sealed partial class ContainerRecovery(
             return;
         }
 
-        if (container.Record.HostConfig.AutoRemove && container.State.FinishedAt is not null)
+        // No client will start a container that the daemon created for itself, without an image.
+        if (container.Record.HostConfig.AutoRemove && (container.State.FinishedAt is not null || container.Record.ImageId.Length == 0))
         {
             await removal.RemoveAsync(container, removeVolumes: true);
         }

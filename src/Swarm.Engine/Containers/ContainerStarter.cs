@@ -32,6 +32,7 @@ internal sealed class ContainerStarter(
     ContainerNamespaces namespaces,
     SpecWriter specs,
     SeccompCache seccomp,
+    OciRuntime runtimes,
     ShimLauncher shims,
     CgroupLayout cgroups
 )
@@ -48,14 +49,16 @@ internal sealed class ContainerStarter(
     {
         try
         {
+            var release = await runtimes.ReleaseAsync(container.Record, cancellation);
+            release.RequireSupported();
             var input = await PrepareAsync(container, cancellation);
             var record = input.Container;
-            var (spec, uncompiled) = specs.Write(input);
+            var (spec, uncompiled) = specs.Write(input with { Runtime = release });
             var bundle = PrepareBundle(record.Id, spec);
 
             // The state already has the exit of the previous run. From here on an exit record belongs to this run.
             File.Delete(store.ExitFile(record.Id));
-            var (shimPid, control) = await shims.LaunchAsync(ShimOptionsOf(record, bundle, hasHooks: spec.Hooks is not null), cancellation);
+            var (shimPid, control) = await shims.LaunchAsync(ShimOptionsOf(record, bundle, spec), cancellation);
             var run = new ContainerRun(control, shimPid);
             var isStarting = false;
             try
@@ -144,7 +147,7 @@ internal sealed class ContainerStarter(
         return bundle;
     }
 
-    private ShimOptions ShimOptionsOf(ContainerRecord record, string bundle, bool hasHooks)
+    private ShimOptions ShimOptionsOf(ContainerRecord record, string bundle, OciSpec spec)
     {
         var log = LogOptions.Merge(record.HostConfig.LogConfig, options.Defaults);
         var (maximumSize, maximumFiles) = LogOptions.Rotation(log);
@@ -172,8 +175,9 @@ internal sealed class ContainerStarter(
             LogAttributes = attributes is null ? "" : LogAttributesName,
             ExitFile = store.ExitFile(record.Id),
             OomFile = cgroups.OomFile(specs.CgroupPath(record)),
-            Cgroup = RuntimeCatalog.IsCrun(runtime.Path) && runtime.Arguments.Count == 0 && !hasHooks ? specs.CgroupPath(record) : "",
-            StreamOwner = namespaces.RootOf(record),
+            Cgroup =
+                RuntimeCatalog.IsCrun(runtime.Path) && runtime.Arguments.Count == 0 && spec.Hooks is null ? specs.CgroupPath(record) : "",
+            StreamOwner = namespaces.StreamOwner(record, spec.Process.User),
         };
     }
 

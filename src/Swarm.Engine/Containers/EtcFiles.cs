@@ -128,7 +128,7 @@ internal sealed class EtcFiles(EngineOptions options, ContainerStore store, Cont
             sandbox is null ? [] : sandbox.Endpoints,
             HostGateways,
             ContainerLinks.HostLines(RunningLinks(record)),
-            sandbox is null && File.Exists(HostsOfHost) ? File.ReadAllText(HostsOfHost) : null
+            sandbox is null ? OptionalFile.Text(HostsOfHost) : null
         );
 
     /// <summary>Returns the linked containers that are running; others have no line.</summary>

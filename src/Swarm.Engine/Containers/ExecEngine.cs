@@ -309,7 +309,7 @@ public sealed class ExecEngine
                 Stdin = exec.Request.AttachStdin,
                 StdinOnce = true,
                 ExecProcess = processName,
-                StreamOwner = _namespaces.RootOf(container.Record),
+                StreamOwner = _namespaces.StreamOwner(container.Record, process.User),
             },
             cancellation
         );

@@ -1,4 +1,5 @@
 using System.Net;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;
 
@@ -33,12 +34,11 @@ internal sealed record HostResolver(IReadOnlyList<string> Servers, IReadOnlyList
 
     private static HostResolver Parse(string path)
     {
-        var lines = File.Exists(path)
-            ? File.ReadAllLines(path)
-                .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-                .Where(words => words.Length >= 2)
-                .ToList()
-            : [];
+        var lines = OptionalFile
+            .Lines(path)
+            .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            .Where(words => words.Length >= 2)
+            .ToList();
         return new HostResolver(
             [.. lines.Where(words => words[0] == "nameserver").Select(words => words[1])],
             lines.LastOrDefault(words => words[0] is "search" or "domain")?[1..] ?? [],

@@ -2,6 +2,7 @@
  * The init process (pid 1) of containers with --init, for hosts without docker-init or tini. Starts the command, forwards
  * signals to it, reaps orphaned processes, and exits with the exit code of the command, or 128 plus the number of the signal
  * that killed it. Static and without a C library, because it must run in any image.
+ * With the single argument --pause, it only waits for a minute: the trial container of `swarm doctor` needs a process.
  * System calls: syscall(2), rt_sigprocmask(2), rt_sigtimedwait(2), wait4(2).
  */
 typedef unsigned long word;
@@ -48,6 +49,13 @@ static word length(const char *text)
     while (text[n])
         n++;
     return n;
+}
+
+static int is_equal(const char *one, const char *other)
+{
+    while (*one && *one == *other)
+        one++, other++;
+    return *one == *other;
 }
 
 static void say(const char *text)
@@ -103,7 +111,13 @@ __attribute__((used)) void start(word *stack)
     char **environment = arguments + count + 1;
     word all = ~0ul, before = 0;
     arguments++;
-    if (*arguments && (*arguments)[0] == '-' && (*arguments)[1] == '-' && !(*arguments)[2])
+    if (count == 2 && is_equal(*arguments, "--pause")) {
+        word minute[] = { 60, 0 };
+        call(SYS_sigtimedwait, (word)&before, 0, (word)minute, SIGNAL_SET, 0);
+        leave(0);
+    }
+
+    if (*arguments && is_equal(*arguments, "--"))
         arguments++;
     if (!*arguments) {
         say("init: no command\n");

@@ -7,8 +7,8 @@ using Swarm.Linux;
 namespace Swarm.Engine.Layers;
 
 /// <summary>
-/// Mounts overlayfs through the mount API of Linux 5.2 and the "lowerdir+" option of Linux 6.5, which are not limited
-/// to one page of options. Falls back to mount(2) on older kernels. Constants: fsopen(2), fsconfig(2), fsmount(2),
+/// Mounts overlayfs through the mount API and the "lowerdir+" option of Linux 6.8, which are not limited to one page of
+/// options. Older kernels get the same options through mount(2). Constants: fsopen(2), fsconfig(2), fsmount(2),
 /// move_mount(2), mount(2), umount2(2), linux/mount.h.
 /// </summary>
 internal static unsafe partial class OverlayMount
@@ -28,23 +28,27 @@ internal static unsafe partial class OverlayMount
     private const int UMOUNT_NOFOLLOW = 8;
     private const int ENOENT = 2;
     private const int EINVAL = 22;
-    private const int ENOSYS = 38;
     private const ulong STATX_ATTR_MOUNT_ROOT = 0x2000;
     private const int MaxLogLines = 8;
 
     /// <summary>Size limit of the options of mount(2): one page.</summary>
     private const int MaxMountOptions = 4096;
 
+    private static readonly bool AppendsLayers = KnowsAppendedLayers();
+
     /// <param name="lowers">Topmost first, at least one.</param>
     /// <param name="isVolatile">
-    /// Omits the sync of the whole underlying file system at the unmount, on kernels that have "lowerdir+". The directories
-    /// cannot be mounted again.
+    /// Omits the sync of the whole underlying file system at the unmount. The directories cannot be mounted again.
     /// </param>
     public static void Mount(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile = false)
     {
-        if (!TryMountByDescriptor(lowers, upper, work, target, isVolatile))
+        if (AppendsLayers)
         {
-            MountByOptions(lowers, upper, work, target);
+            MountByDescriptor(lowers, upper, work, target, isVolatile);
+        }
+        else
+        {
+            MountByOptions(lowers, upper, work, target, isVolatile);
         }
     }
 
@@ -64,50 +68,62 @@ internal static unsafe partial class OverlayMount
         }
     }
 
-    /// <summary>Returns false if the kernel does not support this method.</summary>
-    private static bool TryMountByDescriptor(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile)
+    /// <summary>
+    /// Before Linux 6.5, overlayfs accepts every option and refuses only the mount. So a kernel knows "lowerdir+" if it accepts
+    /// this option and refuses an invented one. Any other answer leads to mount(2), which works everywhere.
+    /// </summary>
+    private static bool KnowsAppendedLayers()
     {
         var descriptor = fsopen(SYS_fsopen, "overlay", FSOPEN_CLOEXEC);
         if (descriptor < 0)
         {
-            return Marshal.GetLastPInvokeError() == ENOSYS ? false : throw Failure("fsopen overlay");
+            return false;
         }
 
         using var context = new SafeFileHandle((nint)descriptor, ownsHandle: true);
-        for (var i = 0; i < lowers.Count; i++)
+        return !TrySet(context, "invented", null) && TrySet(context, "lowerdir+", "/");
+    }
+
+    /// <summary>Returns the options besides the directories. The upper one must be self-contained for commit and diff.</summary>
+    private static IEnumerable<string> Options(bool isVolatile)
+    {
+        yield return OwnUserNamespace.IsNested ? "redirect_dir=nofollow" : "redirect_dir=off";
+        yield return "metacopy=off";
+        yield return "index=off";
+        if (OwnUserNamespace.IsNested)
         {
-            if (!TrySet(context, "lowerdir+", lowers[i]))
-            {
-                return i == 0 && Marshal.GetLastPInvokeError() == EINVAL ? false : throw Explain(context, $"overlay over {lowers[i]}");
-            }
+            yield return "userxattr";
         }
 
-        // The upper directory must be self-contained, so that commit and diff can read it.
-        foreach (
-            var (key, value) in new[]
-            {
-                ("upperdir", upper),
-                ("workdir", work),
-                ("redirect_dir", OwnUserNamespace.IsNested ? "nofollow" : "off"),
-                ("metacopy", "off"),
-                ("index", "off"),
-            }
-        )
+        if (isVolatile)
         {
-            if (!TrySet(context, key, value))
-            {
-                throw Explain(context, $"overlay option {key}={value}");
-            }
+            yield return "volatile";
+        }
+    }
+
+    private static void MountByDescriptor(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile)
+    {
+        var descriptor = fsopen(SYS_fsopen, "overlay", FSOPEN_CLOEXEC);
+        if (descriptor < 0)
+        {
+            throw Failure("fsopen overlay");
         }
 
-        if (OwnUserNamespace.IsNested && fsconfig(SYS_fsconfig, context, FSCONFIG_SET_FLAG, "userxattr", null, 0) < 0)
+        using var context = new SafeFileHandle((nint)descriptor, ownsHandle: true);
+        string[] options =
+        [
+            .. lowers.Select(lower => "lowerdir+=" + lower),
+            "upperdir=" + upper,
+            "workdir=" + work,
+            .. Options(isVolatile),
+        ];
+        foreach (var option in options)
         {
-            throw Explain(context, "overlay option userxattr");
-        }
-
-        if (isVolatile && fsconfig(SYS_fsconfig, context, FSCONFIG_SET_FLAG, "volatile", null, 0) < 0)
-        {
-            throw Explain(context, "overlay option volatile");
+            var parts = option.Split('=', 2);
+            if (!TrySet(context, parts[0], parts.ElementAtOrDefault(1)))
+            {
+                throw Explain(context, $"overlay option {option}");
+            }
         }
 
         if (fsconfig(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, null, null, 0) < 0)
@@ -126,12 +142,10 @@ internal static unsafe partial class OverlayMount
         {
             throw Failure($"move_mount to {target}");
         }
-
-        return true;
     }
 
     /// <summary>Passes the paths as descriptors, so that about two hundred layers fit into one page.</summary>
-    private static void MountByOptions(IReadOnlyList<string> lowers, string upper, string work, string target)
+    internal static void MountByOptions(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile)
     {
         var handles = new List<SafeFileHandle>();
         try
@@ -142,11 +156,11 @@ internal static unsafe partial class OverlayMount
             }
 
             var paths = handles.ConvertAll(DirectoryCalls.DescriptorPath);
-            var flags = OwnUserNamespace.IsNested ? "index=off,userxattr" : "index=off";
+            var flags = string.Join(',', Options(isVolatile));
             var options = $"{flags},upperdir={paths[0]},workdir={paths[1]},lowerdir={string.Join(':', paths.Skip(2))}";
             if (options.Length >= MaxMountOptions)
             {
-                throw new IOException($"{lowers.Count} layers are too many for mount(2) on this kernel: use Linux 6.5 or later");
+                throw new IOException($"{lowers.Count} layers are too many for mount(2) on this kernel: use Linux 6.8 or later");
             }
 
             if (mount("overlay", target, "overlay", 0, options) != 0)
@@ -160,8 +174,9 @@ internal static unsafe partial class OverlayMount
         }
     }
 
-    private static bool TrySet(SafeFileHandle context, string key, string value) =>
-        fsconfig(SYS_fsconfig, context, FSCONFIG_SET_STRING, key, value, 0) >= 0;
+    /// <param name="value">`null` for a flag.</param>
+    private static bool TrySet(SafeFileHandle context, string key, string? value) =>
+        fsconfig(SYS_fsconfig, context, value is null ? FSCONFIG_SET_FLAG : FSCONFIG_SET_STRING, key, value, 0) >= 0;
 
     /// <summary>Adds the kernel's messages about the mount context, one per read.</summary>
     private static IOException Explain(SafeFileHandle context, string what)

@@ -44,7 +44,7 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
     {
         if (File.Exists(Root + "/cgroup.controllers"))
         {
-            return new CgroupLayout(CgroupMode.V2, false, LimitsSwap: true);
+            return new CgroupLayout(CgroupMode.V2, false, CountsSwap());
         }
 
         var controllers = Unified + "/cgroup.controllers";
@@ -53,6 +53,10 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
             ? new CgroupLayout(CgroupMode.Hybrid, File.ReadAllText(controllers).Trim().Length > 0, swap)
             : new CgroupLayout(CgroupMode.V1, false, swap);
     }
+
+    /// <summary>A kernel with swapaccount=0 has no file for the limit. The root cgroup has none in any case, so its children tell.</summary>
+    private static bool CountsSwap() =>
+        !Directory.EnumerateDirectories(Root).Any(group => File.Exists(group + "/memory.max") && !File.Exists(group + "/memory.swap.max"));
 
     /// <summary>Whether containers can have block I/O weights.</summary>
     public bool WeighsBlockIo =>

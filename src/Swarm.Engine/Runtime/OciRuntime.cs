@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Records;
 using Swarm.Linux;
@@ -8,6 +9,7 @@ namespace Swarm.Engine.Runtime;
 public sealed class OciRuntime(EngineOptions options, RuntimeThread thread)
 {
     private static readonly string[] Environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
+    private readonly ConcurrentDictionary<string, (FileVersion File, RuntimeRelease Release)> _releases = [];
 
     // Changes are not cancelled with the client's request: the engine would not know whether an interrupted one took effect.
     public Task PauseAsync(ContainerRecord container, int pid) => ChangeAsync(container, pid, "pause");
@@ -40,6 +42,29 @@ public sealed class OciRuntime(EngineOptions options, RuntimeThread thread)
             lines[0].Split(' ')[^1],
             lines.FirstOrDefault(line => line.StartsWith(commit, StringComparison.Ordinal))?[commit.Length..] ?? ""
         );
+    }
+
+    /// <summary>Returns which runtime starts a container. It is asked again whenever its file has changed.</summary>
+    internal async Task<RuntimeRelease> ReleaseAsync(ContainerRecord container, CancellationToken cancellation)
+    {
+        var program = ProgramOf(container);
+        var file = FileVersion.Of(program.Path);
+        if (_releases.TryGetValue(program.Path, out var known) && known.File == file)
+        {
+            return known.Release;
+        }
+
+        try
+        {
+            var release = RuntimeRelease.Parse(await RunAsync(program, ["--version"], cancellation));
+            _releases[program.Path] = (file, release);
+            return release;
+        }
+        catch (Exception e) when (e is EngineException or IOException)
+        {
+            // The option is no part of the OCI specification. If the runtime cannot run at all, the start reports that.
+            return RuntimeRelease.Unknown;
+        }
     }
 
     private RuntimeProgram ProgramOf(ContainerRecord container) => options.Runtimes.Of(container.HostConfig.Runtime);

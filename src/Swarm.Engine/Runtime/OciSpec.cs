@@ -62,6 +62,8 @@ public sealed record OciLinux
 {
     public required string CgroupsPath { get; init; }
     public required IReadOnlyList<OciNamespace> Namespaces { get; init; }
+    public IReadOnlyList<OciIdMapping>? UidMappings { get; init; }
+    public IReadOnlyList<OciIdMapping>? GidMappings { get; init; }
     public required OciResources Resources { get; init; }
     public IReadOnlyDictionary<string, string>? Sysctl { get; init; }
     public OciSeccomp? Seccomp { get; init; }
@@ -73,6 +75,12 @@ public sealed record OciLinux
 
 /// <param name="Type">"c", "b" or "p".</param>
 public sealed record OciDevice(string Path, string Type, long Major, long Minor, int FileMode, uint Uid, uint Gid);
+
+public sealed record OciIdMapping(
+    [property: JsonPropertyName("containerID")] uint ContainerId,
+    [property: JsonPropertyName("hostID")] uint HostId,
+    uint Size
+);
 
 public sealed record OciNamespace(string Type, string? Path = null);
 

@@ -24,7 +24,7 @@ internal sealed class SealedRuntimes : IDisposable
             return null;
         }
 
-        var version = FileIdentity.Of(path) is { } identity ? (identity, File.GetLastWriteTimeUtc(path)) : default;
+        var version = FileVersion.Of(path);
         if (!_copies.TryGetValue(path, out var copy) || copy.Version != version)
         {
             copy?.Close();
@@ -81,7 +81,7 @@ internal sealed class SealedRuntimes : IDisposable
     private static bool Runs(int copy, string path) =>
         ChildProcess.Wait(ChildProcess.StartWithoutStreams(PathOf(copy), [path, "--version"], [], newSession: true)) is { ExitCode: 0 };
 
-    private sealed record Copy((FileIdentity, DateTime) Version, int? Descriptor)
+    private sealed record Copy(FileVersion Version, int? Descriptor)
     {
         public void Close()
         {

@@ -7,8 +7,8 @@ namespace Swarm.Engine.Runtime;
 
 /// <summary>
 /// Caches compiled seccomp filters, which take more than half of crun's start (27 ms instead of 12). crun leaves the
-/// compiled filter in its state folder. It is stored by the hash of its profile and passed to later containers. Other
-/// runtimes leave no filter and always get the profile.
+/// compiled filter in its state folder. It is stored by the hash of its profile and passed to later containers, if
+/// their runtime can take it (<see cref="RuntimeRelease.TakesCompiledSeccomp"/>).
 /// </summary>
 /// <param name="notKept">Called when a filter cannot be stored, which only makes later starts slower.</param>
 public sealed class SeccompCache(string folder, string runtimeState, Action<IOException> notKept)

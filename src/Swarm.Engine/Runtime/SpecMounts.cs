@@ -38,6 +38,11 @@ internal static class SpecMounts
     /// <exception cref="EngineException">400: a mount would hide information about processes in /proc.</exception>
     public static IReadOnlyList<OciMount> Of(SpecInput input, string initPath)
     {
+        if (input.Runtime.IgnoresRecursiveReadOnly && input.Container.HostConfig.Mounts?.Any(ForcesRecursion) == true)
+        {
+            throw EngineException.BadRequest("recursive read-only mounts (BindOptions.ReadOnlyForceRecursive) need crun 1.4 or later");
+        }
+
         IEnumerable<OciMount> init =
             input.InitProgram.Length > 0 ? [new(initPath, "bind", input.InitProgram, ["bind", "rprivate", "ro"])] : [];
         var user = input
@@ -53,6 +58,23 @@ internal static class SpecMounts
         var taken = user.Select(m => m.Destination).ToHashSet();
         return [.. System(input).Where(m => !taken.Contains(m.Destination)), .. user];
     }
+
+    /// <summary>
+    /// Returns the propagation that the root needs for the container's mounts, or `null` if all are private. A runtime applies it to
+    /// the whole mount namespace before it binds anything, and crun's default cuts all ties to the host.
+    /// </summary>
+    public static string? RootPropagation(ContainerRecord container)
+    {
+        var asked = container.Mounts.Select(mount => mount.Propagation).ToList();
+        if (asked.Exists(mode => mode is "shared" or "rshared"))
+        {
+            return "shared";
+        }
+
+        return asked.Exists(mode => mode is "slave" or "rslave") ? "rslave" : null;
+    }
+
+    private static bool ForcesRecursion(Containers.Wire.MountRequest mount) => mount.BindOptions?.ReadOnlyForceRecursive == true;
 
     private static IEnumerable<OciMount> System(SpecInput input)
     {

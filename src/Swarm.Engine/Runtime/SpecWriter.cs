@@ -5,6 +5,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
 using Swarm.Engine.Records;
 using Swarm.Engine.Security;
+using Swarm.Engine.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;
@@ -39,6 +40,9 @@ public sealed record SpecInput(
 
     /// <summary>Host path of the init program that runs as pid 1 and starts the command; empty for none.</summary>
     public string InitProgram { get; init; } = "";
+
+    /// <summary>The runtime that will read the configuration.</summary>
+    internal RuntimeRelease Runtime { get; init; } = RuntimeRelease.Unknown;
 }
 
 /// <summary>Writes the OCI configuration of a container.</summary>
@@ -48,6 +52,7 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
     private const string InitPath = "/sbin/docker-init";
     private const string DefaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private readonly ulong _bounding = ProcessCapabilities.BoundingSet();
+    private readonly SpecLimits _limits = new(ProcessCapabilities.CanExceedLimits());
 
     /// <summary>Capabilities of privileged containers and execs.</summary>
     internal IReadOnlyList<string> AllCapabilities => [.. CapabilitySet.Of(["ALL"], null, _bounding)];
@@ -79,9 +84,10 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             : security.Seccomp.Length > 0 ? seccomp.Get(SeccompFile.Parse(security.Seccomp, capabilities))
             : seccomp.Get(capabilities);
         var annotations = new Dictionary<string, string>(host.Annotations ?? []);
-        if (filter.Compiled is not null)
+        var compiled = input.Runtime.TakesCompiledSeccomp ? filter.Compiled : null;
+        if (compiled is not null)
         {
-            annotations[SeccompCache.Annotation] = filter.Compiled;
+            annotations[SeccompCache.Annotation] = compiled;
         }
 
         var devices = SpecDevices.Of(host);
@@ -95,7 +101,11 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             Annotations = annotations.Count > 0 ? annotations : null,
             Linux = new OciLinux
             {
-                CgroupsPath = CgroupPath(container),
+                // Only without a path does runc accept that it cannot create cgroups.
+                CgroupsPath = cgroups.IsReadOnly ? "" : CgroupPath(container),
+                UidMappings = Mappings(input, options.Ids.Uids),
+                GidMappings = Mappings(input, options.Ids.Gids),
+                RootfsPropagation = SpecMounts.RootPropagation(container),
                 Namespaces = SpecNamespaces.Of(input, cgroups),
                 Devices = devices.Count > 0 ? devices : null,
                 Resources = cgroups.IsReadOnly
@@ -105,7 +115,7 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
                         Devices = SpecDevices.Rules(host, devices),
                     },
                 Sysctl = Sysctls(input),
-                Seccomp = filter.Compiled is null ? filter.Profile : null,
+                Seccomp = compiled is null ? filter.Profile : null,
                 MaskedPaths = host.Privileged ? null : host.MaskedPaths ?? MaskedPaths.Default,
                 ReadonlyPaths = host.Privileged ? null : host.ReadonlyPaths ?? ReadonlyPaths.Default,
             },
@@ -115,10 +125,10 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             spec = new CdiCatalog(options.CdiFolders).Edits(names).Aggregate(spec, CdiInjection.Apply);
         }
 
-        return (spec, filter.Compiled is null ? filter.Key : null);
+        return (spec, input.Runtime.TakesCompiledSeccomp && compiled is null ? filter.Key : null);
     }
 
-    private static OciProcess Process(SpecInput input, ImmutableSortedSet<string> capabilities, bool noNewPrivileges)
+    private OciProcess Process(SpecInput input, ImmutableSortedSet<string> capabilities, bool noNewPrivileges)
     {
         var (config, host) = (input.Container.Config, input.Container.HostConfig);
         string[] caps = [.. capabilities];
@@ -133,8 +143,8 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             Env = ContainerUser.WithHome(EnvironmentOf(config, input.Hostname), input.Rootfs, user.Uid),
             Cwd = string.IsNullOrEmpty(config.WorkingDir) ? "/" : config.WorkingDir,
             Capabilities = new OciCapabilities(caps, caps, caps),
-            Rlimits = Rlimits(host.Ulimits),
-            OomScoreAdj = OomScore(host.OomScoreAdj),
+            Rlimits = _limits.Rlimits(host.Ulimits),
+            OomScoreAdj = _limits.Score(host.OomScoreAdj),
             NoNewPrivileges = noNewPrivileges,
         };
     }
@@ -187,47 +197,24 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
         return result;
     }
 
-    /// <summary>
-    /// Returns the resource limits of the process. Without CAP_SYS_RESOURCE they are capped at the daemon's own hard
-    /// limits. The soft limit of open files is set explicitly, because .NET raises the daemon's.
-    /// </summary>
-    private static List<OciRlimit> Rlimits(IReadOnlyList<Ulimit>? ulimits)
-    {
-        const ulong softFiles = 1024;
-        List<OciRlimit> limits = [];
-        foreach (var ulimit in ulimits ?? [])
-        {
-            var own = ResourceLimits.Hard(ulimit.Name);
-            var hard = Math.Min(ulimit.Hard < 0 ? ulong.MaxValue : (ulong)ulimit.Hard, own);
-            limits.Add(
-                new OciRlimit(
-                    "RLIMIT_" + ulimit.Name.ToUpperInvariant(),
-                    hard,
-                    Math.Min(ulimit.Soft < 0 ? ulong.MaxValue : (ulong)ulimit.Soft, hard)
-                )
-            );
-        }
-
-        if (!limits.Exists(l => l.Type == "RLIMIT_NOFILE"))
-        {
-            var hard = ResourceLimits.Hard("nofile");
-            limits.Add(new OciRlimit("RLIMIT_NOFILE", hard, Math.Min(softFiles, hard)));
-        }
-
-        return limits;
-    }
-
-    private static int? OomScore(int wanted)
-    {
-        // Set explicitly, because the container would inherit the daemon's value, which may be negative
-        // (--oom-score-adjust).
-        var own = int.Parse(File.ReadAllText("/proc/self/oom_score_adj"), System.Globalization.CultureInfo.InvariantCulture);
-        return wanted == 0 && own == 0 ? null : Math.Max(wanted, own);
-    }
+    private static List<OciIdMapping>? Mappings(SpecInput input, IEnumerable<IdRange> ranges) =>
+        input.UserNamespace.Length > 0 && input.Runtime.NeedsIdMappings
+            ? [.. ranges.Select(range => new OciIdMapping(range.Inside, range.Outside, range.Count))]
+            : null;
 
     private static Dictionary<string, string>? Sysctls(SpecInput input)
     {
         var sysctls = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (
+            input.Container is { Config.Domainname: { Length: > 0 } domain, HostConfig.UTSMode: not "host" }
+            && input.UserNamespace.Length == 0
+            && !OwnUserNamespace.IsNested
+        )
+        {
+            // runc 1.1, and crun before 1.7, ignore the field for it. Only the machine's root may write this file.
+            sysctls["kernel.domainname"] = domain;
+        }
+
         if (input.NetworkNamespace.Length > 0 && !input.JoinsNetwork)
         {
             // Like Docker: in a private network namespace, every user may bind low ports and ping.

@@ -11,14 +11,15 @@ internal sealed class ContainerStdio
     private readonly List<int> _childEnds = [];
     private readonly Action<int> _closing;
 
+    /// <summary>Socket on which the runtime sends the terminal; -1 if there is no terminal or it has been received.</summary>
+    private int _consoleListener = -1;
+
     public int Input { get; private set; } = -1;
     public int Output { get; private set; } = -1;
     public int Error { get; private set; } = -1;
 
-    /// <summary>
-    /// Socket on which the runtime sends the terminal; -1 if there is no terminal or it has been received.
-    /// </summary>
-    public int ConsoleListener { get; private set; } = -1;
+    /// <summary>Whether the process has a terminal that the runtime has not sent yet.</summary>
+    public bool AwaitsTerminal => _consoleListener >= 0;
 
     /// <summary>Descriptors 0, 1 and 2 of the runtime, which the process inherits.</summary>
     public ChildDescriptor[] ForRuntime { get; }
@@ -33,7 +34,7 @@ internal sealed class ContainerStdio
         var nothing = TrackChildEnd(NullDevice.Open());
         if (tty)
         {
-            ConsoleListener = LocalSocket.Listen(ConsoleSocketName, backlog: 1);
+            _consoleListener = LocalSocket.Listen(ConsoleSocketName, backlog: 1);
             ForRuntime = [new(nothing, 0), new(nothing, 1), new(nothing, 2)];
             return;
         }
@@ -60,22 +61,22 @@ internal sealed class ContainerStdio
         }
     }
 
-    /// <summary>Receives the terminal from the runtime.</summary>
+    /// <summary>
+    /// Receives the terminal, if the process has one. Call this after the runtime has succeeded: the terminal then waits in
+    /// the socket, however long the runtime took.
+    /// </summary>
     /// <exception cref="IOException">The runtime sent none.</exception>
-    public void AcceptTerminal()
+    public void ReceiveTerminal()
     {
-        const int waitForMessage = 2000;
-        var connection = LocalSocket.Accept(ConsoleListener);
-        if (connection < 0)
+        if (!AwaitsTerminal)
         {
-            throw LinuxError.Of("accept console", -connection);
+            return;
         }
 
-        using (var wait = new Epoll())
+        var connection = LocalSocket.Accept(_consoleListener);
+        if (connection < 0)
         {
-            wait.Watch(connection, Epoll.In);
-            Span<Epoll.Event> ready = stackalloc Epoll.Event[1];
-            wait.Wait(ready, waitForMessage);
+            throw LinuxError.Of("the OCI runtime sent no terminal", -connection);
         }
 
         var terminal = LocalSocket.ReceiveDescriptor(connection);
@@ -124,10 +125,9 @@ internal sealed class ContainerStdio
 
     private void CloseConsoleListener()
     {
-        _closing(ConsoleListener);
-        FileDescriptors.Close(ConsoleListener);
+        FileDescriptors.Close(_consoleListener);
         FileDescriptors.Unlink(ConsoleSocketName);
-        ConsoleListener = -1;
+        _consoleListener = -1;
     }
 
     private int TrackChildEnd(int fd)

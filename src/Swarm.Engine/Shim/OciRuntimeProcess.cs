@@ -40,7 +40,30 @@ internal sealed class OciRuntimeProcess(ShimOptions options)
         arguments.Add(options.Id);
         FileDescriptors.Unlink(LogName);
         FileDescriptors.Unlink(PidFileName);
-        return ChildProcess.Start(_program, arguments, Environment, stdio.ForRuntime, newSession: false);
+        return WithoutOomProtection(() => ChildProcess.Start(_program, arguments, Environment, stdio.ForRuntime, newSession: false));
+    }
+
+    /// <summary>
+    /// Starts the runtime without the negative OOM score that the shim has from the daemon. Older versions of crun take a score of
+    /// 0 for none, and the container would inherit the daemon's.
+    /// </summary>
+    private static int WithoutOomProtection(Func<int> start)
+    {
+        var own = OomScore.Read();
+        if (own >= 0)
+        {
+            return start();
+        }
+
+        OomScore.Write(0);
+        try
+        {
+            return start();
+        }
+        finally
+        {
+            OomScore.Write(own);
+        }
     }
 
     /// <summary>

@@ -24,6 +24,12 @@ internal sealed class ShimInput(ContainerStdio stdio, bool once)
             return;
         }
 
+        if (stdio.AwaitsTerminal)
+        {
+            (_pending, _start) = (payload.ToArray(), 0);
+            return;
+        }
+
         if (stdio.Input < 0)
         {
             return;

@@ -91,10 +91,6 @@ internal sealed class ShimLoop : IDisposable
         {
             AcceptClient();
         }
-        else if (fd == _stdio.ConsoleListener)
-        {
-            _stdio.AcceptTerminal();
-        }
         else if (fd == _processes.Watched)
         {
             Reap();
@@ -240,6 +236,8 @@ internal sealed class ShimLoop : IDisposable
         }
         else
         {
+            _stdio.ReceiveTerminal();
+            ContinueInput();
             _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Started, PidText());
         }
     }
@@ -364,7 +362,6 @@ internal sealed class ShimLoop : IDisposable
         // not to the log.
         var flowing = _processes.Pid > 0 && !_clients.AnyPending && _exit is null;
         _epoll.Watch(_listener, _clients.Count < MaximumClients ? Epoll.In : 0);
-        _epoll.Watch(_stdio.ConsoleListener, Epoll.In);
         _epoll.Watch(_processes.Watched, Epoll.In);
         _epoll.Watch(_stdio.Error, flowing ? Epoll.In : 0);
         var blocked = _input.IsBlocked ? Epoll.Out : 0;

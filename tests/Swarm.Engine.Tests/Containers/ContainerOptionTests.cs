@@ -243,7 +243,7 @@ public sealed class ContainerOptionTests
         {
             var group = fixture.Engine.Cgroups.FolderOf("cpu", fixture.Engine.Specs.CgroupPath(container.Record));
             return File.ReadAllText(
-                    Path.Combine(group, fixture.Engine.Cgroups.Mode == Runtime.CgroupMode.V2 ? "cpu.max" : "cpu.cfs_quota_us")
+                    Path.Combine(group, fixture.Engine.Cgroups.Mode == Engine.Runtime.CgroupMode.V2 ? "cpu.max" : "cpu.cfs_quota_us")
                 )
                 .Split(' ')[0]
                 .Trim();

@@ -104,9 +104,15 @@ public sealed class EngineFixture : IAsyncDisposable
     }
 
     /// <summary>Runs a container until it exits, and returns its output.</summary>
-    public async Task<(int ExitCode, string Output)> RunToEndAsync(string script, HostConfig host)
+    public async Task<(int ExitCode, string Output)> RunToEndAsync(string script, HostConfig host) =>
+        await RunToEndAsync(await CreateAsync(script, host));
+
+    /// <inheritdoc cref="RunToEndAsync(string, HostConfig)"/>
+    public async Task<(int ExitCode, string Output)> RunToEndAsync(ContainerCreateRequest request) =>
+        await RunToEndAsync(await Engine.CreateAsync("", request, CancellationToken.None));
+
+    private async Task<(int ExitCode, string Output)> RunToEndAsync(Container container)
     {
-        var container = await CreateAsync(script, host);
         var exit = container.NextExit;
         await Engine.Lifecycle.StartAsync(container, CancellationToken.None);
         var code = (await exit.WaitAsync(Deadline)).ExitCode;

@@ -114,6 +114,14 @@ public sealed class NetworkFilesTests
         folder.Delete(recursive: true);
     }
 
+    [Fact]
+    public void Link_whose_target_is_gone_counts_as_an_empty_file()
+    {
+        using var folder = new Layers.TemporaryFolder();
+        File.CreateSymbolicLink(folder["resolv.conf"], folder["stopped/stub-resolv.conf"]);
+        Assert.Empty(HostResolver.Read(folder["resolv.conf"], folder["other"]).Servers);
+    }
+
     [Theory]
     [InlineData("web", "", "web")]
     [InlineData("web", "a.example", "web.a.example web")]

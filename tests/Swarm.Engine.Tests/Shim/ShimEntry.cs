@@ -5,7 +5,11 @@ namespace Swarm.Engine.Tests.Shim;
 /// <summary>Runs `dotnet Swarm.Engine.Tests.dll shim` as the shim, like `swarm shim` in the product.</summary>
 internal static class ShimEntry
 {
-    public static IReadOnlyList<string> Command { get; } = [Environment.ProcessPath!, typeof(ShimEntry).Assembly.Location, "shim"];
+    /// <summary>SWARM_SHIM names a native shim for emulated machines, where the JIT compiler would take seconds for each container.</summary>
+    public static IReadOnlyList<string> Command { get; } =
+        Environment.GetEnvironmentVariable("SWARM_SHIM") is { Length: > 0 } native
+            ? [native, "shim"]
+            : [Environment.ProcessPath!, typeof(ShimEntry).Assembly.Location, "shim"];
 
     public static int Main(string[] args) => args is ["shim"] ? ShimProgram.Run() : 2;
 }
