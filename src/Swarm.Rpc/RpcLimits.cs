@@ -60,6 +60,9 @@ public static class RpcLimits
     /// <summary>Timeout for calls that are answered from memory, and for the first message of a stream.</summary>
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Timeout for a node's check of its machine, which starts and removes a container.</summary>
+    public static readonly TimeSpan CheckupTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Timeout for calls that wait for a commit. Longer than the store waits for a leader.</summary>
     public static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(15);
 

@@ -31,7 +31,7 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
 
     /// <inheritdoc/>
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
-        channels.CallNodeAsync(address, nodeId, RpcMethods.Checkup, request, RpcLimits.CallTimeout, cancellation);
+        channels.CallNodeAsync(address, nodeId, RpcMethods.Checkup, request, RpcLimits.CheckupTimeout, cancellation);
 
     /// <inheritdoc/>
     public Task<FindImageResponse> FindImageAsync(

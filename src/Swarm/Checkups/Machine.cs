@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Swarm.Linux;
 
 namespace Swarm.Checkups;
 
@@ -25,6 +26,9 @@ internal sealed partial record Machine
     /// <summary>Required programs and devices that are absent.</summary>
     public required IReadOnlyList<string> Missing { get; init; }
 
+    /// <summary>`null` if nft does not tell.</summary>
+    public Version? NftVersion { get; init; }
+
     public required bool IsClockSynchronized { get; init; }
     public required Disk Disk { get; init; }
 
@@ -38,7 +42,7 @@ internal sealed partial record Machine
     /// <param name="limit">Ends the wait for nft.</param>
     public static async Task<Machine> ReadAsync(string dataRoot, string runtime, CancellationToken limit)
     {
-        var kernel = File.ReadAllText("/proc/sys/kernel/osrelease").Trim();
+        var kernel = ReadKernel();
         const string controllers = "/sys/fs/cgroup/cgroup.controllers";
         var isUnified = File.Exists(controllers);
         return new Machine
@@ -55,9 +59,15 @@ internal sealed partial record Machine
             IsClockSynchronized = adjtimex(new ulong[StructWords]) != TimeError,
             Disk = DiskOf(dataRoot),
             TakenPorts = OthersPorts(),
-            Firewall = Find("nft") is { } nft ? await RulesAsync(nft, limit) : null,
+            Firewall = await NftAsync(["--terse", "list", "ruleset"], limit),
+            NftVersion = await ReadNftVersionAsync(limit),
         };
     }
+
+    public static string ReadKernel() => File.ReadAllText("/proc/sys/kernel/osrelease").Trim();
+
+    public static async Task<Version?> ReadNftVersionAsync(CancellationToken limit) =>
+        VersionText.Find(await NftAsync(["--version"], limit) ?? "");
 
     /// <summary>Returns the ports of the listening sockets in a table such as /proc/net/tcp, with their inodes (proc_net(5)).</summary>
     internal static IEnumerable<(int Port, string Inode)> Listeners(IEnumerable<string> table) =>
@@ -111,14 +121,16 @@ internal sealed partial record Machine
         throw new IOException($"cannot measure the disk of {dataRoot}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    private static async Task<string?> RulesAsync(string nft, CancellationToken limit)
+    /// <summary>Returns the output of nft, or `null` if it is missing or fails.</summary>
+    private static async Task<string?> NftAsync(string[] arguments, CancellationToken limit)
     {
-        using var process = new Process();
-        process.StartInfo = new ProcessStartInfo(nft, ["--terse", "list", "ruleset"])
+        if (Find("nft") is not { } nft)
         {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+            return null;
+        }
+
+        using var process = new Process();
+        process.StartInfo = new ProcessStartInfo(nft, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
             process.Start();

@@ -12,9 +12,6 @@ internal static class MachineChecks
 
     private const int LowPercent = 5;
 
-    /// <summary>The first kernel with openat2(2), which keeps archives inside their container.</summary>
-    private static readonly Version OldestKernel = new(5, 6);
-
     private static readonly string[] RequiredModules = ["overlay", "bridge", "veth", "vxlan", "nf_tables", "nft_nat", "nft_masq"],
         RequiredControllers = ["cpu", "memory", "pids"];
 
@@ -24,7 +21,7 @@ internal static class MachineChecks
         [
             Kernel(machine),
             ControlGroups(machine),
-            .. OrOk(machine.Missing.Select(Missing), "programs", "the runtime and nft are installed"),
+            .. OrOk(Programs(machine), "programs", "the runtime and nft are installed"),
             Space(machine.Disk),
             machine.IsClockSynchronized
                 ? Finding.Ok("time service", "keeps the clock")
@@ -38,10 +35,9 @@ internal static class MachineChecks
 
     private static Finding Kernel(Machine machine)
     {
-        var numbers = string.Concat(machine.Kernel.TakeWhile(letter => char.IsAsciiDigit(letter) || letter == '.'));
-        if (Version.TryParse(numbers, out var version) && version < OldestKernel)
+        if (OldestVersions.OfKernel(machine.Kernel) is { } old)
         {
-            return Finding.Failure("kernel", $"Linux {machine.Kernel} is too old", $"install Linux {OldestKernel} or later, and reboot");
+            return old;
         }
 
         var absent = RequiredModules.Where(module => machine.Modules?.Contains(module) == false).ToList();
@@ -61,6 +57,9 @@ internal static class MachineChecks
                 "remove cgroup_disable from the kernel's command line (Raspberry Pi: add cgroup_enable=memory), and reboot"
             );
     }
+
+    private static IEnumerable<Finding> Programs(Machine machine) =>
+        machine.Missing.Select(Missing).Append(OldestVersions.OfNft(machine.NftVersion)).OfType<Finding>();
 
     private static Finding Missing(string name) =>
         name switch

@@ -8,9 +8,10 @@ namespace Swarm.Checkups;
 /// <summary>Checks this machine, and its connections to other nodes.</summary>
 /// <param name="runtime">Name or path of the OCI runtime.</param>
 /// <param name="bridge">Name of the default bridge.</param>
-internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge, TimeProvider time)
+/// <param name="trial">`null` if no daemon runs.</param>
+internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge, TrialContainer? trial, TimeProvider time)
 {
-    /// <summary>Maximum time for connections and for nft. The manager waits five seconds for the whole call.</summary>
+    /// <summary>Maximum time for connections and for nft.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
 
     public async Task<CheckupResponse> RunAsync(CheckupRequest request, CancellationToken cancellation)
@@ -21,6 +22,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
         var connecting = Task.WhenAll(request.Peers.Select(peer => ConnectAsync(peer, limit.Token)));
         var machine = await Machine.ReadAsync(dataRoot, runtime, limit.Token);
         var refused = (await connecting).OfType<Finding>();
+        var tried = await (trial?.RunAsync(cancellation) ?? Task.FromResult<IReadOnlyList<Finding>>([]));
         return new CheckupResponse
         {
             Version = ProgramVersion.Current.Text,
@@ -28,6 +30,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             Findings =
             [
                 .. MachineChecks.Of(machine, request.DataPathPort, bridge),
+                .. tried,
                 .. request.Peers.IsEmpty
                     ? []
                     : MachineChecks.OrOk(refused, "network", "connects to " + string.Join(", ", request.Peers.Select(peer => peer.Name))),

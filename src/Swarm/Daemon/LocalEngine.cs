@@ -121,11 +121,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var events = new EventBus(time);
         local.Images.Events = events;
         local.Images.Registries.PrefersOffline = options.PreferOfflineImages;
+        var containerNetwork = new ContainerNetwork(bridge, cluster, attachments);
         var containers = new ContainerEngine(
             engineOptions,
             local.Images,
             local.Rootfs,
-            new ContainerNetwork(bridge, cluster, attachments),
+            containerNetwork,
             events,
             time,
             NodeDaemon.Random,
@@ -194,7 +195,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     new NodeMeter(containers, traffic, time)
                 )
                 {
-                    Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, time),
+                    Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time),
                     Floating = floating,
                 },
                 events,

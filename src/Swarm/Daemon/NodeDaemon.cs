@@ -31,6 +31,7 @@ internal static partial class NodeDaemon
         try
         {
             LogLimitations(logger, options);
+            await Checkups.OldestVersions.RequireAsync(stop);
             using var pid = options.PidFile is { } pidFile ? PidFile.Write(pidFile) : null;
             using var claim = DataRootClaim.Take(options.DataRoot);
             options = options with { DataRoot = RealDirectory.Create(options.DataRoot), ExecRoot = RealDirectory.Create(options.ExecRoot) };
@@ -187,7 +188,7 @@ internal static partial class NodeDaemon
 
         try
         {
-            File.WriteAllText("/proc/self/oom_score_adj", score.ToString(System.Globalization.CultureInfo.InvariantCulture));
+            OomScore.Write(score);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -26,9 +26,11 @@ public sealed class MachineChecksTests
     [Theory]
     [InlineData("5.4.0-150-generic", true)]
     [InlineData("4.18.0-553.el8_10.x86_64", true)]
+    [InlineData("5.9.16", true)]
     [InlineData("5.10.0", false)]
     [InlineData("6.6.31+rpt-rpi-v8", false)]
-    public void Kernel_needs_openat2(string kernel, bool fails) => Assert.Equal(fails, Problems(Good with { Kernel = kernel }).Count > 0);
+    public void Kernel_before_5_10_fails(string kernel, bool fails) =>
+        Assert.Equal(fails, Problems(Good with { Kernel = kernel }).Count > 0);
 
     [Fact]
     public void Each_problem_is_named_with_a_remedy()
@@ -39,6 +41,7 @@ public sealed class MachineChecksTests
                 Modules = new HashSet<string> { "overlay", "bridge", "veth", "nf_tables", "nft_nat", "nft_masq" },
                 Controllers = new HashSet<string> { "cpu", "pids" },
                 Missing = ["/usr/bin/crun"],
+                NftVersion = new Version(0, 9, 3),
                 IsClockSynchronized = false,
                 TakenPorts = new HashSet<string> { "443/tcp" },
             }
@@ -49,6 +52,7 @@ public sealed class MachineChecksTests
                 "Linux 6.1.0-18-amd64 lacks vxlan",
                 "controllers are missing: memory",
                 "/usr/bin/crun is missing",
+                "nftables 0.9.3 is too old",
                 "nothing keeps the clock",
                 "another program listens on 443/tcp, which sites need",
             ],

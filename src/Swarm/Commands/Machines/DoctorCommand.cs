@@ -16,7 +16,7 @@ internal static class DoctorCommand
     {
         var all = new Option<bool>("--all", "-a") { Description = "Also list the checks that passed" };
         var format = new Option<string>("--format") { Description = "Format of the output" }.AcceptOnlyFromAmong("table", "json");
-        var command = new Command("doctor", "Check the machines of all nodes, and say what to do") { all, format };
+        var command = new Command("doctor", "Check the machines of all nodes with a trial container, and say what to do") { all, format };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
             IReadOnlyList<NodeFindings> nodes;
@@ -88,7 +88,7 @@ internal static class DoctorCommand
     private static async Task<NodeFindings> WithoutDaemonAsync(TimeProvider time, CancellationToken cancellation)
     {
         var defaults = DaemonDefaults.Swarm;
-        var response = await new NodeCheckup(defaults.DataRoot, "crun", defaults.Bridge, time).RunAsync(new(), cancellation);
+        var response = await new NodeCheckup(defaults.DataRoot, "crun", defaults.Bridge, trial: null, time).RunAsync(new(), cancellation);
         var advice = Environment.IsPrivilegedProcess
             ? "systemctl start swarm; if it fails, journalctl -u swarm says why"
             : "run this as root or as a member of the group swarm";
