@@ -1,7 +1,8 @@
-# What this machine must have, and the build. Sourced by ./swarm, ./test and .ci/run; expects $root.
+# What this machine must have. Sourced by ./swarm, ./test and .ci/run; expects $root.
 # Progress goes to standard error: standard output belongs to the command that the user asked for.
 
 . "$root/eng/version.sh"
+. "$root/eng/build.sh"
 
 say() { printf 'swarm: %s\n' "$*" >&2; }
 
@@ -10,10 +11,11 @@ die() {
     exit 1
 }
 
-# command:Debian package, one a line; python3/MODULE is one of Python's. The first group builds, the second runs a node, the third only the tests.
+# command:Debian package, one a line; python3/MODULE is one of Python's. The first group builds, the second runs a node, the third the tests, the last their virtual machines.
 build_needs=(clang:clang)
 node_needs=(crun:crun nft:nftables ip:iproute2 busybox:busybox-static mkfs.ext4:e2fsprogs)
-test_needs=(newuidmap:uidmap git:git xz:xz-utils docker-registry:docker-registry skopeo:skopeo socat:socat conntrack:conntrack ping:iputils-ping curl:curl pebble:pebble chromium:chromium python3/docker:python3-docker)
+test_needs=(runc:runc openssl:openssl ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils docker-registry:docker-registry skopeo:skopeo socat:socat conntrack:conntrack ping:iputils-ping curl:curl pebble:pebble chromium:chromium python3/docker:python3-docker)
+machine_needs=(qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils mmdebstrap:mmdebstrap ssh:openssh-client)
 
 # Debian's modules are those of Debian's python3, which need not be the first on the PATH.
 is_there() {
@@ -118,77 +120,4 @@ find_docker_plugins() {
         say "the docker client's plugins cannot be had, their tests are skipped (see $log)"
         rm -rf "$folder"
     fi
-}
-
-# A name for the exact sources: the binary is built once per value.
-source_stamp() {
-    (
-        cd "$root"
-        find src chaos/Swarm.Chaos eng/BannedSymbols.txt eng/packaging/node Directory.*.props Directory.*.targets global.json \
-            -name obj -prune -o -name bin -prune -o -type f -print0 |
-            LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum | cut -c1-16
-    )
-}
-
-# One compiler for all projects is twice as fast as one for each. What it would keep for the next build ends with end_compiler.
-build_flags=(--nologo -p:UseSharedCompilation=true)
-
-end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
-
-# build_binary: sets $binary. Builds of different stamps live side by side, so a running lab keeps the file that it executes.
-build_binary() {
-    local kind=aot flags=(-c Release)
-    if [ "${SWARM_JIT:-}" = 1 ]; then
-        kind=jit
-        flags=(-c Debug -p:PublishAot=false -p:RunAnalyzers=false --self-contained false)
-    fi
-    local stamp folder
-    stamp=$kind-$(source_stamp)
-    folder=$root/artifacts/builds/$stamp
-    binary=$folder/swarm
-    [ -x "$binary" ] && return 0
-
-    require_sdk
-    install_missing "${build_needs[@]}" "${node_needs[@]}"
-    mkdir -p "$root/artifacts/builds"
-    exec 9>"$root/artifacts/builds/.lock"
-    if ! flock -n 9; then
-        say "waiting for another build to end"
-        flock 9
-    fi
-    if [ ! -x "$binary" ]; then
-        say "building ($kind; once per change; natively five to ten minutes on two cores)"
-        local stage=$root/artifacts/builds/.stage started=$SECONDS
-        rm -rf "$stage"
-        if ! dotnet publish "$root/src/Swarm" "${flags[@]}" "${build_flags[@]}" -o "$stage" -v minimal \
-            -p:CopyOutputSymbolsToPublishDirectory=false >&2 9>&-; then
-            die "the build failed (its output is above)"
-        fi
-        # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
-        if [ "$kind" = aot ] && ! dotnet publish "$root/src/Swarm.Shim" "${flags[@]}" "${build_flags[@]}" -o "$stage" -v minimal \
-            -p:CopyOutputSymbolsToPublishDirectory=false >&2 9>&-; then
-            die "the build of the shim failed (its output is above)"
-        fi
-        end_compiler
-        # A build that is told to stop says that it succeeded.
-        [ -x "$stage/swarm" ] || die "the build was broken off"
-        stamp_version "$stage/swarm"
-        mv "$stage" "$folder"
-        say "built in $((SECONDS - started)) s"
-    fi
-    ln -sfn "builds/$stamp" "$root/artifacts/swarm.next"
-    [ "$kind" = jit ] || mv -Tf "$root/artifacts/swarm.next" "$root/artifacts/swarm"
-    rm -f "$root/artifacts/swarm.next"
-    drop_old_builds
-    exec 9>&-
-}
-
-drop_old_builds() {
-    local old
-    for old in $(cd "$root/artifacts/builds" && ls -1dt ./*-* 2>/dev/null | tail -n +5); do
-        old=$root/artifacts/builds/${old#./}
-        # A lab may still run it, and start its containers' shims from it.
-        [ -z "$(find /proc -maxdepth 2 -name exe -lname "$old/*" -print -quit 2>/dev/null)" ] || continue
-        rm -rf "$old"
-    done
 }

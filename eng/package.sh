@@ -44,7 +44,7 @@ package() {
 prepare_program() {
     install_missing python3:python3
     binary=${SWARM_BINARY-}
-    [ -n "$binary" ] || SWARM_JIT='' build_binary
+    [ -n "$binary" ] || { build_binary native && end_compiler; }
     [ -x "$binary" ] || die "SWARM_BINARY is not a program: $binary"
     binary=$(readlink -f "$binary")
     [ ! -e "$binary.dll" ] || die "$binary needs the .NET runtime: packages need the natively compiled program"

@@ -5,7 +5,7 @@ using Swarm.Benchmarks.Ingress;
 // Prints the measurements of docs/performance.md: dotnet run --project tests/Swarm.Benchmarks -c Release -- [RUNS]
 // [GROUP...]
 //
-// These groups require root and a built binary in SWARM_BINARY (./swarm builds artifacts/swarm/swarm), and create and
+// These groups require root and a built binary in SWARM_BINARY (./swarm native), and create and
 // remove their own labs: process, node, failover, services, snapshot, orchestration (also requires the docker command),
 // memory, million, ingress.
 // turns compares the labs of three managers listed in SWARM_LABS=A,B, which must already run (`swarm lab up A --workers
@@ -29,10 +29,10 @@ foreach (var group in groups)
 {
     if (
         group is "process" or "node" or "failover" or "services" or "snapshot" or "orchestration" or "memory" or "million" or "ingress"
-        && (string.IsNullOrEmpty(binary) || !File.Exists(binary))
+        && (string.IsNullOrEmpty(binary) || !File.Exists(binary) || File.Exists(binary + ".dll"))
     )
     {
-        Console.Error.WriteLine("SWARM_BINARY must name the swarm executable (./swarm builds artifacts/swarm/swarm)");
+        Console.Error.WriteLine("SWARM_BINARY must name the native swarm executable (./swarm native builds artifacts/swarm/swarm)");
         return 1;
     }
 

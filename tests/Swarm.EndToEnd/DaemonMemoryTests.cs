@@ -38,6 +38,7 @@ public sealed class DaemonMemoryTests
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Native)]
     public async Task Most_data_of_the_program_is_read_only_so_that_its_pages_can_be_released()
     {
         await using var environment = await DaemonEnvironment.OpenAsync();

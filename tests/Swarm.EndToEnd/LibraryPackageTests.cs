@@ -5,6 +5,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Uses the NuGet packages as another project does.</summary>
+[Trait(Needs.Name, Needs.Tools)]
 public sealed class LibraryPackageTests : IAsyncLifetime
 {
     private static readonly string[] LabsOfExamples = ["page-tests", "client-tests"];

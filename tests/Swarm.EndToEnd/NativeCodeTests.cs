@@ -4,6 +4,7 @@ using System.Text;
 namespace Swarm.EndToEnd;
 
 /// <summary>Checks what the project assumes about the native compiler's output.</summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class NativeCodeTests
 {
     private const byte FirstPop = 0x58,

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Swarm.EndToEnd;
 
 /// <summary>The contents of the packages. tests/packages/run installs them on machines of their own.</summary>
+[Trait(Needs.Name, Needs.Tools)]
 public sealed class PackageTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-package-");
@@ -10,6 +11,7 @@ public sealed class PackageTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Trait(Needs.Name, Needs.Native)]
     public async Task Packages_are_complete_and_the_same_binary_gives_the_same_bytes()
     {
         // Scripts stand in for the programs, whose compression would take most of the time.

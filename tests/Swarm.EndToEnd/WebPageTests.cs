@@ -8,6 +8,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>The managers' web page, in Chromium.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Tools)]
 public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
 {
     private const string Markup = "<img src=x>";

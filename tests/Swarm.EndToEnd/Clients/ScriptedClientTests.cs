@@ -1,6 +1,7 @@
 namespace Swarm.EndToEnd.Clients;
 
 /// <summary>Runs third-party clients in other languages. A script beside this file performs the common operations of each.</summary>
+[Trait(Needs.Name, Needs.Tools)]
 public sealed class ScriptedClientTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;

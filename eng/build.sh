@@ -1,0 +1,99 @@
+# shellcheck shell=bash disable=SC2154 # root and the lists of needs are set by the scripts that source this file
+# Builds the binary, once for each state of the sources. Sourced by eng/machine.sh.
+# The native binary takes minutes, and is the one that is installed and measured. The quick one runs on the SDK's runtime.
+
+builds=$root/artifacts/builds
+
+# One compiler for all projects is twice as fast as one for each. What it would keep for the next build ends with end_compiler.
+build_flags=(--nologo -p:UseSharedCompilation=true)
+
+end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
+
+# A name for the exact sources.
+source_stamp() {
+    (
+        cd "$root" &&
+            find src chaos/Swarm.Chaos eng/BannedSymbols.txt eng/packaging/node Directory.*.props Directory.*.targets global.json \
+                -name obj -prune -o -name bin -prune -o -type f -print0 |
+            LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum | cut -c1-16
+    )
+}
+
+# Prints the kind of binary that a command should run: the native one if it exists, unless SWARM_JIT=1.
+best_kind() {
+    if [ "${SWARM_JIT-}" != 1 ] && [ -x "$builds/native-$(source_stamp)/swarm" ]; then echo native; else echo quick; fi
+}
+
+# build_binary [quick|native]: sets $binary, and $built_now if it had to be built.
+# Builds of different sources live side by side, so a running lab keeps the file that it executes.
+build_binary() {
+    local kind=${1:-native} folder
+    [ $# -gt 0 ] || [ "${SWARM_JIT-}" != 1 ] || kind=quick
+    folder=$builds/$kind-$(source_stamp)
+    binary=$folder/swarm built_now=
+    [ -x "$binary" ] || build_exclusively "$kind" "$folder"
+    if [ "$kind" = native ] || [ "$(best_kind)" = quick ]; then link_latest "$folder"; fi
+}
+
+build_exclusively() {
+    local kind=$1 folder=$2 stage=$builds/.stage started=$SECONDS
+    require_sdk
+    install_missing "${build_needs[@]}" "${node_needs[@]}"
+    mkdir -p "$builds"
+    exec 9>"$builds/.lock"
+    if ! flock -n 9; then
+        say "waiting for another build to end"
+        flock 9
+    fi
+    if [ ! -x "$folder/swarm" ]; then
+        rm -rf "$stage"
+        "publish_$kind" "$stage"
+        # A build that is told to stop says that it succeeded.
+        [ -x "$stage/swarm" ] || die "the build was broken off"
+        stamp_version "$stage/swarm"
+        mv "$stage" "$folder"
+        drop_old_builds "$kind"
+        say "built in $((SECONDS - started)) s"
+        # shellcheck disable=SC2034 # read by ./swarm
+        built_now=yes
+    fi
+    exec 9>&-
+}
+
+# publish PROJECT FOLDER [FLAG...]
+publish() {
+    dotnet publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v quiet -p:CopyOutputSymbolsToPublishDirectory=false "${@:3}" \
+        >&2 9>&- || die "the build of $1 failed (its output is above)"
+}
+
+publish_quick() {
+    say "building (about a minute on two cores, less after a change)"
+    publish Swarm "$1" -p:QuickBuild=true -p:RunAnalyzers=false
+    ln -s "$(dotnet_root)" "$1/runtime"
+}
+
+publish_native() {
+    say "building the native binary (five to ten minutes on two cores)"
+    publish Swarm "$1"
+    # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
+    publish Swarm.Shim "$1"
+}
+
+dotnet_root() { dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App 10\..* \[\(.*\)/shared/.*|\1|p' | tail -n 1; }
+
+# artifacts/swarm leads to the binary that ./swarm runs.
+link_latest() {
+    local link=$root/artifacts/swarm target=builds/${1##*/}
+    [ "${SWARM_JIT-}" != 1 ] && [ "$(readlink "$link")" != "$target" ] && [ -w "$root/artifacts" ] || return 0
+    ln -sfn "$target" "$link.$BASHPID"
+    mv -Tf "$link.$BASHPID" "$link"
+}
+
+# Keeps the three newest builds of a kind.
+drop_old_builds() {
+    local old
+    find "$builds" -mindepth 1 -maxdepth 1 -name "$1-*" -printf '%T@ %p\n' | sort -rn | tail -n +4 | while read -r _ old; do
+        # A lab may still run it, and start its containers' shims from it.
+        [ -n "$(find /proc -maxdepth 2 -name exe -lname "$old/*" -print -quit 2>/dev/null)" ] || rm -rf "$old"
+    done
+}

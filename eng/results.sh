@@ -1,0 +1,67 @@
+# shellcheck shell=bash disable=SC2154 # root is set by ./test
+# Counts the results of ./test. Each step leaves files in $results, so that it can run in the background.
+
+results=$root/artifacts/results
+passed=0 failed=0 skipped=0
+summary=()
+
+# record NAME PASSED FAILED SKIPPED NOTE
+record() {
+    passed=$((passed + $2)) failed=$((failed + $3)) skipped=$((skipped + $4))
+    summary+=("$(printf '%-32s %5d passed %4d failed %4d skipped  %s' "$1" "$2" "$3" "$4" "$5")")
+}
+
+# step NAME COMMAND...: keeps the output, the exit status and the seconds of a command.
+step() {
+    local name=$1 started=$SECONDS status
+    say "testing $name"
+    rm -f "$results/$name".{trx,status}
+    # Not in a condition, where the command would continue after its own errors.
+    set +e
+    (set -e && "${@:2}") >"$results/$name.log" 2>&1 </dev/null
+    status=$?
+    set -e
+    echo "$status $((SECONDS - started))" >"$results/$name.status"
+}
+
+show_failure() {
+    say "$1 failed; its output:"
+    grep -vE '^ *Passed ' "$results/$1.log" | tail -n "${SWARM_TEST_LINES:-150}" >&2 || true
+}
+
+# judge_check NAME: a step that counts as one test.
+judge_check() {
+    local status seconds
+    read -r status seconds <"$results/$1.status"
+    record "$1" $((status == 0)) $((status != 0)) 0 "$seconds s"
+    [ "$status" -eq 0 ] || show_failure "$1"
+}
+
+# counter NAME COUNTER: reads the <Counters/> element of a trx file, which is absent if the test host died early.
+counter() { sed -n "s/.*<Counters[^>]* $2=\"\([0-9]*\)\".*/\1/p" "$results/$1.trx" 2>/dev/null | grep -m 1 . || echo 0; }
+
+# judge_project NAME MAY_SKIP: a step that ran a test project.
+judge_project() {
+    local status seconds total left_out bad note
+    read -r status seconds <"$results/$1.status"
+    total=$(counter "$1" total) note="$seconds s"
+    left_out=$((total - $(counter "$1" executed))) bad=$(($(counter "$1" failed) + $(counter "$1" error)))
+    if [ "$total" -eq 0 ]; then
+        bad=1 note+=": no test ran (exit $status)"
+    elif [ "$status" -ne 0 ] && [ "$bad" -eq 0 ]; then
+        bad=1 note+=": the run broke off (exit $status)"
+    elif [ "$left_out" -gt 0 ] && [ "$2" = no ]; then
+        bad=$((bad + left_out)) left_out=0 note+=": a test that skips itself fails in CI"
+    fi
+    record "$1" "$(counter "$1" passed)" "$bad" "$left_out" "$note"
+    [ "$bad" -eq 0 ] || show_failure "$1"
+}
+
+# Prints the table and the last line. Fails unless something passed and nothing failed.
+conclude() {
+    local last="$passed passed, $failed failed"
+    [ "$skipped" -eq 0 ] || last+=", $skipped skipped"
+    printf '\n'
+    printf '%s\n' "${summary[@]}" '' "$last"
+    [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
+}

@@ -1,0 +1,13 @@
+namespace Swarm.EndToEnd;
+
+/// <summary>The trait by which ./test leaves out tests that a kind of run cannot have.</summary>
+internal static class Needs
+{
+    public const string Name = "Needs";
+
+    /// <summary>The test is about the natively compiled binary.</summary>
+    public const string Native = "Native";
+
+    /// <summary>The test needs the SDK, the repository, a browser or an interpreter, which a virtual machine does not have.</summary>
+    public const string Tools = "Tools";
+}
