@@ -109,6 +109,7 @@ public sealed partial class Lab
                 });
                 _fabric.Build(record.Index); // does not survive a restart of this machine
                 record = WithRelay(record); // replaces a dead one
+                ConnectOutside(record);
                 foreach (var name in nodes)
                 {
                     record = record.With(

@@ -28,6 +28,11 @@ public sealed partial class Lab
             UserSession.Refuse("a node with a disk of its own");
         }
 
+        if (options.Internet)
+        {
+            InternetGateway.Require();
+        }
+
         var lab = new Lab(host, options.Name);
         foreach (var port in options.Ports)
         {
@@ -134,6 +139,7 @@ public sealed partial class Lab
                 var machines = Machines(record, [.. record.Nodes.Select(n => n.Name)]);
                 await Task.WhenAll(machines.Select(m => m.ResumeAsync(cancellation)));
                 await Task.WhenAll(machines.Select(m => Task.Run(m.ShutDown, cancellation)));
+                DisconnectOutside();
                 _fabric.Remove();
                 _store.Save(record with { Relay = null });
             },
@@ -141,8 +147,8 @@ public sealed partial class Lab
         );
 
     /// <summary>
-    /// Switches on all nodes that are off or have no daemon, and publishes the lab's ports again. Also after a restart of
-    /// this machine. Returns when the cluster has a leader.
+    /// Switches on all nodes that are off or have no daemon, and starts the lab's other processes again. Also after a
+    /// restart of this machine. Returns when the cluster has a leader.
     /// </summary>
     /// <exception cref="LabException">A published port is in use, a daemon does not start, or no manager becomes the leader.</exception>
     public async Task StartAsync(CancellationToken cancellation)
@@ -196,6 +202,7 @@ public sealed partial class Lab
     private async Task DemolishAsync(LabRecord record)
     {
         await OnEachAsync(record, [.. record.Nodes.Select(n => n.Name)], machine => machine.Destroy());
+        DisconnectOutside();
         _fabric.Remove();
         CgroupTree.Remove($"swarm-{Name}");
         MountTable.DetachBelow(Host.LabRun(Name));
@@ -227,6 +234,8 @@ public sealed partial class Lab
             DiskBytes = options.DiskBytes,
             Ports = [.. options.Ports],
             Folders = [.. options.Folders],
+            Online = !options.Offline,
+            Internet = options.Internet,
             ClockLibrary = options.Clocks ? NodeClock.FindLibrary(Environment.GetEnvironmentVariable("PATH") ?? "") : null,
         };
         for (var i = 0; i < options.Managers + options.Workers; i++)
@@ -261,6 +270,7 @@ public sealed partial class Lab
             _store.Save(record);
         }
 
+        ConnectOutside(record); // while the daemons start
         await Task.WhenAll(
             record.Nodes.Select(async node =>
             {

@@ -20,6 +20,8 @@ public sealed partial class Lab
     private readonly Fabric _fabric;
     private readonly RelayProcess _relay;
     private readonly PortForwarders _forwarders;
+    private readonly ImageProcess _images;
+    private readonly InternetGateway _gateway;
 
     private Lab(LabHost host, string name)
     {
@@ -28,6 +30,8 @@ public sealed partial class Lab
         _fabric = new Fabric(host, name);
         _relay = new RelayProcess(host, name);
         _forwarders = new PortForwarders(host, name);
+        _images = new ImageProcess(host, name);
+        _gateway = new InternetGateway(host, name);
         Name = name;
     }
 

@@ -20,6 +20,12 @@ public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
 
     public string StateFile(string lab) => Path.Combine(LabData(lab), "lab.json");
 
+    /// <summary>Folder of the images that this machine pulled for its labs. No lab can have this name.</summary>
+    public string ImageCache => Path.Combine(DataRoot, ".images");
+
+    /// <summary>Socket at which this machine serves images to the nodes of a lab.</summary>
+    public string ImageSocket(string lab) => Path.Combine(LabRun(lab), "images.sock");
+
     public LabPaths Paths(string lab, string node) =>
         new(
             Data: Path.Combine(LabData(lab), node, "data"),

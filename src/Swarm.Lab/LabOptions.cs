@@ -45,6 +45,12 @@ public sealed record LabOptions
     /// <summary>Folders of this machine that bind mounts on all nodes find at another path.</summary>
     public IReadOnlyList<Engine.Configuration.BindFolder> Folders { get; init; } = [];
 
+    /// <summary>Keeps the nodes from pulling images through this machine, so that nothing leaves the lab.</summary>
+    public bool Offline { get; init; }
+
+    /// <summary>Lets nodes and containers reach what this machine reaches, except its loopback. Requires slirp4netns.</summary>
+    public bool Internet { get; init; }
+
     /// <summary>Keeps a lab that failed to start, with its logs.</summary>
     public bool KeepOnFailure { get; init; }
 
@@ -63,6 +69,11 @@ public sealed record LabOptions
                 $"a lab cannot have {Managers} managers and {Workers} workers: "
                     + $"at most {Network.AddressPlan.LastHost - Network.AddressPlan.FirstHost + 1} nodes"
             );
+        }
+
+        if (Offline && Internet)
+        {
+            throw new LabException("a lab cannot be offline and reach the internet: choose one of them");
         }
 
         Lab.RequireDistinct(Ports);

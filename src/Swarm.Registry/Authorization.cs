@@ -10,7 +10,7 @@ namespace Swarm.Registry;
 /// <param name="root">The registry that sent the challenge.</param>
 internal sealed class Authorization(RegistryClient client, RegistryCredentials? credentials, Uri root)
 {
-    private const int MaxTokenResponse = 1 << 20;
+    internal const int MaxTokenResponse = 1 << 20;
 
     /// <exception cref="RegistryException">There are no credentials, or the token server returned an error or did not respond.</exception>
     public async Task<AuthenticationHeaderValue> AuthorizeAsync(Challenge challenge, string scope, CancellationToken cancellation)

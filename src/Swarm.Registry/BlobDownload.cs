@@ -87,7 +87,7 @@ internal sealed class BlobDownload(
 
     private async Task AttemptAsync(FileStream file, IncrementalHash hash, CancellationToken cancellation)
     {
-        using var response = await repository.GetAsync($"blobs/{blob.Digest}", [], file.Position, cancellation);
+        using var response = await repository.GetBlobAsync(blob, file.Position, cancellation);
         if (
             file.Position > 0
             && (response.StatusCode != HttpStatusCode.PartialContent || response.Content.Headers.ContentRange?.From != file.Position)

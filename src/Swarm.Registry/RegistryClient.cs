@@ -24,6 +24,7 @@ public sealed class RegistryClient : IDisposable
         _options = options;
         _clients = new HostClients(() => AdditionalRoots);
         Time = time;
+        Machine = options.Lab is { Socket: { } socket } lab ? new MachineConnection(lab, socket) : null;
         Downloads = new SharedDownloads(options.ConcurrentDownloads);
     }
 
@@ -37,6 +38,9 @@ public sealed class RegistryClient : IDisposable
 
     internal TimeProvider Time { get; }
 
+    /// <summary>The machine that pulls for this node; <c>null</c> unless the node is in a lab that is not offline.</summary>
+    internal MachineConnection? Machine { get; }
+
     /// <summary>Changes the options for future requests.</summary>
     public void Configure(RegistryOptions options)
     {
@@ -49,7 +53,7 @@ public sealed class RegistryClient : IDisposable
     /// <param name="host">The host as in image references: docker.io, or host[:port].</param>
     /// <param name="path">Path of the repository, such as library/busybox.</param>
     public RegistryRepository Repository(string host, string path, RegistryCredentials? credentials) =>
-        new(this, Root(host), path, credentials, $"repository:{path}:pull");
+        new(this, Root(host), path, credentials, $"repository:{path}:pull") { PullsFrom = host };
 
     /// <summary>Returns a repository for pulling from the server to which a client is connected. It requires no login.</summary>
     /// <param name="server">A client whose base address is the server's. The caller disposes it after the pull.</param>
@@ -90,6 +94,11 @@ public sealed class RegistryClient : IDisposable
     /// <exception cref="RegistryException">The credentials are invalid, or the registry cannot be reached.</exception>
     public async Task<string> LogInAsync(string host, RegistryCredentials credentials, CancellationToken cancellation)
     {
+        if (Machine is not null && await Machine.RootAsync(host, Root(host), Time, cancellation) is { } served)
+        {
+            return await LogInThroughAsync(Machine, served, credentials, cancellation);
+        }
+
         var (root, response) = await PingAsync(Root(host), cancellation);
         using var answered = response;
         if (response.IsSuccessStatusCode)
@@ -115,7 +124,29 @@ public sealed class RegistryClient : IDisposable
             );
     }
 
-    public void Dispose() => _clients.Dispose();
+    public void Dispose()
+    {
+        _clients.Dispose();
+        Machine?.Dispose();
+    }
+
+    private async Task<string> LogInThroughAsync(
+        MachineConnection machine,
+        Uri root,
+        RegistryCredentials credentials,
+        CancellationToken cancellation
+    )
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(root, MachineProtocol.Login));
+        request.Headers.Authorization = MachineProtocol.Header(credentials);
+        using var response = await SendAsync(request, root.Authority, cancellation, machine.Http);
+        if (!response.IsSuccessStatusCode)
+        {
+            throw await RegistryErrors.OfAsync(this, response, cancellation);
+        }
+
+        return System.Text.Encoding.UTF8.GetString(await ReadAsync(response, Authorization.MaxTokenResponse, cancellation));
+    }
 
     internal Uri Root(string host)
     {
@@ -208,6 +239,11 @@ public sealed class RegistryClient : IDisposable
                 e is HttpRequestException failure ? DialFailure.Reason(failure) + CertificateHint(failure, registry)
                 : stalled.IsCancellationRequested ? "timeout awaiting response headers"
                 : "dial timeout";
+            if (server is null && e is HttpRequestException refused)
+            {
+                reason += Options.Lab?.Advice(request.RequestUri!, refused);
+            }
+
             throw new RegistryException(RegistryFault.Unreachable, $"{Verb(request.Method)} \"{request.RequestUri}\": {reason}", e);
         }
     }

@@ -16,6 +16,12 @@ internal static class RegistryErrors
 
     public static async Task<RegistryException> OfAsync(RegistryClient client, HttpResponseMessage response, CancellationToken cancellation)
     {
+        if (MachineProtocol.FaultOf(response) is { } passed)
+        {
+            var message = Encoding.UTF8.GetString(await client.ReadAsync(response, MaxErrorResponse, cancellation));
+            return new RegistryException(passed, message) { IsTemporary = false };
+        }
+
         ErrorDetail? detail = null;
         byte[] body = [];
         try

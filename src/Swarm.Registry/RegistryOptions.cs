@@ -24,6 +24,9 @@ public sealed record RegistryOptions
     /// <summary>Mirrors of Docker Hub. They are tried first, without credentials.</summary>
     public IReadOnlyList<Uri> Mirrors { get; init; } = [];
 
+    /// <summary>The lab of this node, or <c>null</c> outside of labs. A running client keeps its connection to the lab's machine.</summary>
+    public LabRoute? Lab { get; init; }
+
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>Maximum time until the response headers arrive, and between two reads of a body.</summary>

@@ -147,7 +147,7 @@ public sealed partial class RegistryRepository
                 request.Headers.Authorization = _header;
             }
 
-            var response = await _client.SendAsync(request, _root.Authority, cancellation);
+            var response = await _client.SendAsync(request, _root.Authority, cancellation, _server);
             if (response.StatusCode != HttpStatusCode.Unauthorized || authorized)
             {
                 return response;

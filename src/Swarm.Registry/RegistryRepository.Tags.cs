@@ -9,6 +9,12 @@ public sealed partial class RegistryRepository
     /// <exception cref="RegistryException">The tag is unknown, access was denied, or the registry cannot be reached.</exception>
     public async Task<Digest> ResolveAsync(string tag, CancellationToken cancellation)
     {
+        if (IsThroughMachine)
+        {
+            // The machine asks with HEAD, and has the manifest unless the tag has moved.
+            return (await GetManifestAsync(tag, cancellation)).Digest;
+        }
+
         using var response = await SendAsync(
             () =>
             {

@@ -38,7 +38,7 @@ public sealed partial class RegistryRepository
     private Authorization _authorization;
     private readonly RegistryCredentials? _credentials;
     private readonly string _scope;
-    private readonly HttpClient? _server;
+    private HttpClient? _server;
     private AuthenticationHeaderValue? _header;
 
     /// <summary>Whether /v2/ responded with a server error.</summary>
@@ -67,16 +67,31 @@ public sealed partial class RegistryRepository
     /// <summary>Whether other sources can provide the same content.</summary>
     internal bool HasAlternatives { get; init; }
 
+    /// <summary>The registry as in image references, if this repository only reads and so can use the machine of a lab.</summary>
+    internal string? PullsFrom { get; init; }
+
+    private bool IsThroughMachine => _server is not null && _server == _client.Machine?.Http;
+
     /// <summary>Maximum number of attempts for a request.</summary>
-    private int Attempts => HasAlternatives || _isFailing ? FewAttempts : _client.Options.Attempts;
+    private int Attempts => HasAlternatives || _isFailing || IsThroughMachine ? FewAttempts : _client.Options.Attempts;
 
     /// <summary>
     /// Checks that a registry responds, and detects its scheme and authentication. Any status will do, because static and
-    /// proxied registries may lack /v2/. It fails fast, without retries.
+    /// proxied registries may lack /v2/. It fails fast, without retries. In a lab, it chooses between the node and the machine.
     /// </summary>
     /// <exception cref="RegistryException">The host cannot be reached, or refuses the credentials.</exception>
     public async Task PingAsync(CancellationToken cancellation)
     {
+        if (
+            PullsFrom is { } host
+            && _client.Machine is { } machine
+            && await machine.RootAsync(host, _client.Root(host), _client.Time, cancellation) is { } served
+        )
+        {
+            (_root, _server, _header) = (served, machine.Http, MachineProtocol.Header(_credentials));
+            return;
+        }
+
         var (root, response) = await _client.PingAsync(_root, cancellation);
         using var answered = response;
         (_root, _authorization) = (root, root == _root ? _authorization : new Authorization(_client, _credentials, root));
@@ -115,7 +130,7 @@ public sealed partial class RegistryRepository
     /// <exception cref="RegistryException">The download failed, or the blob is larger than <paramref name="limit"/> bytes.</exception>
     public async Task<byte[]> GetSmallBlobAsync(Descriptor blob, int limit, CancellationToken cancellation)
     {
-        using var response = await GetAsync($"blobs/{blob.Digest}", [], from: 0, cancellation);
+        using var response = await GetBlobAsync(blob, from: 0, cancellation);
         var content = await _client.ReadAsync(response, limit, cancellation);
         return Digest.TryParse(blob.Digest, out var expected) && Digest.Of(content) == expected
             ? content
@@ -129,6 +144,10 @@ public sealed partial class RegistryRepository
     /// <param name="progress">Receives the total number of bytes so far.</param>
     public Task DownloadBlobAsync(Descriptor blob, string path, Action<long>? progress, CancellationToken cancellation) =>
         new BlobDownload(_client, this, blob, path, progress).RunAsync(cancellation);
+
+    /// <param name="from">Offset of the first byte to request.</param>
+    internal Task<HttpResponseMessage> GetBlobAsync(Descriptor blob, long from, CancellationToken cancellation) =>
+        GetAsync($"blobs/{blob.Digest}{(IsThroughMachine ? $"?{MachineProtocol.SizeParameter}={blob.Size}" : "")}", [], from, cancellation);
 
     /// <param name="from">Offset of the first byte to request.</param>
     internal async Task<HttpResponseMessage> GetAsync(string what, IReadOnlyList<string> accept, long from, CancellationToken cancellation)

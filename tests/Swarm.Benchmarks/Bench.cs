@@ -28,6 +28,7 @@ internal static class Bench
             Managers = managers,
             Workers = workers,
             Binary = binary,
+            Offline = true,
         };
         var lab = await LabApi.UpAsync(Host, options, line => Console.Error.WriteLine(line), CancellationToken.None);
         try

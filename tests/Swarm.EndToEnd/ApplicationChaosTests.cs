@@ -31,7 +31,7 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
     {
         var run = await Shell.RunAsync(
             LabFixture.Binary,
-            ["chaos", "run", Example("one-replica"), "--lab", Name, "--report", _reports.FullName, "--format", "markdown"]
+            ["chaos", "run", Example("one-replica"), "--offline", "--lab", Name, "--report", _reports.FullName, "--format", "markdown"]
         );
         Assert.True(run.ExitCode == 1, run.ToString());
         Assert.Contains("| VIOLATED | http web |", run.Output, StringComparison.Ordinal);
@@ -79,6 +79,7 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
             Host = LabHost.Default(TimeProvider.System),
             Lab = Name,
             Binary = LabFixture.Binary,
+            Offline = true,
             ScenarioPath = file,
             Say = Console.WriteLine,
         };

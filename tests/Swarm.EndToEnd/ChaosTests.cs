@@ -29,7 +29,7 @@ public sealed class ChaosTests : IAsyncLifetime
     {
         var run = await Shell.RunAsync(
             LabFixture.Binary,
-            ["chaos", "run", Scenario("leader-kill"), "--seed", "1", "--lab", Name, "--report", _reports.FullName]
+            ["chaos", "run", Scenario("leader-kill"), "--seed", "1", "--offline", "--lab", Name, "--report", _reports.FullName]
         );
         Assert.True(run.ExitCode == 0, run.ToString());
         Assert.Contains("leader-kill, seed 1: held", run.Output, StringComparison.Ordinal);
@@ -48,7 +48,7 @@ public sealed class ChaosTests : IAsyncLifetime
     {
         var file = Path.Combine(_reports.FullName, "odd.yaml");
         await File.WriteAllTextAsync(file, "name: odd\nstroy: x\n");
-        var run = await Shell.RunAsync(LabFixture.Binary, ["chaos", "run", file, "--lab", Name]);
+        var run = await Shell.RunAsync(LabFixture.Binary, ["chaos", "run", file, "--offline", "--lab", Name]);
         Assert.Equal(2, run.ExitCode);
         Assert.Contains("odd.yaml:", run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain(Name, LabApi.Names(_host));

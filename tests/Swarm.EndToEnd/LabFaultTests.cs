@@ -28,6 +28,7 @@ public sealed class FaultLab : IAsyncLifetime
             Managers = 1,
             Workers = workers,
             Binary = LabFixture.Binary,
+            Offline = true,
             DiskBytes = 128L << 20,
         };
 

@@ -49,6 +49,7 @@ public sealed class FileLab : IAsyncLifetime
             managers: 1
             workers: 1
             disk: 128m
+            offline: true
             publish: ["{{Ports[0]}}:80", "{{Ports[1]}}:7070"]
             mounts: ["./site:/srv/site:ro"]
             labels:

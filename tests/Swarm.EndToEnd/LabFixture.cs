@@ -44,6 +44,7 @@ public sealed class LabFixture : IAsyncLifetime
                 {
                     Name = Name,
                     Binary = Binary,
+                    Offline = true,
                     KeepOnFailure = true,
                 },
                 AddProgress,

@@ -66,6 +66,7 @@ public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
             Managers = 1,
             Workers = 1,
             Binary = LabFixture.Binary,
+            Offline = true,
         };
 
     /// <summary>

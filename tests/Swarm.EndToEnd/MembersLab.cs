@@ -30,6 +30,7 @@ public sealed class MembersLab : IAsyncDisposable
         {
             Name = name,
             Binary = LabFixture.Binary,
+            Offline = true,
             Managers = managers,
             Workers = workers,
         };

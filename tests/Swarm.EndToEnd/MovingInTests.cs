@@ -175,6 +175,7 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
                 {
                     Name = name,
                     Binary = LabFixture.Binary,
+                    Offline = true,
                     Managers = 1,
                     Workers = workers,
                 },

@@ -34,6 +34,7 @@ internal sealed class OneNode : IAsyncDisposable
             {
                 Name = name,
                 Binary = LabFixture.Binary,
+                Offline = true,
                 Managers = 1,
                 Workers = 0,
             },

@@ -32,7 +32,7 @@ public sealed class RootlessLabTests : IDisposable
             "nobody:700000:65536\n",
             """
             set -e
-            eval "$(swarm lab up --managers 1 --workers 1)"
+            eval "$(swarm lab up --offline --managers 1 --workers 1)"
             printf 'FROM busybox\nRUN mkdir /www && touch /www/old\nRUN rm -r /www && mkdir /www && echo hello > /www/index.html\n' |
                 swarm build --quiet --tag page - >&2
             swarm run --rm --user 1000 page sh -c 'id -u; ls /www'
@@ -61,7 +61,7 @@ public sealed class RootlessLabTests : IDisposable
     [Fact]
     public async Task User_without_subordinate_ids_is_referred_to_sudo()
     {
-        var result = await RunAsync("", "swarm lab up");
+        var result = await RunAsync("", "swarm lab up --offline");
         Assert.NotEqual(0, result.ExitCode);
         Assert.Matches("^a lab without root needs .*/etc/subuid.*: run the command with sudo$", result.Error);
     }

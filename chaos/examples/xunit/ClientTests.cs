@@ -24,6 +24,7 @@ public sealed class ClientTests : IAsyncLifetime
         {
             Name = Name,
             Binary = binary,
+            Offline = true,
             Managers = 1,
             Workers = 0,
         };

@@ -16,6 +16,7 @@ public sealed class PageTests
             Host = LabHost.Default(TimeProvider.System),
             Lab = "page-tests",
             Binary = Environment.GetEnvironmentVariable("SWARM_BINARY") ?? "/usr/local/bin/swarm",
+            Offline = true,
             ScenarioPath = "chaos.yaml",
             Say = Console.WriteLine,
         };

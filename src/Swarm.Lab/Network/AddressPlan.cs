@@ -26,9 +26,11 @@ public static class AddressPlan
 
     public static IPAddress Node(LabRecord lab, NodeRecord node) => Address(lab.Index, node.Host);
 
+    public static IPNetwork Network(LabRecord lab) => new(Address(lab.Index, 0), PrefixLength);
+
     /// <summary>Returns whether an address is in the lab's network.</summary>
     public static bool Contains(LabRecord lab, IPAddress address) =>
-        new IPNetwork(Address(lab.Index, 0), PrefixLength).Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+        Network(lab).Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 
     /// <summary>
     /// Returns a locally administered MAC address that is derived from the IP address, so that neighbour entries stay

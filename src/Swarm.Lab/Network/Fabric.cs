@@ -61,10 +61,17 @@ internal sealed class Fabric(LabHost host, string lab)
         inside.SetUp(NodeLink);
         ApplyRules(record, node.Name);
         ApplyRelay(record, node.Name);
+        InternetGateway.Route(netns, record.Internet);
         if (record.KernelDelay > TimeSpan.Zero)
         {
             Delay.Set(netns, record.KernelDelay);
         }
+    }
+
+    public void ApplyInternet(LabRecord record, string node)
+    {
+        using var netns = NetworkNamespace.Open(NamespaceFile(host.Paths(lab, node).Namespace));
+        InternetGateway.Route(netns, record.Internet);
     }
 
     public void ApplyDelay(LabRecord record, string node)

@@ -30,7 +30,7 @@ public static unsafe partial class PacketRelay
     {
         _ = setpriority(0, 0, Priority); // without it, packets are only less punctual
         using var links = new RelayTable(table);
-        DetachedProcess.ReportReady();
+        Readiness.Report();
         Carry(Device, new DelayLine((from, to) => links[from, to], random), time);
     }
 

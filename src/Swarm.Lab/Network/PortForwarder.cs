@@ -35,7 +35,7 @@ public sealed class PortForwarder(LabHost host, string lab, PublishedPort port)
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var listener = new Socket(new SafeSocketHandle(DetachedProcess.FirstInherited, ownsHandle: true));
-        DetachedProcess.ReportReady();
+        Readiness.Report();
         while (true)
         {
             await _free.WaitAsync(cancellation);

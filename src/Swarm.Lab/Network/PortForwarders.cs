@@ -49,11 +49,8 @@ internal sealed class PortForwarders(LabHost host, string lab)
         found.Kill();
     }
 
-    private IEnumerable<ProcessIdentity> Find(PublishedPort port)
-    {
-        string[] wanted = ["lab", Command, host.DataRoot, host.RunRoot, lab, port.ToString()];
-        return ProcFs.All().Where(p => !p.Dead && ProcFs.Arguments(p.Identity.Pid).Skip(1).SequenceEqual(wanted)).Select(p => p.Identity);
-    }
+    private IEnumerable<ProcessIdentity> Find(PublishedPort port) =>
+        ProcFs.WithArguments(["lab", Command, host.DataRoot, host.RunRoot, lab, port.ToString()]);
 
     private Socket Listen(PublishedPort port)
     {

@@ -96,13 +96,19 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             "--cgroup-parent",
             Paths.CgroupParent,
             .. lab.Folders.SelectMany(folder => new[] { "--bind-folder", folder.ToString() }),
+            // Also without a gateway, so that running containers find names as soon as there is one.
+            .. lab.Online ? ["--dns", InternetGateway.NameServer.ToString()] : Array.Empty<string>(),
         ];
         if (lab.ClockLibrary is not null)
         {
             SetClock();
         }
 
-        var variables = lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [];
+        string[] variables =
+        [
+            .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
+            .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
+        ];
         var started = node with { Daemon = DetachedProcess.Start(command, Paths.Log, netns, node.Name, variables) };
         if (node.CpuPercent is not null)
         {

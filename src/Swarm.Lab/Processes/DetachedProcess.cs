@@ -17,7 +17,7 @@ internal static partial class DetachedProcess
     private const int LogMode = 0b110_100_000; // 0640
 
     /// <exception cref="LabException">A system call fails, or the file is not executable.</exception>
-    /// <param name="variables">Additional environment variables.</param>
+    /// <param name="variables">Environment variables, which take precedence over those of a daemon.</param>
     /// <param name="descriptors">Descriptors that the process inherits, numbered from 3.</param>
     public static ProcessIdentity Start(
         IReadOnlyList<string> command,
@@ -36,7 +36,7 @@ internal static partial class DetachedProcess
         });
 
     /// <summary>
-    /// Starts a process that inherits one descriptor, and waits until it calls <see cref="ReportReady"/>.
+    /// Starts a process that inherits one descriptor, and waits until it calls <see cref="Readiness.Report"/>.
     /// </summary>
     /// <exception cref="LabException">The process exits before. Its output is in the log.</exception>
     public static ProcessIdentity StartReady(
@@ -47,7 +47,7 @@ internal static partial class DetachedProcess
         int descriptor
     ) => StartReady(command, log, started => Start(command, log, network, hostName, [], descriptor, started));
 
-    /// <summary>Starts a process in the namespaces of this one, and waits until it calls <see cref="ReportReady"/>.</summary>
+    /// <summary>Starts a process in the namespaces of this one, and waits until it calls <see cref="Readiness.Report"/>.</summary>
     /// <exception cref="LabException">The process exits before. Its output is in the log.</exception>
     public static ProcessIdentity StartReady(IReadOnlyList<string> command, string log, IReadOnlyList<string> variables) =>
         StartReady(command, log, started => Spawn(command, log, variables, [started, started]));
@@ -68,22 +68,21 @@ internal static partial class DetachedProcess
                 FileDescriptors.Close(started);
             }
 
-            // The pipe ends without a byte if the process exits.
-            return FileDescriptors.Read(ready, new byte[1]) == 1
-                ? process
-                : throw new LabException($"the process '{string.Join(' ', command.Take(3))}' did not start: see {log}");
+            if (Readiness.Wait(ready, process))
+            {
+                return process;
+            }
+
+            // The process leads a new session and process group. Its children would otherwise stay.
+            ChildProcess.Signal(-process.Pid, Signal.Kill);
+            ChildProcess.Wait(process.Pid);
+            var reason = File.ReadLines(log).LastOrDefault(line => line.Length > 0) ?? "its log is empty";
+            throw new LabException($"the process '{string.Join(' ', command.Take(3))}' did not start ({reason}): see {log}");
         }
         finally
         {
             FileDescriptors.Close(ready);
         }
-    }
-
-    /// <summary>Tells the command that started this process that it is ready.</summary>
-    public static void ReportReady()
-    {
-        FileDescriptors.Write(FirstInherited + 1, [1]);
-        FileDescriptors.Close(FirstInherited + 1);
     }
 
     private static ProcessIdentity Spawn(
@@ -104,7 +103,8 @@ internal static partial class DetachedProcess
                 new(output, 2),
                 .. inherited.Select((source, i) => new ChildDescriptor(source, FirstInherited + i)),
             ];
-            var pid = ChildProcess.Start(command[0], command, [.. Environment(), .. variables], descriptors, newSession: true);
+            var environment = variables.Concat(Environment()).DistinctBy(variable => variable.Split('=')[0]).ToList();
+            var pid = ChildProcess.Start(command[0], command, environment, descriptors, newSession: true);
             return ProcFs.Find(pid)?.Identity ?? throw new LabException($"{command[0]} exited immediately: see {log}");
         }
         catch (IOException error)

@@ -58,15 +58,7 @@ internal sealed partial class PidFd : IDisposable
     /// </summary>
     public bool WaitExit(TimeSpan limit)
     {
-        var poll = new PollDescriptor { Descriptor = (int)_descriptor.DangerousGetHandle(), Events = PollIn };
-        int ready;
-        do
-        {
-            // Signals of the .NET runtime interrupt poll, which then starts again with the full timeout.
-            ready = PidFd.poll(ref poll, 1, (int)limit.TotalMilliseconds);
-        } while (ready < 0 && Marshal.GetLastPInvokeError() == LinuxError.Interrupted);
-
-        if (ready <= 0)
+        if (!Poll([Readable((int)_descriptor.DangerousGetHandle())], limit))
         {
             return false;
         }
@@ -77,7 +69,24 @@ internal sealed partial class PidFd : IDisposable
         return true;
     }
 
+    /// <summary>Blocks until the process has exited or a descriptor is readable, but not longer than the limit.</summary>
+    public void WaitExitOrInput(int input, TimeSpan limit) => Poll([Readable((int)_descriptor.DangerousGetHandle()), Readable(input)], limit);
+
     public void Dispose() => _descriptor.Dispose();
+
+    private static PollDescriptor Readable(int descriptor) => new() { Descriptor = descriptor, Events = PollIn };
+
+    private static bool Poll(Span<PollDescriptor> descriptors, TimeSpan limit)
+    {
+        int ready;
+        do
+        {
+            // Signals of the .NET runtime interrupt poll, which then starts again with the full timeout.
+            ready = poll(ref descriptors[0], (nuint)descriptors.Length, (int)limit.TotalMilliseconds);
+        } while (ready < 0 && Marshal.GetLastPInvokeError() == LinuxError.Interrupted);
+
+        return ready > 0;
+    }
 
     [StructLayout(LayoutKind.Sequential)]
     private struct PollDescriptor

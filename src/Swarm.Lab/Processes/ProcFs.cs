@@ -47,6 +47,10 @@ public static class ProcFs
     /// <summary>Returns the command line of a process, or nothing if the process has exited.</summary>
     public static IReadOnlyList<string> Arguments(int pid) => ReadText($"/proc/{pid}/cmdline")?.TrimEnd('\0').Split('\0') ?? [];
 
+    /// <summary>Returns the running processes that have exactly these arguments after the name of their program.</summary>
+    internal static IEnumerable<ProcessIdentity> WithArguments(IReadOnlyList<string> arguments) =>
+        All().Where(p => !p.Dead && Arguments(p.Identity.Pid).Skip(1).SequenceEqual(arguments)).Select(p => p.Identity);
+
     /// <summary>Returns whether one of these devices, such as /dev/loop3, is mounted in the mount namespace of a process.</summary>
     public static bool HasMounted(int pid, IReadOnlyList<string> devices) =>
         ReadText($"/proc/{pid}/mounts") is { } text

@@ -63,7 +63,7 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
     /// <summary>Runs the keeper. Returns when the user has no lab and no command runs.</summary>
     public async Task KeepAsync(CancellationToken cancellation)
     {
-        DetachedProcess.ReportReady();
+        Readiness.Report();
         while (true)
         {
             await Task.Delay(IdleInterval, time, cancellation);
@@ -105,7 +105,9 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
         {
             var reason = File.Exists(LogFile) ? File.ReadLines(LogFile).FirstOrDefault() : null;
             throw new MissingSupportException(
-                $"a lab without root needs user namespaces, newuidmap and a line in /etc/subuid ({reason}): run the command with sudo"
+                $"a lab without root needs user namespaces, newuidmap and a line in /etc/subuid ({reason}). The settings "
+                    + "user.max_user_namespaces, kernel.unprivileged_userns_clone and, on Ubuntu, "
+                    + "kernel.apparmor_restrict_unprivileged_userns can forbid user namespaces: run the command with sudo"
             );
         }
     }

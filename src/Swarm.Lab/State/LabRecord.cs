@@ -54,7 +54,13 @@ public sealed record LabRecord
     /// <summary>Folders of this machine that containers find at another path.</summary>
     public ImmutableArray<BindFolder> Folders { get; init; } = [];
 
-    /// <summary>Images that `lab load` put on the nodes: names in this machine's engine, and paths of archives.</summary>
+    /// <summary>Whether the nodes pull through this machine. Labs of older versions do not.</summary>
+    public bool Online { get; init; }
+
+    /// <summary>Whether the nodes have a route to the internet.</summary>
+    public bool Internet { get; init; }
+
+    /// <summary>Images that `lab load` put on the nodes: their names, and paths of archives.</summary>
     public ImmutableArray<string> Images { get; init; } = [];
 
     /// <summary>Stacks that the lab's file deployed.</summary>

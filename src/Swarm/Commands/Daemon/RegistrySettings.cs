@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Swarm.Lab.Nodes;
 using Swarm.Registry;
 
 namespace Swarm.Commands;
@@ -19,6 +20,7 @@ internal static class RegistrySettings
             ConcurrentDownloads = values.Number("max-concurrent-downloads", defaults.ConcurrentDownloads),
             ConcurrentUploads = values.Number("max-concurrent-uploads", defaults.ConcurrentUploads),
             Attempts = values.Number("max-download-attempts", defaults.Attempts),
+            Lab = NodeEnvironment.Current is { } node ? new LabRoute(node.Lab, node.Network, node.ImageSocket) : null,
             Proxies = new ProxySettings(
                 values.Given("http-proxy") ?? Environment("HTTP_PROXY"),
                 values.Given("https-proxy") ?? Environment("HTTPS_PROXY"),

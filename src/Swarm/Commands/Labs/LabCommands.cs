@@ -38,6 +38,8 @@ internal static class LabCommands
             LabPortCommands.Publish(context),
             LabPortCommands.Unpublish(context),
             LabPortCommands.Forward(context),
+            LabOutsideCommands.Internet(context),
+            LabOutsideCommands.ServeImages(context),
             LabNetworkCommands.Partition(context),
             LabNetworkCommands.Cut(context),
             LabNetworkCommands.Lose(context),
@@ -76,6 +78,11 @@ internal static class LabCommands
         {
             var lab = context.Open(parsed);
             await lab.KillAsync(parsed.GetRequiredValue(nodes), parsed.GetValue(daemonOnly), cancellation);
+            foreach (var node in parsed.GetRequiredValue(nodes).Distinct())
+            {
+                context.Progress(parsed.GetValue(daemonOnly) ? $"the daemon of {node} is killed" : $"{node} is off");
+            }
+
             WarnOfLostMajority(context, lab);
             return 0;
         });
@@ -94,6 +101,11 @@ internal static class LabCommands
         return context.Local(command, async (parsed, cancellation) =>
         {
             await context.Open(parsed).RestartAsync(parsed.GetRequiredValue(nodes), cancellation, parsed.GetValue(binary));
+            foreach (var node in parsed.GetRequiredValue(nodes).Distinct())
+            {
+                context.Progress($"{node} is on, with a new daemon");
+            }
+
             return 0;
         });
     }

@@ -22,6 +22,8 @@ internal sealed record LabFile
     public IReadOnlyList<string> Workers { get; init; } = Names('w', 2);
     public long? DiskBytes { get; init; }
     public bool Clocks { get; init; }
+    public bool Offline { get; init; }
+    public bool Internet { get; init; }
     public IReadOnlyDictionary<string, string> Binaries { get; init; } = new Dictionary<string, string>();
     public IReadOnlyList<PublishedPort> Ports { get; init; } = [];
     public IReadOnlyList<BindFolder> Folders { get; init; } = [];
@@ -54,6 +56,8 @@ internal sealed record LabFile
             Workers = NodesOf(root, "workers", 'w', 0) ?? Names('w', 2),
             DiskBytes = root.Bytes("disk"),
             Clocks = root.Flag("clocks") ?? false,
+            Offline = root.Flag("offline") ?? false,
+            Internet = root.Flag("internet") ?? false,
             Binaries = PairsOf(root.Map("binaries")).ToDictionary(pair => pair.Key, pair => Path.Combine(folder, pair.Value)),
             Ports = ParseAll(root, "publish", PublishedPort.Parse),
             Folders = ParseAll(root, "mounts", text => BindFolder.Parse(Path.Combine(folder, text))),
@@ -85,6 +89,8 @@ internal sealed record LabFile
             Workers = [.. lab.Nodes.Where(n => n.Role == LabRole.Worker).Select(n => n.Name)],
             DiskBytes = lab.DiskBytes,
             Clocks = lab.ClockLibrary is not null,
+            Offline = !lab.Online,
+            Internet = lab.Internet,
             Binaries = lab.Nodes.Where(n => n.Binary is not null).ToDictionary(n => n.Name, n => n.Binary!),
             Ports = lab.Ports,
             Folders = lab.Folders,
@@ -104,6 +110,8 @@ internal sealed record LabFile
             ("workers", NodesText(Workers, 'w')),
             ("disk", DiskBytes is { } bytes ? Plain(SizeText(bytes)) : null),
             ("clocks", Clocks ? Plain("true") : null),
+            ("offline", Offline ? Plain("true") : null),
+            ("internet", Internet ? Plain("true") : null),
             ("binaries", Pairs(Binaries)),
             ("publish", List(Ports.Select(port => port.ToString()))),
             ("mounts", List(Folders.Select(folder => folder.ToString()))),

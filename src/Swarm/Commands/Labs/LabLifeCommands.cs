@@ -37,6 +37,8 @@ internal static class LabLifeCommands
             HelpName = "folder:path[:ro]",
             Description = "Folder of this machine that containers on all nodes can mount from another path, for example ./data:/srv/data",
         };
+        var offline = Offline();
+        var internet = new Option<bool>("--internet") { Description = "Let containers and builds reach the internet; needs slirp4netns" };
         var keep = new Option<bool>("--keep-on-failure") { Description = "Keep the lab if it fails to start" };
         var file = new Option<string?>("--file", "-f") { HelpName = "lab.yaml", Description = "File that describes the lab" };
         Option[] settings = [managers, workers, disk, clocks, binaries, ports, mounts];
@@ -53,6 +55,8 @@ internal static class LabLifeCommands
                 binaries,
                 ports,
                 mounts,
+                offline,
+                internet,
                 keep,
             },
             async (parsed, cancellation) =>
@@ -87,6 +91,8 @@ internal static class LabLifeCommands
                     Binaries = described.Binaries,
                     Ports = described.Ports,
                     Folders = described.Folders,
+                    Offline = parsed.GetValue(offline) || described.Offline,
+                    Internet = parsed.GetValue(internet) || described.Internet,
                     KeepOnFailure = parsed.GetValue(keep),
                 };
                 var lab = await LabFileCommands.UpAsync(context, parsed, described, options, cancellation);
@@ -176,8 +182,9 @@ internal static class LabLifeCommands
     {
         var name = OptionalName(LabDemo.DefaultName);
         var busybox = Busybox();
+        var offline = Offline();
         return context.Local(
-            new Command("demo", "Start a cluster of five nodes, power off the leader and measure the recovery") { name, busybox },
+            new Command("demo", "Start a cluster of five nodes, power off the leader and measure the recovery") { name, busybox, offline },
             async (parsed, cancellation) =>
             {
                 var options = new LabOptions
@@ -185,6 +192,7 @@ internal static class LabLifeCommands
                     Name = parsed.GetRequiredValue(name),
                     Binary = Binary,
                     Busybox = parsed.GetValue(busybox),
+                    Offline = parsed.GetValue(offline),
                 };
                 await new LabDemo(context.Host, options, context.Cli.Out).RunAsync(cancellation);
                 return 0;
@@ -214,6 +222,8 @@ internal static class LabLifeCommands
 
     private static Argument<string> OptionalName(string name) =>
         new("NAME") { DefaultValueFactory = _ => name, Arity = ArgumentArity.ZeroOrOne };
+
+    public static Option<bool> Offline() => new("--offline") { Description = "Do not pull images through this machine" };
 
     public static Option<string> Busybox() =>
         new("--busybox")

@@ -71,6 +71,7 @@ internal static class LabViewCommands
                     await context.Cli.Out.WriteLineAsync($"\n{LabPortCommands.Describe(port)}{state}");
                 }
 
+                await context.Cli.Out.WriteLineAsync("\n" + string.Join('\n', LabOutsideCommands.Describe(lab)));
                 foreach (var fault in LabNetworkCommands.Describe(lab.Record))
                 {
                     await context.Cli.Out.WriteLineAsync("\n" + fault);

@@ -1,0 +1,64 @@
+using System.Text.Json;
+using Swarm.Compose.Deployment;
+using Swarm.Engine.Images;
+using Swarm.Registry;
+
+namespace Swarm.Commands.Labs;
+
+/// <summary>Reads how this machine and its user reach registries.</summary>
+internal static class MachineRegistries
+{
+    /// <summary>Time after which a credential helper is killed.</summary>
+    private static readonly TimeSpan HelperTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly string[] Keys = ["insecure-registries", "registry-mirrors", "proxies", "http-proxy", "https-proxy", "no-proxy"];
+
+    /// <summary>The configurations of Docker, of Swarm's package, and of Docker without root.</summary>
+    public static IEnumerable<string> Files =>
+        [
+            "/etc/docker/daemon.json",
+            "/etc/swarm/daemon.json",
+            Path.Combine(
+                Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify),
+                "docker/daemon.json"
+            ),
+        ];
+
+    /// <summary>Combines the settings of the files that exist. Proxies that no file names are those of the environment.</summary>
+    /// <param name="warn">Is told about a file that is skipped. It belongs to another program, so it must not stop a lab.</param>
+    public static RegistryOptions Read(IEnumerable<string> files, Action<string> warn)
+    {
+        var values = new FlagValues();
+        foreach (var path in files.Where(File.Exists))
+        {
+            try
+            {
+                values = Settings(File.ReadAllText(path)).Over(values);
+            }
+            catch (Exception e) when (e is FlagException or JsonException or IOException or UnauthorizedAccessException)
+            {
+                warn($"{path} is ignored: {e.Message}");
+            }
+        }
+
+        return RegistrySettings.Read(values);
+    }
+
+    /// <summary>Returns the user's login for a repository's registry, or null. It is read each time, so a new one applies at once.</summary>
+    /// <exception cref="Swarm.Compose.ComposeException">The client's configuration is invalid, or its credential helper failed.</exception>
+    public static RegistryCredentials? Login(ImageReference repository) =>
+        RegistryAuth.Parse(DockerCredentials.Load().For(repository.Name, HelperTimeout));
+
+    /// <summary>Reads only the keys about registries, because the others may be those of a newer Docker.</summary>
+    private static FlagValues Settings(string text)
+    {
+        using var document = JsonDocument.Parse(string.IsNullOrWhiteSpace(text) ? "{}" : text);
+        if (document.RootElement.ValueKind != JsonValueKind.Object)
+        {
+            throw new FlagException("not a JSON object");
+        }
+
+        var wanted = document.RootElement.EnumerateObject().Where(property => Keys.Contains(property.Name));
+        return ConfigurationFile.Parse($"{{{string.Join(',', wanted)}}}", new FlagValues()).Values;
+    }
+}
