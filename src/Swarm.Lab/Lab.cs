@@ -37,7 +37,7 @@ public sealed partial class Lab
 
     public string Name { get; }
 
-    internal LabHost Host { get; }
+    public LabHost Host { get; }
 
     /// <summary>The current record, read from disk.</summary>
     public LabRecord Record => _store.Get(Name);

@@ -43,16 +43,20 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             fault.RequireSupport();
         }
 
-        var images = scenario.Stack is { } stack ? new ImageSupply(stack.Content, stack.Images, options.Images) : null;
+        var images = scenario.Stack is { } stack ? new ImageSupply(stack.Content, stack.Images, options.Images) { Say = options.Say } : null;
         if (images is not null)
         {
             await images.CheckAsync(cancellation);
+            if (options.Offline)
+            {
+                await images.CheckOfflineAsync(options.Host, cancellation);
+            }
         }
 
         LabApi lab;
         try
         {
-            lab = await LabApi.UpAsync(options.Host, LabOptions(), static _ => { }, cancellation);
+            lab = await LabApi.UpAsync(options.Host, LabOptions(images), static _ => { }, cancellation);
         }
         catch (Exception e)
             when (e is (LabException and not MissingSupportException) or TimeoutException
@@ -190,7 +194,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command = $"swarm chaos run {options.ScenarioPath} --seed {seed}",
+            Command = $"swarm chaos run {options.ScenarioPath} --seed {seed}" + (options.Internet ? " --internet" : ""),
             StartedAt = history.StartedAt,
             FaultsFrom = faultsFrom,
             FaultsTo = faultsTo,
@@ -242,7 +246,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
     /// <summary>The last worker of a lab with an application. It runs only the client that probes the application.</summary>
     private string? ClientNode => scenario.Stack is null ? null : $"w{scenario.Cluster.Workers + 1}";
 
-    private LabOptions LabOptions() =>
+    private LabOptions LabOptions(ImageSupply? images) =>
         new()
         {
             Name = options.Lab,
@@ -252,6 +256,9 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Busybox = Membership.Busybox,
             DiskBytes = scenario.Cluster.DiskBytes,
             Clocks = Needs(fault => fault.NeedsClocks),
+            // A lab that nobody pulls in saves a process, which an older binary lacks.
+            Offline = options.Offline || !(images?.HasWork == true || options.Internet || options.Keep),
+            Internet = options.Internet,
         };
 
     private bool Needs(Func<IFault, bool> what) => scenario.Faults.Any(fault => what(FaultCatalog.Of(fault)));

@@ -17,6 +17,12 @@ public sealed record RunOptions
     /// <summary>Connects to the engine whose images the application may use.</summary>
     public Func<EngineClient> Images { get; init; } = static () => new EngineClient(EngineEndpoint.Resolve(null));
 
+    /// <summary>Pulls nothing, so that images must come from archives, from builds without a base to pull, or from an engine.</summary>
+    public bool Offline { get; init; }
+
+    /// <summary>Lets the application and its builds reach the internet.</summary>
+    public bool Internet { get; init; }
+
     /// <summary>Keeps the lab after the run.</summary>
     public bool Keep { get; init; }
 

@@ -82,7 +82,7 @@ public static class StackReader
     {
         try
         {
-            return StackConversion.Convert(Compose(file));
+            return StackConversion.ConvertWithBuilds(Compose(file));
         }
         catch (Exception e) when (e is ComposeException or IOException or UnauthorizedAccessException)
         {

@@ -55,7 +55,7 @@ public static partial class Suggestion
     /// <exception cref="Swarm.Compose.ComposeException">The project is invalid.</exception>
     public static string Write(ComposeProject project, string file, string name)
     {
-        var stack = StackConversion.Convert(project);
+        var stack = StackConversion.ConvertWithBuilds(project);
         var probes = stack.Services.Select(s => (Service: s, Probe: Probe(s, ExposedPort(project, s.Key)))).ToList();
         var asked = probes.Where(p => p.Probe is not null).Select(p => p.Service.Key).ToList();
         var text = new StringBuilder();

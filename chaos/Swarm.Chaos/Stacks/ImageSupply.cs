@@ -1,115 +1,88 @@
-using System.Net;
 using Swarm.Api.Client;
 using Swarm.Chaos.Access;
 using Swarm.Compose.Conversion;
+using Swarm.Lab;
+using Swarm.Lab.Images;
 
 namespace Swarm.Chaos.Stacks;
 
 /// <summary>
-/// Brings the images of a stack to the nodes of a lab, which cannot reach a registry. They come from archives or from the
-/// engine of this machine.
+/// Brings the images of a stack to the nodes of a lab before the run. Each comes from the first of these that has it: the archives,
+/// its `build`, an engine of this machine, its registry.
 /// </summary>
 /// <param name="archives">Files written by `docker save`.</param>
-/// <param name="engine">Connects to the engine that has the images.</param>
+/// <param name="engine">Connects to the engine that may have the images.</param>
 public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Func<EngineClient> engine)
 {
     /// <summary>The image that every node of a lab has.</summary>
     public const string Included = "busybox:latest";
 
-    private IEnumerable<string> Images =>
-        stack.Services.Select(s => s.Spec.TaskTemplate!.ContainerSpec!.Image!).Distinct().Where(image => WithTag(image) != Included);
+    /// <summary>Receives progress messages.</summary>
+    public Action<string> Say { get; init; } = static _ => { };
 
-    /// <summary>Checks that every image is available, so that a missing one is reported before a lab is made.</summary>
-    /// <exception cref="RunException">An archive or an image is missing.</exception>
-    public async Task CheckAsync(CancellationToken cancellation)
+    /// <summary>Whether the stack needs any image that a lab does not have from the start.</summary>
+    internal bool HasWork => Fetched.Any() || stack.Builds.Count > 0;
+
+    private IEnumerable<string> Fetched =>
+        stack
+            .Services.Select(s => s.Spec.TaskTemplate!.ContainerSpec!.Image!)
+            .Except([Included, "busybox", .. stack.Builds.Select(build => build.Image)]);
+
+    /// <summary>Checks that the archives exist, so that a missing one is reported before a lab is made.</summary>
+    /// <exception cref="RunException">An archive is missing.</exception>
+    public Task CheckAsync(CancellationToken cancellation) =>
+        archives.FirstOrDefault(file => !File.Exists(file)) is { } missing
+            ? Task.FromException(new RunException($"image archive {missing} does not exist"))
+            : Task.CompletedTask;
+
+    /// <summary>Checks that a lab without registries can get every image.</summary>
+    /// <exception cref="RunException">No engine has an image.</exception>
+    internal async Task CheckOfflineAsync(LabHost host, CancellationToken cancellation)
     {
-        if (archives.FirstOrDefault(file => !File.Exists(file)) is { } missing)
+        // What the archives contain is known when they are loaded.
+        foreach (var image in archives.Count > 0 ? [] : Fetched)
         {
-            throw new RunException($"image archive {missing} does not exist");
-        }
-
-        if (archives.Count > 0 || !Images.Any())
-        {
-            return; // What the archives contain is known when they are loaded.
-        }
-
-        using var client = engine();
-        foreach (var image in Images)
-        {
-            try
-            {
-                await client.BytesAsync(HttpMethod.Get, $"/images/{image}/json", cancellation);
-            }
-            catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
-            {
-                throw new RunException(
-                    $"image {image} is not on this machine, and a lab cannot reach a registry: pull or build it first, or name an "
-                        + "archive of 'docker save' under 'images'",
-                    e
-                );
-            }
-            catch (EngineUnreachableException e)
-            {
-                throw new RunException(
-                    $"the stack needs image {image}, but no engine of this machine responds: {e.Message}. Start one, or name an "
-                        + "archive of 'docker save' under 'images'",
-                    e
-                );
-            }
+            using var found = await new MachineEngines(host, engine).FindAsync(image, Say.Invoke, cancellation)
+                ?? throw new RunException(LabImages.Missing(image).Message);
         }
     }
 
-    /// <exception cref="RunException">The archives lack an image.</exception>
+    /// <param name="nodes">Nodes that must get the images. All running nodes do.</param>
+    /// <exception cref="RunException">An image cannot be loaded, built or pulled.</exception>
     public async Task LoadAsync(ClusterAccess cluster, IReadOnlyList<string> nodes, CancellationToken cancellation)
     {
-        foreach (var archive in archives)
+        if (nodes.Except(cluster.Lab.Running()).FirstOrDefault() is { } off)
         {
-            await LoadAsync(cluster, nodes, archive, cancellation);
+            throw new RunException($"cannot load the images of the stack: {off} is not running");
         }
 
-        var missing = Images.ToList();
-        if (archives.Count > 0)
-        {
-            var loaded = (await cluster.Client(nodes[0]).ImagesAsync(cancellation)).SelectMany(i => i.RepoTags ?? []).ToHashSet();
-            missing = [.. missing.Where(image => !loaded.Contains(WithTag(image)))];
-        }
-
-        if (missing.Count == 0)
-        {
-            return;
-        }
-
-        var folder = Directory.CreateTempSubdirectory("swarm-chaos-images-");
+        var images = new LabImages(cluster.Lab, Say.Invoke);
         try
         {
-            using var client = engine();
-            var archive = Path.Combine(folder.FullName, "images.tar");
-            await using (var file = File.Create(archive))
+            foreach (var archive in archives)
             {
-                var names = string.Join('&', missing.Select(image => "names=" + Uri.EscapeDataString(image)));
-                using var response = await client.RequestAsync(HttpMethod.Get, "/images/get?" + names, cancellation);
-                await response.Content.CopyToAsync(file, cancellation);
+                await images.LoadAsync(archive, cancellation);
             }
 
-            await LoadAsync(cluster, nodes, archive, cancellation);
+            foreach (var image in Fetched)
+            {
+                if (!await images.HasAsync(image, cancellation))
+                {
+                    await images.FetchAsync(image, new MachineEngines(cluster.Lab.Host, engine), cancellation);
+                }
+            }
+
+            foreach (var build in stack.Builds)
+            {
+                if (!await images.HasAsync(build.Image, cancellation))
+                {
+                    await images.BuildAsync(build.Image, build.Arguments, build.Variables, build.Input, cancellation);
+                }
+            }
         }
-        catch (Exception e) when (e is EngineClientException or EngineUnreachableException)
+        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or LabException)
         {
-            throw new RunException($"cannot load {string.Join(", ", missing)}: {e.Message}", e);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
+            throw new RunException($"cannot load the images of the stack: {e.Message}", e);
         }
     }
-
-    private static Task LoadAsync(ClusterAccess cluster, IReadOnlyList<string> nodes, string archive, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(nodes, cancellation, async (node, token) =>
-        {
-            await using var file = File.OpenRead(archive);
-            await cluster.Client(node).LoadImagesAsync(file, token);
-        });
-
-    private static string WithTag(string image) =>
-        image.LastIndexOf(':') > image.LastIndexOf('/') || image.Contains('@', StringComparison.Ordinal) ? image : image + ":latest";
 }

@@ -13,6 +13,9 @@ internal sealed class ConversionContext(ComposeProject project)
 
     internal List<string> Remarks { get; } = [.. project.Warnings];
 
+    /// <summary>The builds found so far, or <c>null</c> if `build` is ignored.</summary>
+    internal List<StackBuild>? Builds { get; init; }
+
     internal string Folder => project.Folder;
 
     /// <summary>Keys of the networks that services are attached to.</summary>

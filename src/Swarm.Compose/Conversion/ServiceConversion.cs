@@ -7,10 +7,9 @@ namespace Swarm.Compose.Conversion;
 /// <summary>Converts a service of a compose file to a service of the cluster.</summary>
 internal static class ServiceConversion
 {
-    /// <summary>Keys that are ignored, because they only affect builds, single machines or terminals.</summary>
+    /// <summary>Keys that are ignored, because they only affect development, single machines or terminals.</summary>
     private static readonly string[] IgnoredKeys =
     [
-        "build",
         "develop",
         "pull_policy",
         "pull_refresh_after",
@@ -60,8 +59,7 @@ internal static class ServiceConversion
 
     internal static StackService Convert(string key, Section section, ConversionContext context)
     {
-        var image = section.Text("image")
-            ?? throw section.Error("image is missing: stacks do not build images, so build and push it first");
+        var image = Image(key, section, context);
         section.Ignore(IgnoredKeys);
         section.Value("profiles");
         foreach (var one in UnsupportedKeys)
@@ -98,6 +96,20 @@ internal static class ServiceConversion
         };
         section.End();
         return new StackService(key, spec);
+    }
+
+    private static string Image(string key, Section service, ConversionContext context)
+    {
+        var image = service.Text("image");
+        if (context.Builds is { } builds && service.Map("build") is { } build)
+        {
+            image ??= $"{context.Stack}-{key}".ToLowerInvariant();
+            builds.Add(BuildConversion.Convert(image, build, context));
+            return image;
+        }
+
+        service.Ignore("build");
+        return image ?? throw service.Error("image is missing: name one, and build it first with 'swarm build --tag IMAGE' on a manager");
     }
 
     private static List<NetworkAttachmentConfig> Networks(string key, Section service, ConversionContext context)

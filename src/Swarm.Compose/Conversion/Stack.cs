@@ -11,7 +11,17 @@ public sealed record Stack(
     IReadOnlyList<StackFile> Secrets,
     IReadOnlyList<StackFile> Configs,
     IReadOnlyList<string> Warnings
-);
+)
+{
+    /// <summary>The images to build first. Empty unless <see cref="StackConversion.ConvertWithBuilds"/> made the stack.</summary>
+    public IReadOnlyList<StackBuild> Builds { get; init; } = [];
+}
+
+/// <summary>A call of `swarm build`.</summary>
+/// <param name="Arguments">The options except the tag, and the context.</param>
+/// <param name="Variables">Environment variables with the values of arguments and secrets.</param>
+/// <param name="Input">The standard input: a Dockerfile, or nothing.</param>
+public sealed record StackBuild(string Image, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Variables, string Input);
 
 /// <param name="Spec">References to secrets and configs contain the keys of <see cref="StackFile"/> as names, and no ids yet.</param>
 public sealed record StackService(string Key, ServiceSpec Spec)

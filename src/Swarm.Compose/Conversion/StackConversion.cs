@@ -6,9 +6,14 @@ namespace Swarm.Compose.Conversion;
 public static class StackConversion
 {
     /// <exception cref="ComposeException">The project is invalid, or a setting is unknown or not supported in a cluster.</exception>
-    public static Stack Convert(ComposeProject project)
+    public static Stack Convert(ComposeProject project) => Convert(project, new ConversionContext(project));
+
+    /// <summary>Also reads `build`, for a lab. The image of a service that names none is STACK-SERVICE, as with Compose.</summary>
+    /// <inheritdoc cref="Convert(ComposeProject)"/>
+    public static Stack ConvertWithBuilds(ComposeProject project) => Convert(project, new ConversionContext(project) { Builds = [] });
+
+    private static Stack Convert(ComposeProject project, ConversionContext context)
     {
-        var context = new ConversionContext(project);
         var root = context.Root;
         root.Text("version");
         root.Text("name");
@@ -26,6 +31,6 @@ public static class StackConversion
         root.End();
         return services.Count == 0
             ? throw new ComposeException($"{project.Root.At.File}: no service is defined in the active profiles")
-            : new Stack(project.Name, ordered, networks, secrets, configs, context.Remarks);
+            : new Stack(project.Name, ordered, networks, secrets, configs, context.Remarks) { Builds = context.Builds ?? [] };
     }
 }

@@ -23,6 +23,7 @@ internal static class CanonicalService
             service = Change(service, key, value => value is ComposeScalar { IsNull: false } one ? new ComposeList([one], one.At) : value);
         }
 
+        service = Change(service, "build", value => Build(value, folder));
         service = Change(service, "extra_hosts", Hosts);
         service = Change(service, "env_file", value => Items(value, item => EnvironmentFile(item, folder)));
         service = Change(service, "label_file", value =>
@@ -144,6 +145,30 @@ internal static class CanonicalService
             Items = items,
         };
     }
+
+    private static ComposeValue Build(ComposeValue value, string folder)
+    {
+        if ((value is ComposeScalar { IsNull: false } path ? Map(path.At, ("context", path.Text)) : value) is not ComposeMap build)
+        {
+            return value;
+        }
+
+        build = Change(build, "context", context => BuildContext(context, folder));
+        build = Change(build, "args", arguments => Pairs(arguments, '='));
+        build = Change(build, "labels", labels => Pairs(labels, '='));
+        build = Change(build, "secrets", secrets => Items(secrets, FileReference));
+        return Change(build, "additional_contexts", contexts =>
+            Pairs(contexts, '=') is ComposeMap named
+                ? named.Entries.Aggregate(named, (all, one) => all.With(one.Key, BuildContext(one.Value, folder)))
+                : contexts
+        );
+    }
+
+    /// <summary>A context with a colon is a URL, a Git repository, an image or a service.</summary>
+    private static ComposeValue BuildContext(ComposeValue value, string folder) =>
+        value is ComposeScalar { IsNull: false } path && (ComposePaths.IsPath(path.Text) || !path.Text.Contains(':'))
+            ? path with { Text = ComposePaths.Absolute(folder, path.Text) }
+            : value;
 
     private static ComposeValue EnvironmentFile(ComposeValue item, string folder) =>
         item switch

@@ -1,4 +1,6 @@
 using System.Net;
+using Swarm.Linux;
+using Swarm.Networking.Netlink;
 
 namespace Swarm.Lab.Nodes;
 
@@ -21,6 +23,20 @@ public sealed record NodeEnvironment(string Lab, IPNetwork Network, string? Imag
 
     internal IReadOnlyList<string> Variables =>
         [$"{LabVariable}={Lab}", $"{NetworkVariable}={Network}", $"{SocketVariable}={ImageSocket}"];
+
+    /// <summary>Returns what to tell the user about a failed step of a build, or null if this node has a route to the internet.</summary>
+    public string? InternetAdvice()
+    {
+        using var own = NetworkNamespace.Current();
+        using var socket = RouteSocket.In(own);
+        if (socket.Routes().Any(route => route.Destination is null))
+        {
+            return null;
+        }
+
+        var orNow = ImageSocket is null ? " instead of --offline" : ", or run 'swarm lab internet on'";
+        return $"Lab {Lab} does not reach the internet. If this step needs it, create the lab with --internet{orNow}.";
+    }
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -1,9 +1,11 @@
+using System.Text;
 using Swarm.Engine.Build;
 using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Layers;
 using Swarm.Engine.Shim;
+using Swarm.Lab.Nodes;
 
 namespace Swarm.Daemon;
 
@@ -56,7 +58,7 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
                 [.. files.Select(secret => new PrivateContent(secret.Path, secret.Content, secret.Uid, secret.Gid, secret.Mode))]
             );
             var container = await engine.CreateAsync("", labelled, cancellation, privateFiles: mounted, imageVolumes: false);
-            return new Step(engine, rootfs, container, Untrack);
+            return new Step(engine, rootfs, container, Untrack, hasNetwork: request.HostConfig?.NetworkMode != "none");
         }
         catch
         {
@@ -71,7 +73,8 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
         }
     }
 
-    private sealed class Step(ContainerEngine engine, RootfsStore rootfs, Container container, Action untrack) : IBuildContainer
+    private sealed class Step(ContainerEngine engine, RootfsStore rootfs, Container container, Action untrack, bool hasNetwork)
+        : IBuildContainer
     {
         /// <summary>Ends the tracking of the container: it was removed, or the user keeps it.</summary>
         public void Dispose() => untrack();
@@ -95,7 +98,13 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
             var copying = session.RunAsync(frames, cancellation);
             await engine.Lifecycle.StartAsync(container, cancellation);
             await copying;
-            return (await exit.WaitAsync(cancellation)).ExitCode;
+            var status = (await exit.WaitAsync(cancellation)).ExitCode;
+            if (status != 0 && hasNetwork && NodeEnvironment.Current?.InternetAdvice() is { } advice)
+            {
+                await output(true, Encoding.UTF8.GetBytes(advice + "\n"));
+            }
+
+            return status;
         }
 
         public async Task RemoveAsync()

@@ -29,6 +29,9 @@ internal sealed class RunFlags(Cli cli)
         HelpName = "format",
     };
 
+    private readonly Option<bool> _offline = Labs.LabLifeCommands.Offline();
+    private readonly Option<bool> _internet = Labs.LabLifeCommands.Internet();
+
     private readonly Option<bool> _live = new("--yes-break-it")
     {
         Description = "Allow a scenario with `running` to break containers of the engines that --host names",
@@ -46,6 +49,8 @@ internal sealed class RunFlags(Cli cli)
         command.Add(_lab);
         command.Add(_folder);
         command.Add(_binary);
+        command.Add(_offline);
+        command.Add(_internet);
         return command;
     }
 
@@ -73,5 +78,9 @@ internal sealed class RunFlags(Cli cli)
                 parsed.GetValue(_atOnce),
                 parsed.GetValue(cli.Host) ?? []
             )
+            {
+                Offline = parsed.GetValue(_offline),
+                Internet = parsed.GetValue(_internet),
+            }
         );
 }

@@ -28,7 +28,11 @@ internal sealed record RunSettings(
     bool IsLive,
     int AtOnce,
     IReadOnlyList<string> Hosts
-);
+)
+{
+    public bool Offline { get; init; }
+    public bool Internet { get; init; }
+}
 
 /// <summary>Runs scenarios, and reports to the terminal and to files.</summary>
 internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
@@ -94,6 +98,8 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
                     ?? Environment.ProcessPath
                     ?? throw new RunException("cannot determine the path of this program: /proc is not mounted"),
                 Keep = settings.Keep,
+                Offline = settings.Offline,
+                Internet = settings.Internet,
                 ScenarioPath = path,
                 Images = settings.Images,
                 Say = say,

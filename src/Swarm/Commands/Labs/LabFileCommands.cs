@@ -8,6 +8,7 @@ using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
 using Swarm.Lab;
 using Swarm.Lab.Demo;
+using Swarm.Lab.Images;
 using Swarm.Lab.State;
 using Swarm.Linux;
 
@@ -68,7 +69,7 @@ internal static class LabFileCommands
     {
         // Find mistakes before anything is created.
         var stacks = file.Stacks.Select(Load).ToList();
-        await LabImageCommands.CheckAsync(context, parsed, file.Images, cancellation);
+        await LabImageCommands.CheckAsync(context, parsed, file.Images, options.Offline, cancellation);
         var lab = await Swarm.Lab.Lab.UpAsync(context.Host, options, context.Progress, cancellation);
         try
         {
@@ -105,7 +106,7 @@ internal static class LabFileCommands
     }
 
     private static Stack Load(LabStack stack) =>
-        StackConversion.Convert(
+        StackConversion.ConvertWithBuilds(
             ComposeLoader.Load(
                 new ComposeOptions
                 {
@@ -124,7 +125,16 @@ internal static class LabFileCommands
             context.Progress(warning);
         }
 
-        // Labs cannot reach registries.
+        var images = new LabImages(lab, context.Progress);
+        foreach (var build in stack.Builds)
+        {
+            if (!await images.HasAsync(build.Image, cancellation))
+            {
+                await images.BuildAsync(build.Image, build.Arguments, build.Variables, build.Input, cancellation);
+            }
+        }
+
+        // A registry must not replace an image that was loaded or built. Nodes pull the others.
         var options = new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false);
         using var client = lab.Connect(lab.Running()[0]);
         await new StackDeployment(client, stack, options, context.Progress, context.Progress).DeployAsync(cancellation);

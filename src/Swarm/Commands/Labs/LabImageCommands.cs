@@ -1,16 +1,16 @@
 using System.CommandLine;
-using Swarm.Api.Client;
+using Swarm.Lab.Images;
 
 namespace Swarm.Commands.Labs;
 
-/// <summary>`swarm lab load`: images of this machine for all nodes of a lab.</summary>
+/// <summary>`swarm lab load`: images for all nodes of a lab.</summary>
 internal static class LabImageCommands
 {
     public static Command Load(LabContext context)
     {
         var images = new Argument<string[]>("IMAGE|ARCHIVE")
         {
-            Description = "Image of the engine that --host or DOCKER_HOST names, or a file written by `docker save`",
+            Description = "Image of this machine's engine or else of a registry, or a file written by `docker save`",
             Arity = ArgumentArity.OneOrMore,
         };
         return context.Local(new Command("load", "Load images onto all running nodes of a lab") { images }, async (parsed, cancellation) =>
@@ -36,60 +36,50 @@ internal static class LabImageCommands
         CancellationToken cancellation
     )
     {
+        var images = new LabImages(lab, context.Progress);
         if (File.Exists(image))
         {
             image = Path.GetFullPath(image);
-            await LoadAsync(lab, image, cancellation);
+            await images.LoadAsync(image, cancellation);
         }
         else
         {
-            using var engine = context.Cli.Connect(parsed);
-            await LoadFromAsync(engine, image, lab, cancellation);
+            RefuseMissingArchive(image);
+            await images.FetchAsync(image, Engines(context, parsed), cancellation);
         }
 
         await lab.RecordContentAsync([image], [], cancellation);
     }
 
-    /// <summary>Checks that images exist, before a lab is created for them.</summary>
-    /// <exception cref="EngineClientException">This machine's engine does not have an image.</exception>
-    public static async Task CheckAsync(LabContext context, ParseResult parsed, IEnumerable<string> images, CancellationToken cancellation)
+    /// <summary>Checks that a lab can get images, before it is created for them.</summary>
+    /// <exception cref="Swarm.Lab.LabException">An archive does not exist, or the lab is offline and no engine has an image.</exception>
+    public static async Task CheckAsync(
+        LabContext context,
+        ParseResult parsed,
+        IEnumerable<string> images,
+        bool isOffline,
+        CancellationToken cancellation
+    )
     {
         foreach (var image in images.Where(image => !File.Exists(image)))
         {
-            using var engine = context.Cli.Connect(parsed);
-            using var found = await engine.RequestAsync(HttpMethod.Get, $"/images/{Uri.EscapeDataString(image)}/json", cancellation);
-        }
-    }
-
-    private static async Task LoadFromAsync(EngineClient engine, string image, Swarm.Lab.Lab lab, CancellationToken cancellation)
-    {
-        var folder = Directory.CreateTempSubdirectory("swarm-lab-load-").FullName;
-        try
-        {
-            var archive = Path.Combine(folder, "image.tar");
-            await using (var file = File.Create(archive))
+            RefuseMissingArchive(image);
+            if (isOffline)
             {
-                using var response = await engine.RequestAsync(
-                    HttpMethod.Get,
-                    "/images/get?names=" + Uri.EscapeDataString(image),
-                    cancellation
-                );
-                await response.Content.CopyToAsync(file, cancellation);
+                using var engine = await Engines(context, parsed).FindAsync(image, context.Progress, cancellation)
+                    ?? throw LabImages.Missing(image);
             }
-
-            await LoadAsync(lab, archive, cancellation);
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
         }
     }
 
-    private static Task LoadAsync(Swarm.Lab.Lab lab, string archive, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(lab.Running(), cancellation, async (node, token) =>
+    /// <summary>Keeps the misspelled name of a file from being sent to a registry.</summary>
+    private static void RefuseMissingArchive(string name)
+    {
+        if (name is ['.' or '/', ..] || Path.GetExtension(name) is ".tar" or ".tgz" or ".gz")
         {
-            using var client = lab.Connect(node);
-            await using var file = File.OpenRead(archive);
-            await client.LoadImagesAsync(file, token);
-        });
+            throw new Swarm.Lab.LabException($"image archive {name} does not exist");
+        }
+    }
+
+    private static MachineEngines Engines(LabContext context, ParseResult parsed) => new(context.Host, () => context.Cli.Connect(parsed));
 }

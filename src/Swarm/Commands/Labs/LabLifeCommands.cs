@@ -38,7 +38,7 @@ internal static class LabLifeCommands
             Description = "Folder of this machine that containers on all nodes can mount from another path, for example ./data:/srv/data",
         };
         var offline = Offline();
-        var internet = new Option<bool>("--internet") { Description = "Let containers and builds reach the internet; needs slirp4netns" };
+        var internet = Internet();
         var keep = new Option<bool>("--keep-on-failure") { Description = "Keep the lab if it fails to start" };
         var file = new Option<string?>("--file", "-f") { HelpName = "lab.yaml", Description = "File that describes the lab" };
         Option[] settings = [managers, workers, disk, clocks, binaries, ports, mounts];
@@ -224,6 +224,9 @@ internal static class LabLifeCommands
         new("NAME") { DefaultValueFactory = _ => name, Arity = ArgumentArity.ZeroOrOne };
 
     public static Option<bool> Offline() => new("--offline") { Description = "Do not pull images through this machine" };
+
+    public static Option<bool> Internet() =>
+        new("--internet") { Description = "Let containers and builds reach the internet; needs slirp4netns" };
 
     public static Option<string> Busybox() =>
         new("--busybox")

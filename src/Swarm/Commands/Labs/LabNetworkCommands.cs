@@ -122,7 +122,15 @@ internal static class LabNetworkCommands
             new Command("heal", "Repair the network: end cuts, partitions, delays and packet loss"),
             async (parsed, cancellation) =>
             {
-                await context.Open(parsed).HealAsync(cancellation);
+                var lab = context.Open(parsed);
+                var before = Describe(lab.Record).ToList();
+                await lab.HealAsync(cancellation);
+                foreach (var line in before.Except(Describe(lab.Record)).Select(fault => "ended " + fault))
+                {
+                    context.Progress(line);
+                }
+
+                context.Progress($"the network of lab {lab.Name} has no faults");
                 return 0;
             }
         );

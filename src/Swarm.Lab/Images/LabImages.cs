@@ -1,0 +1,164 @@
+using System.Diagnostics;
+using Swarm.Api.Client;
+
+namespace Swarm.Lab.Images;
+
+/// <summary>Puts images on all running nodes of a lab, so that no task has to wait for one, whichever nodes fail.</summary>
+public sealed class LabImages(Lab lab, LabProgress say)
+{
+    /// <summary>Number of lines from the end of a failed build that its error shows.</summary>
+    private const int ShownLines = 30;
+
+    /// <summary>Returns the error for an image that an offline lab cannot get.</summary>
+    public static LabException Missing(string image) =>
+        new($"no engine of this machine has image {image}, and the lab is offline: use an archive of 'docker save', or omit --offline");
+
+    /// <summary>Returns whether the first running node has an image.</summary>
+    public async Task<bool> HasAsync(string image, CancellationToken cancellation)
+    {
+        using var client = lab.Connect(Nodes()[0]);
+        return await MachineEngines.HasAsync(client, image, cancellation);
+    }
+
+    /// <param name="archive">A file that `docker save` wrote.</param>
+    /// <exception cref="LabException">No node is running, or their disks are too small.</exception>
+    public Task LoadAsync(string archive, CancellationToken cancellation) => LoadAsync(archive, Nodes(), cancellation);
+
+    /// <summary>Copies an image from the engine that has it, or else pulls it.</summary>
+    /// <exception cref="LabException">The lab is offline and no engine has the image, or the disks of the nodes are too small.</exception>
+    public async Task FetchAsync(string image, MachineEngines engines, CancellationToken cancellation)
+    {
+        var nodes = Nodes();
+        using var engine = await engines.FindAsync(image, say, cancellation);
+        if (engine is not null)
+        {
+            await CopyAsync(engine, image, nodes, cancellation);
+            return;
+        }
+
+        if (!lab.Record.Online)
+        {
+            throw Missing(image);
+        }
+
+        say($"pulling {image}");
+        await OnEachAsync(nodes, (node, token) => node.PullImageAsync(image, token), cancellation);
+    }
+
+    /// <summary>Builds an image on one node with `swarm build`, and copies it to the others.</summary>
+    /// <param name="arguments">Further options of the command, and the context.</param>
+    /// <param name="variables">Environment variables of the command.</param>
+    /// <param name="input">Its standard input.</param>
+    /// <exception cref="LabException">The build fails. The message has the end of its output.</exception>
+    public async Task BuildAsync(
+        string image,
+        IReadOnlyList<string> arguments,
+        IReadOnlyDictionary<string, string> variables,
+        string input,
+        CancellationToken cancellation
+    )
+    {
+        var nodes = Nodes();
+        say($"building {image}");
+        string[] command = ["--host", lab.Paths(nodes[0]).DockerHost, "build", "--progress=plain", $"--tag={image}", .. arguments];
+        var start = new ProcessStartInfo(lab.Record.Binary, command) { RedirectStandardInput = true, RedirectStandardError = true };
+        foreach (var (name, value) in variables)
+        {
+            start.Environment[name] = value;
+        }
+
+        if (await RunAsync(start, input, cancellation) is { } output)
+        {
+            throw new LabException($"cannot build {image}{DiskAdvice(output)}:\n{output}");
+        }
+
+        using var builder = lab.Connect(nodes[0]);
+        await CopyAsync(builder, image, [.. nodes.Skip(1)], cancellation);
+    }
+
+    /// <summary>Returns the end of a program's error output, or null if it succeeds.</summary>
+    private static async Task<string?> RunAsync(ProcessStartInfo start, string input, CancellationToken cancellation)
+    {
+        using var process = Process.Start(start) ?? throw new LabException($"{start.FileName} was not started");
+        await using var ending = cancellation.Register(() => process.Kill(entireProcessTree: true));
+        await process.StandardInput.WriteAsync(input);
+        process.StandardInput.Close();
+        var lines = new Queue<string>();
+        while (await process.StandardError.ReadLineAsync(cancellation) is { } line)
+        {
+            lines.Enqueue("  " + line);
+            if (lines.Count > ShownLines)
+            {
+                lines.Dequeue();
+            }
+        }
+
+        await process.WaitForExitAsync(cancellation);
+        return process.ExitCode == 0 ? null : string.Join('\n', lines);
+    }
+
+    private async Task CopyAsync(EngineClient engine, string image, IReadOnlyList<string> nodes, CancellationToken cancellation)
+    {
+        var folder = Directory.CreateTempSubdirectory("swarm-lab-load-");
+        try
+        {
+            var archive = Path.Combine(folder.FullName, "image.tar");
+            await using (var file = File.Create(archive))
+            {
+                using var response = await engine.RequestAsync(
+                    HttpMethod.Get,
+                    "/images/get?names=" + Uri.EscapeDataString(image),
+                    cancellation
+                );
+                await response.Content.CopyToAsync(file, cancellation);
+            }
+
+            await LoadAsync(archive, nodes, cancellation);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private Task LoadAsync(string archive, IReadOnlyList<string> nodes, CancellationToken cancellation) =>
+        OnEachAsync(
+            nodes,
+            async (node, token) =>
+            {
+                await using var file = File.OpenRead(archive);
+                await node.LoadImagesAsync(file, token);
+            },
+            cancellation
+        );
+
+    private Task OnEachAsync(IReadOnlyList<string> nodes, Func<EngineClient, CancellationToken, Task> work, CancellationToken cancellation) =>
+        Parallel.ForEachAsync(nodes, cancellation, async (node, token) =>
+        {
+            using var client = lab.Connect(node);
+            try
+            {
+                await work(client, token);
+            }
+            catch (EngineClientException e) when (DiskAdvice(e.Message) is { Length: > 0 } advice)
+            {
+                throw new LabException($"the images do not fit on {node}{advice}: {e.Message}", e);
+            }
+        });
+
+    private string DiskAdvice(string error) =>
+        lab.Record.DiskBytes is { } bytes && error.Contains("no space left on device", StringComparison.OrdinalIgnoreCase)
+            ? $" (its disk has {bytes >> 20} MiB: choose a larger 'disk', of at least four times the size of the images)"
+            : "";
+
+    private IReadOnlyList<string> Nodes()
+    {
+        var nodes = lab.Running();
+        if (nodes.Count == 0)
+        {
+            throw new LabException($"lab {lab.Name} has no running nodes: start it with 'swarm lab start {lab.Name}'");
+        }
+
+        return nodes;
+    }
+}
