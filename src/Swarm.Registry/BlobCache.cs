@@ -5,7 +5,7 @@ namespace Swarm.Registry;
 
 /// <summary>
 /// A folder of blobs and manifests by digest, which several processes share. A file gets the name of its digest only after it was
-/// verified and synced. Only the holder of a digest's lock writes or deletes its files. The folder may be deleted at any time.
+/// verified and synced. Only the holder of a digest's lock writes or deletes its files. Deleting the folder only fails running downloads.
 /// </summary>
 /// <param name="maxBytes">Size above which the files that were not used for the longest time are deleted.</param>
 public sealed class BlobCache(string folder, long maxBytes, TimeProvider time)

@@ -10,8 +10,13 @@ namespace Swarm.Registry;
 /// <param name="Socket">Path at which the machine serves <see cref="MachineProtocol"/>, or <c>null</c> if the lab is offline.</param>
 public sealed record LabRoute(string Lab, IPNetwork Network, string? Socket)
 {
+    private const string OfflineAdvice = " is offline: use 'swarm lab load', or create the lab without --offline";
+
     /// <summary>Time within which a name of the lab resolves, and a registry of the lab accepts a connection.</summary>
     private static readonly TimeSpan ProbeLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns whether a message says that a pull failed in an offline lab, which another attempt will not change.</summary>
+    public static bool SaysOffline(string error) => error.Contains(OfflineAdvice, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns whether a registry runs in the lab. A loopback address can mean the node or the machine, and the node comes first.
@@ -56,7 +61,7 @@ public sealed record LabRoute(string Lab, IPNetwork Network, string? Socket)
 
         if (Socket is null)
         {
-            return $". Lab {Lab} is offline: use 'swarm lab load', or create the lab without --offline";
+            return $". Lab {Lab}{OfflineAdvice}";
         }
 
         return cause.SocketErrorCode is SocketError.NetworkUnreachable or SocketError.TryAgain

@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Registry;
 
 namespace Swarm.Cli.Services;
 
@@ -9,7 +10,7 @@ internal sealed class ServiceWatch(bool isRollback)
     /// <summary>Time that a service may make no progress because of a known problem. Long enough for a few restarts.</summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same time if no task is being retried.</summary>
+    /// <summary>The same time if no task is being retried, or if that cannot help.</summary>
     internal static readonly TimeSpan FinalTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The same time if no problem is known, besides the delay between updates.</summary>
@@ -76,7 +77,7 @@ internal sealed class ServiceWatch(bool isRollback)
         }
 
         _stuckSince ??= now;
-        return now - _stuckSince >= (progress.IsFinal ? FinalTimeout : Timeout)
+        return now - _stuckSince >= (progress.IsFinal || LabRoute.SaysOffline(progress.Problem) ? FinalTimeout : Timeout)
             ? ServiceVerdict.Failed($"service {name} did not converge ({reached}): {progress.Problem}")
             : null;
     }

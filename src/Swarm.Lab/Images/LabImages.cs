@@ -61,7 +61,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
         var nodes = Nodes();
         say($"building {image}");
         string[] command = ["--host", lab.Paths(nodes[0]).DockerHost, "build", "--progress=plain", $"--tag={image}", .. arguments];
-        var start = new ProcessStartInfo(lab.Record.Binary, command) { RedirectStandardInput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(lab.Record.Binary, command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;
@@ -81,6 +81,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
     {
         using var process = Process.Start(start) ?? throw new LabException($"{start.FileName} was not started");
         await using var ending = cancellation.Register(() => process.Kill(entireProcessTree: true));
+        process.BeginOutputReadLine(); // discards it, because a shell evaluates the output of `lab up`
         await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
         var lines = new Queue<string>();

@@ -42,6 +42,8 @@ public sealed class LabFileTests
             Ports = [new(8080, 80)],
             Folders = [Swarm.Engine.Configuration.BindFolder.Parse("/data:/srv/data:ro")],
             Images = ["shop:1.0"],
+            Online = true,
+            Internet = true,
             Links = [new("m1", "w1", slow), new("w1", "m1", new LinkQuality { Corrupt = 0.5 })],
             Stacks = [new("shop", "/labs/compose.yaml")],
         };
@@ -55,6 +57,8 @@ public sealed class LabFileTests
 
         Assert.Equal(text, YamlText.Of(read.ToYaml()));
         Assert.Equal(("demo", 256L << 20, true), (read.Name, read.DiskBytes, read.Clocks));
+        Assert.Equal((false, true), (read.Offline, read.Internet));
+        Assert.True(Read(YamlText.Of(LabFile.Of(Records.Lab(), labels).ToYaml())).Offline);
         Assert.Equal(["m1", "m3"], read.Managers);
         Assert.Equal(["w1", "w2"], read.Workers);
         Assert.Equal(lab.Ports.AsEnumerable(), read.Ports);
