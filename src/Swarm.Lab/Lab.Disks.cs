@@ -121,7 +121,7 @@ public sealed partial class Lab
     {
         if (record.DiskBytes is null)
         {
-            throw new LabException($"the nodes of lab {record.Name} have no virtual disks: create the lab with 'swarm lab up --disk 512m'");
+            throw new LabException($"the nodes of lab {record.Name} have no virtual disks: create the lab with 'swarm lab up --disk 2g'");
         }
     }
 }

@@ -106,7 +106,8 @@ public sealed class CachedRepository(RegistryClient client, BlobCache cache, Fun
         {
             file.Position = from;
             while (
-                from < end && await file.ReadAsync(buffer.AsMemory(0, (int)Math.Min(BufferSize, end - from)), cancellation) is > 0 and var read
+                from < end
+                && await file.ReadAsync(buffer.AsMemory(0, (int)Math.Min(BufferSize, end - from)), cancellation) is > 0 and var read
             )
             {
                 await send(buffer.AsMemory(0, read));

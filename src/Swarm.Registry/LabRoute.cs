@@ -64,9 +64,13 @@ public sealed record LabRoute(string Lab, IPNetwork Network, string? Socket)
             return $". Lab {Lab}{OfflineAdvice}";
         }
 
-        return cause.SocketErrorCode is SocketError.NetworkUnreachable or SocketError.TryAgain
-            ? $". Only pulls and logins go through the machine of lab {Lab}: for other requests, run 'swarm lab internet on'"
-            : "";
+        var only = $". Only pulls and logins go through the machine of lab {Lab}";
+        return cause.SocketErrorCode switch
+        {
+            SocketError.NetworkUnreachable or SocketError.TryAgain => only + ": other requests need 'swarm lab internet on'",
+            SocketError.ConnectionRefused when target.IsLoopback => only + ": for other requests, this address is the node itself",
+            _ => "",
+        };
     }
 
     /// <summary>Returns whether an address is the node's own, or in one of its networks, such as that of its containers.</summary>

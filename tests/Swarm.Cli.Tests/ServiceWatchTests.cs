@@ -39,6 +39,15 @@ public sealed class ServiceWatchTests
     }
 
     [Fact]
+    public void Pull_in_an_offline_lab_is_not_waited_for()
+    {
+        const string error = "no route. Lab demo is offline: use 'swarm lab load', or create the lab without --offline";
+        var rejected = Task("rejected", error, desired: "shutdown");
+        Assert.Null(Look(0, Replicated, Task("ready", desired: "ready", age: -1), rejected));
+        Assert.EndsWith(error, Look(3, Replicated, Task("ready", desired: "ready", age: -1), rejected)?.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Tasks_that_keep_failing_end_the_wait_with_their_error()
     {
         for (var second = 0; second < 30; second += 3)

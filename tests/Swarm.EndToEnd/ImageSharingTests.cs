@@ -1,6 +1,6 @@
 namespace Swarm.EndToEnd;
 
-/// <summary>Services whose image only one node has. Labs cannot reach a registry.</summary>
+/// <summary>Services whose image only one node has. The lab is offline.</summary>
 [Collection(LabFixture.Name)]
 public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
 {

@@ -103,7 +103,7 @@ public sealed class Membership(ClusterAccess cluster)
         );
     }
 
-    /// <summary>Loads the image onto a node whose disk was wiped, because a lab cannot reach a registry.</summary>
+    /// <summary>Loads the image onto a node whose disk was wiped, because it was not pulled from a registry.</summary>
     public async Task LoadImageAsync(string node, CancellationToken cancellation)
     {
         using var archive = new MemoryStream();

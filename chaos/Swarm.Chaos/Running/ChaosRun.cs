@@ -43,7 +43,9 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             fault.RequireSupport();
         }
 
-        var images = scenario.Stack is { } stack ? new ImageSupply(stack.Content, stack.Images, options.Images) { Say = options.Say } : null;
+        var images = scenario.Stack is { } stack
+            ? new ImageSupply(stack.Content, stack.Images, options.Images) { Say = options.Say }
+            : null;
         if (images is not null)
         {
             await images.CheckAsync(cancellation);

@@ -80,7 +80,7 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
                 }
             }
         }
-        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or LabException)
+        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or LabException or Engine.EngineException)
         {
             throw new RunException($"cannot load the images of the stack: {e.Message}", e);
         }

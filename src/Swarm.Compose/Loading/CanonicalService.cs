@@ -167,7 +167,10 @@ internal static class CanonicalService
     /// <summary>A context with a colon is a URL, a Git repository, an image or a service.</summary>
     private static ComposeValue BuildContext(ComposeValue value, string folder) =>
         value is ComposeScalar { IsNull: false } path && (ComposePaths.IsPath(path.Text) || !path.Text.Contains(':'))
-            ? path with { Text = ComposePaths.Absolute(folder, path.Text) }
+            ? path with
+            {
+                Text = ComposePaths.Absolute(folder, path.Text),
+            }
             : value;
 
     private static ComposeValue EnvironmentFile(ComposeValue item, string folder) =>

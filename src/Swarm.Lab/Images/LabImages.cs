@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
+using Swarm.Engine.Images;
 
 namespace Swarm.Lab.Images;
 
@@ -41,8 +42,10 @@ public sealed class LabImages(Lab lab, LabProgress say)
             throw Missing(image);
         }
 
+        // Without a tag, an engine would pull all tags.
+        var reference = ImageReference.Parse(image).WithDefaultTag().Familiar;
         say($"pulling {image}");
-        await OnEachAsync(nodes, (node, token) => node.PullImageAsync(image, token), cancellation);
+        await OnEachAsync(nodes, (node, token) => node.PullImageAsync(reference, token), cancellation);
     }
 
     /// <summary>Builds an image on one node with `swarm build`, and copies it to the others.</summary>
@@ -61,7 +64,12 @@ public sealed class LabImages(Lab lab, LabProgress say)
         var nodes = Nodes();
         say($"building {image}");
         string[] command = ["--host", lab.Paths(nodes[0]).DockerHost, "build", "--progress=plain", $"--tag={image}", .. arguments];
-        var start = new ProcessStartInfo(lab.Record.Binary, command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(lab.Record.Binary, command)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;
@@ -133,8 +141,11 @@ public sealed class LabImages(Lab lab, LabProgress say)
             cancellation
         );
 
-    private Task OnEachAsync(IReadOnlyList<string> nodes, Func<EngineClient, CancellationToken, Task> work, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(nodes, cancellation, async (node, token) =>
+    private Task OnEachAsync(
+        IReadOnlyList<string> nodes,
+        Func<EngineClient, CancellationToken, Task> work,
+        CancellationToken cancellation
+    ) => Parallel.ForEachAsync(nodes, cancellation, async (node, token) =>
         {
             using var client = lab.Connect(node);
             try

@@ -30,14 +30,7 @@ internal sealed class InternetGateway(LabHost host, string lab)
     private string FabricFile => new Fabric(host, lab).FabricFile;
 
     private string[] Arguments =>
-        [
-            $"--cidr={Network}",
-            "--disable-host-loopback",
-            $"--ready-fd={Readiness.Descriptor}",
-            "--netns-type=path",
-            FabricFile,
-            LinkName,
-        ];
+        [$"--cidr={Network}", "--disable-host-loopback", $"--ready-fd={Readiness.Descriptor}", "--netns-type=path", FabricFile, LinkName];
 
     public bool IsRunning => ProcFs.WithArguments(Arguments).Any();
 

@@ -70,7 +70,8 @@ internal sealed partial class PidFd : IDisposable
     }
 
     /// <summary>Blocks until the process has exited or a descriptor is readable, but not longer than the limit.</summary>
-    public void WaitExitOrInput(int input, TimeSpan limit) => Poll([Readable((int)_descriptor.DangerousGetHandle()), Readable(input)], limit);
+    public void WaitExitOrInput(int input, TimeSpan limit) =>
+        Poll([Readable((int)_descriptor.DangerousGetHandle()), Readable(input)], limit);
 
     public void Dispose() => _descriptor.Dispose();
 

@@ -48,7 +48,12 @@ public sealed class ImageServerTests : IAsyncLifetime, IDisposable
         foreach (var version in new[] { 1, 1, 2 })
         {
             var config = new Descriptor { Size = version };
-            _registry.Content["latest"] = new Manifest { SchemaVersion = 2, Config = config, Layers = [] }.ToJson();
+            _registry.Content["latest"] = new Manifest
+            {
+                SchemaVersion = 2,
+                Config = config,
+                Layers = [],
+            }.ToJson();
             Assert.Equal(_registry.Content["latest"], (await repository.GetManifestAsync("latest", _limit.Token)).Content);
             Assert.Equal(Digest.Of(_registry.Content["latest"]), await repository.ResolveAsync("latest", _limit.Token));
             Assert.Equal(version, _registry.Downloads.Count);
@@ -102,7 +107,9 @@ public sealed class ImageServerTests : IAsyncLifetime, IDisposable
             wrong = new() { User = "me", Password = "wrong" };
         var lab = await LabAsync(login: right);
         Assert.Equal(["1", "2"], await (await OpenAsync(lab)).ListTagsAsync(_limit.Token));
-        var refused = await Assert.ThrowsAsync<RegistryException>(async () => await (await OpenAsync(lab, wrong)).ListTagsAsync(_limit.Token));
+        var refused = await Assert.ThrowsAsync<RegistryException>(async () =>
+            await (await OpenAsync(lab, wrong)).ListTagsAsync(_limit.Token)
+        );
         Assert.Equal(RegistryFault.Unauthorized, refused.Fault);
         Assert.Equal("", await Node(lab).LogInAsync(ProxiedRegistry.Host, right, _limit.Token));
         await Assert.ThrowsAsync<RegistryException>(() => Node(lab).LogInAsync(ProxiedRegistry.Host, wrong, _limit.Token));

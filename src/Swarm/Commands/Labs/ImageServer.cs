@@ -108,7 +108,9 @@ internal sealed class ImageServer(
     private CachedRepository Open(string[] name, RegistryCredentials? credentials)
     {
         var repository = ImageReference.Parse(string.Join('/', name));
-        return new CachedRepository(client, cache, () => client.Sources(repository.Host, repository.Path, credentials ?? login(repository)));
+        return new CachedRepository(client, cache, () =>
+            client.Sources(repository.Host, repository.Path, credentials ?? login(repository))
+        );
     }
 
     private static Task SendBlobAsync(HttpContext context, CachedRepository repository, string digest)

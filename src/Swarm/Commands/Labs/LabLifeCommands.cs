@@ -19,7 +19,7 @@ internal static class LabLifeCommands
         var disk = new Option<string?>("--disk")
         {
             HelpName = "size",
-            Description = "Size of a separate disk per node, for example 512m; required by powercut, fill, break and throttle",
+            Description = "Size of a separate disk per node, for example 2g; required by powercut, fill, break and throttle",
         };
         var clocks = new Option<bool>("--clocks") { Description = "Allow changing the clocks of nodes; required by clock" };
         var binaries = new Option<string[]>("--binary")
