@@ -44,7 +44,7 @@ internal static class MachineRegistries
         return RegistrySettings.Read(values);
     }
 
-    /// <summary>Returns the user's login for a repository's registry, or null. It is read each time, so a new one applies at once.</summary>
+    /// <summary>Returns the user's login for a repository, or null. It is read each time, so a new one applies at once.</summary>
     /// <exception cref="Swarm.Compose.ComposeException">The client's configuration is invalid, or its credential helper failed.</exception>
     public static RegistryCredentials? Login(ImageReference repository) =>
         RegistryAuth.Parse(DockerCredentials.Load().For(repository.Name, HelperTimeout));
