@@ -5,7 +5,7 @@ Summary: Container runtime for small clusters
 License: See /usr/share/doc/swarm-engine
 Requires: glibc >= 2.34, openssl-libs, ca-certificates, crun, nftables, iproute, tzdata
 Requires(post): shadow-utils
-Recommends: git-core, procps-ng, xz
+Recommends: git-core, procps-ng, slirp4netns, xz
 AutoReqProv: no
 
 # Stripping would remove the version from the end of the program.

@@ -14,6 +14,7 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
     private const string LockName = ".session";
 
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
+    private static readonly Version OldestKernel = new(5, 11);
 
     private readonly LabHost _host = session.Host(time);
 
@@ -28,6 +29,13 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
     /// <exception cref="MissingSupportException">This user cannot create a user namespace with subordinate IDs.</exception>
     public async Task RestartInsideAsync(CancellationToken cancellation)
     {
+        if (Environment.OSVersion.Version < OldestKernel)
+        {
+            throw new MissingSupportException(
+                $"a lab without root needs Linux {OldestKernel} or later, which lets a user mount overlayfs: run the command with sudo"
+            );
+        }
+
         var program = Environment.ProcessPath ?? throw new LabException("cannot determine the path of this program");
         ProcessIdentity keeper;
         using (await LabLock.TakeAsync(_host, LockName, cancellation))
@@ -105,8 +113,8 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
         {
             var reason = File.Exists(LogFile) ? File.ReadLines(LogFile).FirstOrDefault() : null;
             throw new MissingSupportException(
-                $"a lab without root needs user namespaces, newuidmap and a line in /etc/subuid ({reason}). The settings "
-                    + "user.max_user_namespaces, kernel.unprivileged_userns_clone and, on Ubuntu, "
+                $"a lab without root needs user namespaces, util-linux 2.38, newuidmap and a line in /etc/subuid ({reason}). "
+                    + "The settings user.max_user_namespaces, kernel.unprivileged_userns_clone and, on Ubuntu, "
                     + "kernel.apparmor_restrict_unprivileged_userns can forbid user namespaces: run the command with sudo"
             );
         }
