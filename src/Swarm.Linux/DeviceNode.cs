@@ -16,22 +16,20 @@ public readonly partial record struct DeviceNode(bool IsBlock, uint Major, uint 
     private const int Kind = 0xF000,
         Character = 0x2000,
         Block = 0x6000,
+        Pipe = 0x1000,
+        Socket = 0xC000,
         Permissions = 0b111_111_111;
     private const uint BasicStats = 0x7FF;
 
     /// <summary>
     /// Reads a device node, following symbolic links. Returns <c>null</c> if the path is not a device.
     /// </summary>
-    public static unsafe DeviceNode? Of(string path)
+    public static DeviceNode? Of(string path)
     {
         Span<byte> buffer = stackalloc byte[StatxSize];
-        buffer.Clear();
-        fixed (byte* p = buffer)
+        if (!TryRead(path, buffer))
         {
-            if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal) || statx(CurrentDirectory, path, 0, BasicStats, p) != 0)
-            {
-                return null;
-            }
+            return null;
         }
 
         var mode = MemoryMarshal.Read<ushort>(buffer[ModeOffset..]);
@@ -45,6 +43,30 @@ public readonly partial record struct DeviceNode(bool IsBlock, uint Major, uint 
                 MemoryMarshal.Read<uint>(buffer[GidOffset..])
             )
             : null;
+    }
+
+    /// <summary>Names what a path leads to. Returns <c>null</c> for a regular file, a directory, or nothing.</summary>
+    internal static string? SpecialKindOf(string path)
+    {
+        Span<byte> buffer = stackalloc byte[StatxSize];
+        return (TryRead(path, buffer) ? MemoryMarshal.Read<ushort>(buffer[ModeOffset..]) & Kind : 0) switch
+        {
+            Character or Block => "a device",
+            Pipe => "a pipe",
+            Socket => "a socket",
+            _ => null,
+        };
+    }
+
+    private static unsafe bool TryRead(string path, Span<byte> buffer)
+    {
+        buffer.Clear();
+        fixed (byte* p = buffer)
+        {
+            return path.Length > 0
+                && !path.Contains('\0', StringComparison.Ordinal)
+                && statx(CurrentDirectory, path, 0, BasicStats, p) == 0;
+        }
     }
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -56,6 +56,11 @@ internal static class CopyCommand
     )
     {
         var session = call.Session;
+        if (target != "-" && File.Exists(target))
+        {
+            target = Linux.OutputFile.Resolve(target);
+        }
+
         if (followsLink && await StatAsync(call, container, path) is { IsLink: true } link)
         {
             path = link.Target;

@@ -121,6 +121,7 @@ internal static class ArchiveCommands
             throw new CommandException("cowardly refusing to save to a terminal. Use the -o flag or redirect");
         }
 
+        file = file.Length == 0 ? "" : Linux.OutputFile.Resolve(file);
         using var response = await session.Engine.RequestAsync(HttpMethod.Get, path, call.Cancellation);
         await using var archive = await response.Content.ReadAsStreamAsync(call.Cancellation);
         if (file.Length == 0)

@@ -39,7 +39,7 @@ internal static class LabFileCommands
                 {
                     const UnixFileMode readable =
                         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-                    DurableFile.Write(Path.GetFullPath(path), Encoding.UTF8.GetBytes(text), readable);
+                    DurableFile.Write(OutputFile.Resolve(path), Encoding.UTF8.GetBytes(text), readable);
                 }
                 else
                 {
