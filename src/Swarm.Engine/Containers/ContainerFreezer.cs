@@ -71,8 +71,20 @@ public sealed partial class ContainerFreezer
         return new Thaw(() => pid is { } frozen ? ThawAsync(container, frozen) : Task.CompletedTask);
     }
 
-    /// <summary>Resumes a paused container, from within its mailbox.</summary>
-    internal async Task ResumeAsync(Container container)
+    /// <summary>Resumes a paused container that was sent a signal, from within its mailbox.</summary>
+    internal async Task ResumeForSignalAsync(Container container)
+    {
+        try
+        {
+            await ResumeAsync(container);
+        }
+        catch (EngineException e) when (e.Status == 409)
+        {
+            // With cgroups of version 2, a fatal signal also ends a frozen process. The container's monitor records the exit.
+        }
+    }
+
+    private async Task ResumeAsync(Container container)
     {
         await _runtime.ResumeAsync(container.Record, container.State.Pid);
         _states.Save(container, container.State with { Status = ContainerStatus.Running });

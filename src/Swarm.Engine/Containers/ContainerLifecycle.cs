@@ -228,7 +228,7 @@ public sealed partial class ContainerLifecycle
         _events.Publish(container, "kill", ("signal", signal.ToString(CultureInfo.InvariantCulture)));
         if (container.State.Status == ContainerStatus.Paused)
         {
-            await _freezer.ResumeAsync(container);
+            await _freezer.ResumeForSignalAsync(container);
         }
     }
 }

@@ -232,6 +232,7 @@ internal sealed class ShimLoop : IDisposable
 
         if (_processes.Pid == 0)
         {
+            _processes.DeleteFailed();
             Fail(OciRuntimeProcess.ReadFailure(runtime));
         }
         else

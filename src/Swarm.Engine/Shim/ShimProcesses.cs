@@ -81,6 +81,9 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
         }
     }
 
+    /// <summary>Removes the empty cgroups that older versions of crun leave after a failed start.</summary>
+    public void DeleteFailed() => runtime.TryDelete();
+
     private void Watch(int pid)
     {
         Watched = ChildProcess.OpenPidfd(pid);

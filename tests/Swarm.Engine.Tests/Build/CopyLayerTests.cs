@@ -1,3 +1,4 @@
+using Swarm.Engine.Archives;
 using Swarm.Engine.Build;
 using Swarm.Engine.Tests.Archives;
 using Swarm.Registry;
@@ -38,9 +39,23 @@ public sealed class CopyLayerTests
         using var stored = new MemoryStream();
         await archive.CopyToAsync(stored);
         using var folder = new MemoryStream();
-        images.UpperArchive(images.Inspect(image.Id).LayerPaths[0])(folder);
+        var layer = images.Inspect(image.Id).LayerPaths[0];
+        ClearOpaqueOfNewFolders(layer);
+        images.UpperArchive(layer)(folder);
         Assert.Equal(names, string.Join(' ', Tar.Read(new MemoryStream(stored.ToArray())).Select(entry => entry.NameText)));
         Assert.Equal(folder.ToArray(), stored.ToArray());
+    }
+
+    /// <summary>Some kernels, such as 5.10, mark every new directory as opaque. Where the base has no such directory, it hides nothing.</summary>
+    private static void ClearOpaqueOfNewFolders(string layer)
+    {
+        string[] inBase = ["old", "old/in", "old/in/sub", "real", "redirect"];
+        var folders = Directory.GetDirectories(layer, "*", SearchOption.AllDirectories);
+        foreach (var path in folders.Where(path => !inBase.Contains(Path.GetRelativePath(layer, path))))
+        {
+            using var folder = DirectoryCalls.OpenRoot(path);
+            ExtendedAttributeCalls.Set(folder, ExtendedAttributeCalls.OverlayOpaque, "n"u8, []);
+        }
     }
 
     /// <summary>Tools such as fontconfig and make notice changes by these times.</summary>

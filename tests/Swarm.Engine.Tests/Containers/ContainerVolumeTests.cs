@@ -37,7 +37,7 @@ public sealed class ContainerVolumeTests
     }
 
     [RootFact]
-    public async Task Submounts_of_a_read_only_bind_are_read_only_by_default()
+    public async Task Submounts_of_a_read_only_bind_are_read_only_where_the_kernel_can_do_it()
     {
         using var folder = new TemporaryFolder();
         var below = folder.Make("below");
@@ -52,11 +52,19 @@ public sealed class ContainerVolumeTests
                 Target = "/x",
                 ReadOnly = true,
             };
+            var forced = new HostConfig { Mounts = [bind with { BindOptions = new BindOptions { ReadOnlyForceRecursive = true } }] };
+            if (Environment.OSVersion.Version < new Version(5, 12))
+            {
+                var refusal = await Assert.ThrowsAsync<EngineException>(() => fixture.CreateAsync("true", forced));
+                Assert.EndsWith("need Linux 5.12 or later", refusal.Message, StringComparison.Ordinal);
+                return;
+            }
+
             foreach (
                 var host in new[]
                 {
                     new HostConfig { Mounts = [bind] },
-                    new HostConfig { Mounts = [bind with { BindOptions = new BindOptions { ReadOnlyForceRecursive = true } }] },
+                    forced,
                     new HostConfig { Binds = [$"{bind.Source}:/x:ro"] },
                 }
             )

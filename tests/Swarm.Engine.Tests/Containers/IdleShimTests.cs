@@ -14,7 +14,9 @@ public sealed class IdleShimTests
         var waiting = await WaitingAsync(fixture);
         Assert.NotEqual(ProcessFacts.ParentOf(first.State.Pid), waiting);
         var second = await fixture.RunAsync("sleep 1000");
-        Assert.Equal(waiting, ProcessFacts.ParentOf(second.State.Pid));
+
+        // Older versions of crun return before their child has ended, which is the container's first parent.
+        await EngineFixture.UntilAsync("the idle shim is the parent", () => ProcessFacts.ParentOf(second.State.Pid) == waiting);
         Assert.NotEqual(waiting, await WaitingAsync(fixture));
     }
 
