@@ -8,6 +8,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Puts the smallest example of the guide under chaos.</summary>
 [Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class ApplicationChaosTests : IAsyncLifetime
 {
     private const string Name = "e2e-app";

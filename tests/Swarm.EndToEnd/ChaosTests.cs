@@ -6,6 +6,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Runs a chaos scenario with the real binary, and checks its verdict and cleanup. chaos/run-all runs all scenarios.</summary>
 [Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class ChaosTests : IAsyncLifetime
 {
     private const string Name = "e2e-chaos";

@@ -6,6 +6,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Power failures and partitions, and the guarantees that must hold afterwards.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
 {
     public Task InitializeAsync() => Task.CompletedTask;

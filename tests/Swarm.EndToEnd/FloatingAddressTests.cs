@@ -4,6 +4,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>A site and a published port at a floating address, whose holder is switched off.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
 {
     private const int Published = 18090;

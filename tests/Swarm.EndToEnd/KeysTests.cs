@@ -2,6 +2,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Locked managers and rotation of the root CA with the docker client.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
 {
     private const string NeedsUnlocking =

@@ -51,6 +51,7 @@ public sealed class FaultLab : IAsyncLifetime
 
 /// <summary>Checks the effect of each fault that a lab can simulate.</summary>
 [Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
 {
     private const int ProbePort = 40_404;

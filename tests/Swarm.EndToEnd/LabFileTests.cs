@@ -87,6 +87,7 @@ public sealed class FileLab : IAsyncLifetime
 
 /// <summary>Checks a lab from a file: its content, published ports, and what survives stops and kills.</summary>
 [Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class LabFileTests(FileLab file) : IClassFixture<FileLab>
 {
     private const int Target = 7070;

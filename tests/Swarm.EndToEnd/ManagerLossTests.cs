@@ -2,6 +2,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Losing managers or their logs, and recovering, in a cluster of real processes.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class ManagerLossTests
 {
     [Fact]

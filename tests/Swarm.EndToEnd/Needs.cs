@@ -5,7 +5,10 @@ internal static class Needs
 {
     public const string Name = "Needs";
 
-    /// <summary>The test is about the natively compiled binary.</summary>
+    /// <summary>
+    /// The test is about the native binary, or restarts daemons under load. A quick daemon takes six times the CPU time to start,
+    /// and the others on two cores would miss their heartbeats meanwhile.
+    /// </summary>
     public const string Native = "Native";
 
     /// <summary>The test needs the SDK, the repository, a browser or an interpreter, which a virtual machine does not have.</summary>

@@ -4,6 +4,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Overlay networks: names, virtual addresses and published ports, while tasks and nodes change.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
 {
     private const int Port = 8080;

@@ -2,6 +2,7 @@ namespace Swarm.EndToEnd;
 
 /// <summary>A service with the label swarm.http, visited through one node while its tasks and their nodes change.</summary>
 [Collection(LabFixture.Name)]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class SiteTests(LabFixture lab) : IAsyncLifetime
 {
     /// <summary>Takes a while for each response, and drops open requests on SIGTERM.</summary>

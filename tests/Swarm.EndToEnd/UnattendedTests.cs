@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Swarm.EndToEnd;
 
 /// <summary>Schedules, automatic updates and backups, on a single manager beside Debian's docker-registry with a password.</summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class UnattendedTests : IAsyncLifetime
 {
     private const string Registry = "127.0.0.1:5000";

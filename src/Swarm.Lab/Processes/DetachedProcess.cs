@@ -127,6 +127,7 @@ internal static partial class DetachedProcess
             "PATH=" + (System.Environment.GetEnvironmentVariable("PATH") ?? "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
             "LANG=C.UTF-8",
             "HOME=/root",
+            "DOTNET_EnableDiagnostics=0", // a killed process of the quick binary would leave its debugger's pipes in /tmp
             .. UserSession.Current?.Variables ?? [],
         ];
 

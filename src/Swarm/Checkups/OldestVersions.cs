@@ -4,13 +4,13 @@ using Swarm.Rpc.Work;
 namespace Swarm.Checkups;
 
 /// <summary>
-/// Refuses a kernel or an nft that is older than those on which Swarm is tested (docs/guide/install.md). The engine does the same
+/// Refuses a kernel or an nft that is older than Swarm supports (docs/guide/install.md). The engine does the same
 /// for each container's runtime.
 /// </summary>
 internal static class OldestVersions
 {
     private static readonly Version OldestKernel = new(5, 10),
-        OldestNft = new(0, 9, 8);
+        OldestNft = new(1, 0, 2);
 
     /// <exception cref="InvalidOperationException">The daemon cannot work on this machine.</exception>
     public static async Task RequireAsync(CancellationToken cancellation)

@@ -4,6 +4,7 @@ namespace Swarm.EndToEnd.Clients;
 /// Runs the client in a container that has only the program and the C libraries it is linked to. SWARM_BINARY must be
 /// compiled natively.
 /// </summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class EmptyContainerTests(BuildDaemon builder) : IClassFixture<BuildDaemon>
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Swarm.EndToEnd.Hostile;
 /// leak resources. The first requests have a single invalid value each, the others are random. SWARM_HOSTILE_REQUESTS
 /// sets the number of random ones (100000 take minutes), SWARM_HOSTILE_SEED their seed.
 /// </summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class HostileRequestTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Workers = 16,

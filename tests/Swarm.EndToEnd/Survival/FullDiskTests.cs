@@ -4,6 +4,7 @@ namespace Swarm.EndToEnd.Survival;
 
 /// <summary>A daemon whose data root is on a separate ext4 file system, which is filled completely and then freed.</summary>
 [Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
 public sealed class FullDiskTests : IAsyncLifetime
 {
     private const string NoSpace = "no space left on device";

@@ -7,6 +7,7 @@ namespace Swarm.EndToEnd.Survival;
 /// Kills the daemon repeatedly while clients create, start, commit, build, load and remove. The next daemon must finish
 /// or clean up whatever was interrupted. SWARM_KILLS sets the number of kills, SWARM_KILL_SEED their timing.
 /// </summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class KillAtAnyMomentTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Clients = 4;

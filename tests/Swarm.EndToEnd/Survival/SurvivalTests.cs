@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Swarm.EndToEnd.Survival;
 
 /// <summary>Containers keep running while the daemon is killed, and the next daemon restores their state.</summary>
+[Trait(Needs.Name, Needs.Native)]
 public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private OneNode _node = null!;
