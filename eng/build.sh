@@ -7,6 +7,9 @@ builds=$root/artifacts/builds
 # One compiler for all projects is twice as fast as one for each. What it would keep for the next build ends with end_compiler.
 build_flags=(--nologo -p:UseSharedCompilation=true)
 
+# compile ARGUMENT...: runs dotnet for a build. On two cores, the compiler loses much time by profiling itself and collecting garbage.
+compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000 dotnet "$@"; }
+
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
 
 # A name for the exact sources.
@@ -62,12 +65,12 @@ build_exclusively() {
 
 # publish PROJECT FOLDER [FLAG...]
 publish() {
-    dotnet publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v quiet -p:CopyOutputSymbolsToPublishDirectory=false "${@:3}" \
+    compile publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v quiet -p:CopyOutputSymbolsToPublishDirectory=false "${@:3}" \
         >&2 9>&- || die "the build of $1 failed (its output is above)"
 }
 
 publish_quick() {
-    say "building (about a minute on two cores, less after a change)"
+    say "building (a minute or two on two cores, less after a change)"
     publish Swarm "$1" -p:QuickBuild=true -p:RunAnalyzers=false
     ln -s "$(dotnet_root)" "$1/runtime"
 }
