@@ -12,8 +12,9 @@ compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GC
 
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
 
-# A name for the exact sources.
+# A name for the exact sources. A script that asks several times in a row keeps it in $known_stamp.
 source_stamp() {
+    [ -z "${known_stamp-}" ] || { echo "$known_stamp" && return; }
     (
         cd "$root" &&
             find src chaos/Swarm.Chaos eng/BannedSymbols.txt eng/packaging/node Directory.*.props Directory.*.targets global.json \
