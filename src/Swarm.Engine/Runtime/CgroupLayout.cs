@@ -54,7 +54,7 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
             : new CgroupLayout(CgroupMode.V1, false, swap);
     }
 
-    /// <summary>A kernel with swapaccount=0 has no file for the limit. The root cgroup has none in any case, so its children tell.</summary>
+    /// <summary>With swapaccount=0 there is no file for the limit. The root cgroup never has one, so its children tell.</summary>
     private static bool CountsSwap() =>
         !Directory.EnumerateDirectories(Root).Any(group => File.Exists(group + "/memory.max") && !File.Exists(group + "/memory.swap.max"));
 

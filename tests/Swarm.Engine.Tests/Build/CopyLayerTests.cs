@@ -46,7 +46,7 @@ public sealed class CopyLayerTests
         Assert.Equal(folder.ToArray(), stored.ToArray());
     }
 
-    /// <summary>Some kernels, such as 5.10, mark every new directory as opaque. Where the base has no such directory, it hides nothing.</summary>
+    /// <summary>Linux 5.10 marks every new directory as opaque. Where the base has no such directory, this hides nothing.</summary>
     private static void ClearOpaqueOfNewFolders(string layer)
     {
         string[] inBase = ["old", "old/in", "old/in/sub", "real", "redirect"];

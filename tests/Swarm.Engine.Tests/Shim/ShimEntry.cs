@@ -5,7 +5,7 @@ namespace Swarm.Engine.Tests.Shim;
 /// <summary>Runs `dotnet Swarm.Engine.Tests.dll shim` as the shim, like `swarm shim` in the product.</summary>
 internal static class ShimEntry
 {
-    /// <summary>SWARM_SHIM names a native shim for emulated machines, where the JIT compiler would take seconds for each container.</summary>
+    /// <summary>SWARM_SHIM names a native shim for emulated machines, where this one takes seconds to start.</summary>
     public static IReadOnlyList<string> Command { get; } =
         Environment.GetEnvironmentVariable("SWARM_SHIM") is { Length: > 0 } native
             ? [native, "shim"]

@@ -44,18 +44,15 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
     [Fact]
     public async Task Demoted_leader_transfers_its_leadership_and_leaves_while_the_others_keep_working()
     {
-        var leader = _managers[0];
-        Assert.Equal(3, leader.Store.Consensus.Members.Count(member => member.Voter));
-        await SetDesiredRoleAsync(leader.Id, NodeRole.Worker, by: _managers[1]);
+        var leader = await LeaderOfThreeAsync();
+        var others = _managers.FindAll(manager => manager != leader);
+        await SetDesiredRoleAsync(leader.Id, NodeRole.Worker, by: others[0]);
 
-        await WaitUntilAsync(_managers[1].Store, view => view.Nodes.Find(leader.Id)!.Role == NodeRole.Worker);
-        await WaitUntilAsync(_managers[2].Store, view => view.Nodes.Find(leader.Id)!.Manager is null);
-        var next = _managers.Skip(1).Single(manager => manager.Store.Leadership.IsLeader);
-        Assert.Equal(
-            _managers.Skip(1).Select(manager => manager.Id).Order(),
-            next.Store.Consensus.Members.Select(member => member.NodeId).Order()
-        );
-        await SetDesiredRoleAsync(_managers[2].Id, NodeRole.Manager, by: _managers[1]); // this write was committed by the majority of two
+        await WaitUntilAsync(others[0].Store, view => view.Nodes.Find(leader.Id)!.Role == NodeRole.Worker);
+        await WaitUntilAsync(others[1].Store, view => view.Nodes.Find(leader.Id)!.Manager is null);
+        var next = others.Single(manager => manager.Store.Leadership.IsLeader);
+        Assert.Equal(others.Select(manager => manager.Id).Order(), next.Store.Consensus.Members.Select(member => member.NodeId).Order());
+        await SetDesiredRoleAsync(others[1].Id, NodeRole.Manager, by: others[0]); // this write was committed by the majority of two
     }
 
     [Fact]
@@ -66,6 +63,20 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
         await stopped.DisposeAsync();
         await SetDesiredRoleAsync(stopped.Id, NodeRole.Worker, by: _managers[1]);
         await WaitUntilAsync(_managers[0].Store, view => view.Nodes.Find(stopped.Id) is { Role: NodeRole.Worker, Manager: null });
+    }
+
+    /// <summary>The founder need not be the leader, because a busy machine can cause an election during the joins.</summary>
+    private async Task<WireManager> LeaderOfThreeAsync()
+    {
+        while (true)
+        {
+            if (_managers.Find(manager => manager.Store.Leadership.IsLeader && manager.Store.Consensus.Members.Count == 3) is { } leader)
+            {
+                return leader;
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(10), _deadline.Token);
+        }
     }
 
     private async Task JoinAsync(int index)
