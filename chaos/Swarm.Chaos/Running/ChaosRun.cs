@@ -258,7 +258,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Busybox = Membership.Busybox,
             DiskBytes = scenario.Cluster.DiskBytes,
             Clocks = Needs(fault => fault.NeedsClocks),
-            // A lab that nobody pulls in saves a process, which an older binary lacks.
+            // A lab without pulls needs no image process, which an older binary cannot start.
             Offline = options.Offline || !(images?.HasWork == true || options.Internet || options.Keep),
             Internet = options.Internet,
         };

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Swarm.Lab.Processes;
 using Swarm.Linux;
 
@@ -37,8 +36,9 @@ public sealed class ProcFsTests
     [Fact]
     public void Killed_process_is_no_longer_found()
     {
-        using var sleep = Process.Start("sleep", "1000");
-        var identity = ProcFs.Find(sleep.Id)!.Identity;
+        // Not a Process: the runtime aborts if the handle reaps that child just before it does.
+        var sleep = Linux.ChildProcess.StartWithoutStreams("/bin/sleep", ["sleep", "1000"], [], newSession: false);
+        var identity = ProcFs.Find(sleep)!.Identity;
         using (var handle = PidFd.Open(identity)!)
         {
             handle.Signal(Signal.Kill);
