@@ -10,6 +10,8 @@ public sealed class ArrowsTests
     {
         ["Swarm.Linux"] = [],
         ["Swarm.Model"] = [],
+        ["Swarm.Contracts"] = [],
+        ["Swarm.Client"] = ["Swarm.Contracts", "Swarm.Linux"],
         ["Swarm.Store"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Security"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Rpc"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security"],

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Swarm.Api.Client;
 using Swarm.Api.Http;
 
 namespace Swarm.Api.Authorization;

@@ -67,7 +67,7 @@ public static class BuildEndpoints
         {
             var progress = line switch
             {
-                { Pull: { } step } => ProgressLine.Of(step),
+                { Pull: { } step } => ImageMapping.ToWire(step),
                 { ImageId: { } image } => aux ? new ProgressLine { Aux = new ProgressAux { Id = image } } : null,
                 _ => new ProgressLine { Stream = line.Text },
             };
@@ -114,7 +114,7 @@ public static class BuildEndpoints
         );
         await context.WriteJsonAsync(
             new BuildPruneResponse(deleted.Count == 0 ? null : deleted, bytes),
-            BuildJson.Default.BuildPruneResponse
+            ImageWireJson.Default.BuildPruneResponse
         );
     }
 }

@@ -157,7 +157,4 @@ internal static class BuildQuery
 [JsonSerializable(typeof(Dictionary<string, string?>))]
 [JsonSerializable(typeof(List<string>))]
 [JsonSerializable(typeof(List<Ulimit>))]
-[JsonSerializable(typeof(BuildPruneResponse))]
 internal sealed partial class BuildJson : JsonSerializerContext;
-
-internal sealed record BuildPruneResponse(IReadOnlyList<string>? CachesDeleted, long SpaceReclaimed);

@@ -1,8 +1,8 @@
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
+using Swarm.Api.Images;
 using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
@@ -27,7 +27,7 @@ public static class CommitEndpoint
 
         var image = await CommitFrozenAsync();
         engine.Publish(container, "commit", ("comment", comment), ("imageID", image.Id), ("imageRef", name?.Familiar ?? ""));
-        await context.WriteJsonAsync(new Committed(image.Id), CommitJson.Default.Committed, StatusCodes.Status201Created);
+        await context.WriteJsonAsync(new Committed(image.Id), ImageWireJson.Default.Committed, StatusCodes.Status201Created);
 
         // A running container is paused, unless the client opts out, so that the image has a consistent state.
         // It runs again before the client gets the response.
@@ -63,8 +63,3 @@ public static class CommitEndpoint
             ?? throw EngineException.BadRequest(error is { Length: > 0 } ? error : "invalid reference format");
     }
 }
-
-internal sealed record Committed(string Id);
-
-[JsonSerializable(typeof(Committed))]
-internal sealed partial class CommitJson : JsonSerializerContext;

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -6,9 +5,7 @@ using Swarm.Api.Http;
 using Swarm.Api.Images;
 using Swarm.Engine;
 using Swarm.Engine.Containers;
-using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Images;
-using Swarm.Engine.Volumes;
 
 namespace Swarm.Api.Daemon;
 
@@ -68,16 +65,3 @@ public static class DiskUsageEndpoint
         };
     }
 }
-
-internal sealed record DiskUsage
-{
-    /// <summary>Total size of all layers in bytes. Shared layers count once.</summary>
-    public long LayersSize { get; init; }
-    public IReadOnlyList<ImageSummary>? Images { get; init; }
-    public IReadOnlyList<ContainerSummary>? Containers { get; init; }
-    public IReadOnlyList<VolumeView>? Volumes { get; init; }
-    public IReadOnlyList<string>? BuildCache { get; init; }
-}
-
-[JsonSerializable(typeof(DiskUsage))]
-internal sealed partial class DiskUsageJson : JsonSerializerContext;

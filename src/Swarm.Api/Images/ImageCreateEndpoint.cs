@@ -21,8 +21,8 @@ internal static class ImageCreateEndpoint
         var auth = context.Request.Headers["X-Registry-Auth"].ToString() is { Length: > 0 } header ? header : null;
         return ProgressStream.RunAsync(context, (report, cancellation) =>
             all
-                ? images.PullAllAsync(reference, platform, auth, step => report(ProgressLine.Of(step)), cancellation)
-                : images.PullAsync(reference, platform, auth, step => report(ProgressLine.Of(step)), cancellation)
+                ? images.PullAllAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
+                : images.PullAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
         );
     }
 

@@ -72,7 +72,7 @@ public static class ImageEndpoints
         }
 
         var deleted = images.Remove(name, context.QueryBool("force"), !context.QueryBool("noprune"), use);
-        return context.WriteJsonAsync(ImageDeleteItem.Of(deleted), ImageWireJson.Default.ListImageDeleteItem);
+        return context.WriteJsonAsync(ImageMapping.ToWire(deleted), ImageWireJson.Default.ListImageDeleteItem);
     }
 
     private static (string Name, string Verb) Split(HttpContext context)

@@ -73,7 +73,7 @@ internal static class ImageListEndpoint
         }
 
         return context.WriteJsonAsync(
-            new ImagePruneResponse(deleted.Count == 0 ? null : ImageDeleteItem.Of(deleted), bytes),
+            new ImagePruneResponse(deleted.Count == 0 ? null : ImageMapping.ToWire(deleted), bytes),
             ImageWireJson.Default.ImagePruneResponse
         );
 

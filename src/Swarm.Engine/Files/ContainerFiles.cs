@@ -33,7 +33,7 @@ public sealed class ContainerFiles : IDisposable
         var parsed = ContainerPath.Parse(path);
         using var file = Open(parsed, path);
         var stat = StatOf(file);
-        return PathStat.Of(parsed.Base, stat, stat.Kind == S_IFLNK ? FollowLinks(parsed.Clean) : "");
+        return PathStats.Of(parsed.Base, stat, stat.Kind == S_IFLNK ? FollowLinks(parsed.Clean) : "");
     }
 
     /// <summary>Writes a tar archive whose member names start with the last component of the path.</summary>

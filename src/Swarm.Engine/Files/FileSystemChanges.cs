@@ -1,22 +1,10 @@
 using System.Text;
-using System.Text.Json.Serialization;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Layers;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Files;
-
-public enum ChangeKind
-{
-    Modified = 0,
-    Added = 1,
-    Deleted = 2,
-}
-
-/// <summary>One line of the output of `docker diff`.</summary>
-/// <param name="Kind">0: modified, 1: added, 2: deleted.</param>
-public sealed record FileSystemChange(string Path, [property: JsonConverter(typeof(JsonNumberEnumConverter<ChangeKind>))] ChangeKind Kind);
 
 /// <summary>
 /// Computes the changes of a container from the upper directory of its overlay. An entry there is new or modified, a
