@@ -107,10 +107,15 @@ public sealed record Placement : VersionedRecord
     [Key(1)]
     public ImmutableArray<string> SpreadOver { get; init; } = [];
 
+    /// <summary>The platforms that the client asked for.</summary>
     [Key(2)]
     public ImmutableArray<Platform> Platforms { get; init; } = [];
 
     /// <summary>Maximum number of replicas per node, or 0 for no limit.</summary>
     [Key(3)]
     public ulong MaxReplicasPerNode { get; init; }
+
+    /// <summary>The platform of an image to which a manager added the digest. The API does not show it.</summary>
+    [Key(4)]
+    public ImmutableArray<Platform> ImagePlatforms { get; init; } = [];
 }

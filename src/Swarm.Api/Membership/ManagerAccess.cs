@@ -88,6 +88,10 @@ public sealed class ManagerAccess(
     internal Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>
         node.Tasks?.Images.PinAsync(spec, NodeId, before, cancellation) ?? Task.FromResult(spec);
 
+    /// <inheritdoc cref="Manager.Images.ClusterImages.PinsAsync"/>
+    internal Task<bool> PinsImageAsync(string tag, CancellationToken cancellation) =>
+        node.Tasks?.Images.PinsAsync(tag, NodeId, cancellation) ?? Task.FromResult(false);
+
     /// <inheritdoc cref="ImageFollower.PrepareAsync"/>
     internal Task<(ServiceSpec Spec, string? Warning)> PrepareAsync(
         ServiceSpec spec,

@@ -22,6 +22,7 @@ public static class ServiceEndpoints
         routes.MapGet("/services/{id}", context => InspectAsync(context, access));
         routes.MapDelete("/services/{id}", context => RemoveAsync(context, access));
         routes.MapPost("/services/{id}/update", context => UpdateAsync(context, access, networks));
+        routes.MapGet("/swarm/image", context => FindImageAsync(context, access));
         RebalanceEndpoint.Map(routes, access);
         CronEndpoints.Map(routes, access);
         AutoUpdateEndpoints.Map(routes, access);
@@ -83,6 +84,18 @@ public static class ServiceEndpoints
         string?[] possible = [warning, before is null ? CronSettings.WarningOf(spec) : null, ScaleRule.Warning(spec, before)];
         string[] warnings = [.. possible.OfType<string>()];
         return (spec, warnings.Length > 0 ? warnings : null);
+    }
+
+    /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>
+    private static async Task FindImageAsync(HttpContext context, ManagerAccess access)
+    {
+        var name = context.QueryString("name");
+        if (!await access.PinsImageAsync(name, context.RequestAborted))
+        {
+            throw EngineException.NotFound($"no manager has the image {name}");
+        }
+
+        await context.SendEmptyAsync(StatusCodes.Status204NoContent);
     }
 
     /// <summary>Adds the registry credentials, which are passed to the nodes that pull the image.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Swarm.Manager.Exec;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -85,10 +84,7 @@ public sealed class ClusterImages(
         var image = spec.Task.Container.Image;
         if (image.Contains('@', StringComparison.Ordinal))
         {
-            // Clients may repeat the image of a service without its platforms. That must not replace the tasks.
-            return before?.Task.Container.Image == image && spec.Task.Placement.Platforms.IsEmpty
-                ? WithPlatforms(spec, before.Task.Placement.Platforms)
-                : spec;
+            return before?.Task.Container.Image == image ? WithPlatformsOf(before, spec) : spec;
         }
 
         var isUnchanged = before?.Task.Container.Image == image && before.Task.ForceUpdate == spec.Task.ForceUpdate;
@@ -113,17 +109,35 @@ public sealed class ClusterImages(
         return other.Reference.Length > 0 && other.Created >= own.Created ? WithImage(spec, other) : spec;
     }
 
-    private static ServiceSpec WithImage(ServiceSpec spec, FindImageResponse image)
+    /// <summary>Returns whether <see cref="PinAsync"/> would add a digest to the tag.</summary>
+    public async Task<bool> PinsAsync(string tag, string nodeId, CancellationToken cancellation)
     {
-        var pinned = spec with { Task = spec.Task with { Container = spec.Task.Container with { Image = image.Reference } } };
-        return WithPlatforms(pinned, [new Platform { Os = image.Os, Architecture = image.Architecture }]);
+        var spec = new ServiceSpec { Task = new TaskSpec { Container = new ContainerSpec { Image = tag } } };
+        var pinned = await PinAsync(spec, nodeId, before: null, cancellation);
+        return pinned.Task.Container.Image != tag;
     }
 
-    private static ServiceSpec WithPlatforms(ServiceSpec spec, ImmutableArray<Platform> platforms) =>
+    private static ServiceSpec WithImage(ServiceSpec spec, FindImageResponse image) =>
         spec with
         {
-            Task = spec.Task with { Placement = spec.Task.Placement with { Platforms = platforms } },
+            Task = spec.Task with
+            {
+                Container = spec.Task.Container with { Image = image.Reference },
+                Placement = spec.Task.Placement with { ImagePlatforms = [new Platform { Os = image.Os, Architecture = image.Architecture }] },
+            },
         };
+
+    /// <summary>Clients may repeat the image of a service without its platforms. That must not replace the tasks.</summary>
+    private static ServiceSpec WithPlatformsOf(ServiceSpec before, ServiceSpec spec)
+    {
+        var (asked, known) = (spec.Task.Placement, before.Task.Placement);
+        var placement = asked with
+        {
+            Platforms = asked.Platforms.IsEmpty ? known.Platforms : asked.Platforms,
+            ImagePlatforms = known.ImagePlatforms,
+        };
+        return spec with { Task = spec.Task with { Placement = placement } };
+    }
 
     /// <summary>Asks all ready nodes that match a condition. Returns those that have the image.</summary>
     private async Task<IReadOnlyList<(Node Node, FindImageResponse Image)>> FindAsync(

@@ -56,7 +56,7 @@ internal static class GlobalSlots
         return node =>
             !NodeHealth.IsDrained(node)
             && constraints.All(one => one.IsSatisfiedBy(node))
-            && PlatformFilter.Accepts(placement.Platforms, node);
+            && PlatformFilter.Accepts(placement, node);
     }
 
     /// <summary>

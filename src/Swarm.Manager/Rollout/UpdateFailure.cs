@@ -74,7 +74,7 @@ internal static class UpdateFailure
             Task = spec.Task with
             {
                 Container = spec.Task.Container with { Image = update.From },
-                Placement = spec.Task.Placement with { Platforms = update.FromPlatforms },
+                Placement = spec.Task.Placement with { ImagePlatforms = update.FromPlatforms },
             },
         };
 

@@ -77,8 +77,21 @@ internal sealed class SpecDrift(StoreView? view, Service service)
     }
 
     /// <summary>
-    /// Returns the spec without credentials: new ones are used for the next pull, but do not affect running tasks.
+    /// Returns the spec without what makes no difference to a running task. New credentials are used for the next pull. Docker's client
+    /// sends empty privileges where ours sends none. Earlier versions stored the image's platform as one that the client asked for.
     /// </summary>
-    private static TaskSpec Comparable(TaskSpec spec) =>
-        spec.Container.RegistryAuth.Length == 0 ? spec : spec with { Container = spec.Container with { RegistryAuth = "" } };
+    private static TaskSpec Comparable(TaskSpec spec)
+    {
+        var (container, placement) = (spec.Container, spec.Placement);
+        var hasPrivileges = container.Privileges is { } privileges && !Codec.AreEqual(privileges, new Privileges());
+        return spec with
+        {
+            Container = container with { RegistryAuth = "", Privileges = hasPrivileges ? container.Privileges : null },
+            Placement = placement with
+            {
+                Platforms = placement.Platforms.IsDefaultOrEmpty ? placement.ImagePlatforms : placement.Platforms,
+                ImagePlatforms = [],
+            },
+        };
+    }
 }

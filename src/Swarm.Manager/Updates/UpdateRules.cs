@@ -62,7 +62,7 @@ internal static class UpdateRules
                 Task = task with
                 {
                     Container = task.Container with { Image = found.Image },
-                    Placement = task.Placement with { Platforms = found.Platforms ?? task.Placement.Platforms },
+                    Placement = task.Placement with { ImagePlatforms = found.Platforms ?? [] },
                 },
             },
             PreviousSpec = service.Spec,
@@ -74,7 +74,7 @@ internal static class UpdateRules
             new ImageUpdate
             {
                 From = task.Container.Image,
-                FromPlatforms = task.Placement.Platforms,
+                FromPlatforms = task.Placement.ImagePlatforms,
                 To = found.Image,
                 StartedAt = now,
                 EndedAt = isJob ? now : null,

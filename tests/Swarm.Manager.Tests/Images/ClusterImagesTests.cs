@@ -37,7 +37,8 @@ public sealed class ClusterImagesTests
         Put("m2", "app", created: 2);
         var task = (await PinAsync("app")).Task;
         Assert.Equal("app:latest@sha256:m1", task.Container.Image);
-        Assert.Equal(("linux", "amd64"), task.Placement.Platforms.Select(one => (one.Os, one.Architecture)).Single());
+        Assert.Equal(("linux", "amd64"), task.Placement.ImagePlatforms.Select(one => (one.Os, one.Architecture)).Single());
+        Assert.Empty(task.Placement.Platforms);
     }
 
     [Fact]
@@ -126,7 +127,8 @@ public sealed class ClusterImagesTests
     {
         Put("m1", "app", created: 1);
         var before = await PinAsync("app");
-        Assert.Equal(before.Task.Placement.Platforms, (await PinAsync(before.Task.Container.Image, before)).Task.Placement.Platforms);
+        var repeated = await PinAsync(before.Task.Container.Image, before);
+        Assert.Equal(Assert.Single(before.Task.Placement.ImagePlatforms), Assert.Single(repeated.Task.Placement.ImagePlatforms));
     }
 
     [Fact]

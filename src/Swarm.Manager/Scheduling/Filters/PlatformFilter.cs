@@ -6,13 +6,17 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>Accepts nodes for whose platform the image exists. If no platforms are known, all nodes may try.</summary>
 internal sealed class PlatformFilter : INodeFilter
 {
-    public bool AppliesTo(TaskNeeds needs) => !needs.Task.Spec.Placement.Platforms.IsDefaultOrEmpty;
+    public bool AppliesTo(TaskNeeds needs) =>
+        !needs.Task.Spec.Placement.Platforms.IsDefaultOrEmpty || !needs.Task.Spec.Placement.ImagePlatforms.IsDefaultOrEmpty;
 
-    public bool Accepts(TaskNeeds needs, NodeInfo node) => Accepts(needs.Task.Spec.Placement.Platforms, node.Node);
+    public bool Accepts(TaskNeeds needs, NodeInfo node) => Accepts(needs.Task.Spec.Placement, node.Node);
 
     public string Explain(int nodes) => nodes == 1 ? "unsupported platform on 1 node" : $"unsupported platform on {nodes} nodes";
 
-    internal static bool Accepts(ImmutableArray<Platform> wanted, Node node)
+    internal static bool Accepts(Placement placement, Node node) =>
+        Accepts(placement.Platforms, node) && Accepts(placement.ImagePlatforms, node);
+
+    private static bool Accepts(ImmutableArray<Platform> wanted, Node node)
     {
         var has = node.Description.Platform;
         return wanted.IsDefaultOrEmpty
