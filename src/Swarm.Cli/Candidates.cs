@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Swarm.Api.Client;
 
 namespace Swarm.Cli;
@@ -10,20 +9,6 @@ internal sealed class Candidates(Session session, CommandTree tree, IReadOnlyLis
 {
     /// <summary>Limits the time that a shell waits for the engine.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
-    /// <summary>API paths that list the names of each kind of object, keyed by its placeholder in the usage line.</summary>
-    private static readonly Dictionary<string, (string Path, Func<JsonElement, IEnumerable<string>> Names)> Objects = new()
-    {
-        ["CONTAINER"] = ("/containers/json?all=1", one => one.Texts("Names").Select(name => name.TrimStart('/'))),
-        ["IMAGE"] = ("/images/json", one => one.Texts("RepoTags")),
-        ["NETWORK"] = ("/networks", one => [one.Text("Name")]),
-        ["VOLUME"] = ("/volumes", one => [one.Text("Name")]),
-        ["SERVICE"] = ("/services", one => [one.Member("Spec").Text("Name")]),
-        ["NODE"] = ("/nodes", one => [one.Member("Description").Text("Hostname")]),
-        ["SECRET"] = ("/secrets", one => [one.Member("Spec").Text("Name")]),
-        ["CONFIG"] = ("/configs", one => [one.Member("Spec").Text("Name")]),
-        ["STACK"] = ("/services", one => [one.Member("Spec").Member("Labels").Text("com.docker.stack.namespace")]),
-    };
 
     /// <param name="words">The words after the program's name. The last is the one to complete, and may be empty.</param>
     public async Task<IReadOnlyList<(string Text, string Description)>> FindAsync(
@@ -65,22 +50,36 @@ internal sealed class Candidates(Session session, CommandTree tree, IReadOnlyLis
             return new ContextStore(session.Configuration.Folder).All.Select(context => (context.Name, context.Description));
         }
 
-        return Objects.TryGetValue(kind, out var source) ? await NamesAsync(source.Path, source.Names, cancellation) : [];
+        return await NamesAsync(kind, cancellation);
     }
 
-    private async Task<IEnumerable<(string, string)>> NamesAsync(
-        string path,
-        Func<JsonElement, IEnumerable<string>> names,
-        CancellationToken cancellation
-    )
+    /// <param name="kind">The placeholder in the usage line.</param>
+    private async Task<IEnumerable<string?>> AskAsync(string kind, CancellationToken cancellation) =>
+        kind switch
+        {
+            "CONTAINER" => (await session.Engine.ContainersAsync(all: true, cancellation))
+                .SelectMany(container => container.Names ?? [])
+                .Select(name => name.TrimStart('/')),
+            "IMAGE" => (await session.Engine.ImagesAsync(cancellation)).SelectMany(image => image.RepoTags ?? []),
+            "NETWORK" => (await session.Engine.NetworksAsync(cancellation)).Select(network => network.Name),
+            "VOLUME" => (await session.Engine.VolumesAsync(cancellation)).Select(volume => volume.Name),
+            "SERVICE" => (await session.Engine.ServicesAsync(cancellation)).Select(service => service.Spec?.Name),
+            "NODE" => (await session.Engine.NodesAsync(cancellation)).Select(node => node.Description?.Hostname),
+            "SECRET" => (await session.Engine.SecretsAsync(cancellation)).Select(secret => secret.Spec?.Name),
+            "CONFIG" => (await session.Engine.ConfigsAsync(cancellation)).Select(config => config.Spec?.Name),
+            "STACK" => (await session.Engine.ServicesAsync(cancellation)).Select(service =>
+                service.Spec?.Labels?.GetValueOrDefault(Model.StackName.Label)
+            ),
+            _ => [],
+        };
+
+    private async Task<IEnumerable<(string, string)>> NamesAsync(string kind, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Timeout);
         try
         {
-            var answer = await session.GetAsync(path, limit.Token);
-            var items = answer.ValueKind == JsonValueKind.Array ? answer.Items() : answer.Items("Volumes");
-            return items.SelectMany(names).Select(name => (name, ""));
+            return (await AskAsync(kind, limit.Token)).Select(name => (name ?? "", ""));
         }
         catch (Exception e)
             when (e is EngineClientException or EngineUnreachableException or CommandException or OperationCanceledException)

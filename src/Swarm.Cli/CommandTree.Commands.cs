@@ -88,6 +88,7 @@ internal sealed partial class CommandTree
                 new("tag", Images.TagCommand.Create),
             ]
         ),
+        new("manifest", "Look at the manifests of images in registries", [new("inspect", ManifestCommand.Inspect)]),
         new(
             "network",
             "Manage networks",

@@ -27,22 +27,10 @@ public sealed partial class EngineClient
         PostAsync($"{ImagePath(image)}/tag{new QueryString().Add("repo", repository).Add("tag", tag)}", cancellation);
 
     /// <param name="keepsParents">Whether untagged parents stay.</param>
-    /// <param name="platforms">Removes only these platforms of the image. Empty for the whole image.</param>
-    public async Task<IReadOnlyList<ImageDeleteItem>> RemoveImageAsync(
-        string image,
-        bool force,
-        bool keepsParents,
-        IReadOnlyList<DistributionPlatform> platforms,
-        CancellationToken cancellation
-    )
+    public async Task<IReadOnlyList<ImageDeleteItem>> RemoveImageAsync(string image, bool force, bool keepsParents, CancellationToken cancellation)
     {
-        var query = new QueryString().Add("force", force).Add("noprune", keepsParents);
-        foreach (var platform in platforms)
-        {
-            query.Add("platforms", platform);
-        }
-
-        return await CallAsync(HttpMethod.Delete, ImagePath(image) + query, null, ClientJson.Of<List<ImageDeleteItem>>(), cancellation);
+        var path = ImagePath(image) + new QueryString().Add("force", force).Add("noprune", keepsParents);
+        return await CallAsync(HttpMethod.Delete, path, null, ClientJson.Of<List<ImageDeleteItem>>(), cancellation);
     }
 
     public Task<ImagePruneResponse> PruneImagesAsync(CancellationToken cancellation, params KeyValuePair<string, string>[] filters) =>

@@ -7,9 +7,6 @@ public sealed partial class EngineClient
         params KeyValuePair<string, string>[] filters
     ) => GetAsync("/secrets" + new QueryString().Filters(filters), Wire.SwarmJson.Default.IReadOnlyListSecretInspect, cancellation);
 
-    public Task<Wire.SecretInspect> SecretAsync(string secret, CancellationToken cancellation) =>
-        GetAsync("/secrets/" + ApiPath.Segment(secret), Wire.SwarmJson.Default.SecretInspect, cancellation);
-
     /// <returns>The secret's id.</returns>
     public async Task<string> CreateSecretAsync(Wire.SecretSpec spec, CancellationToken cancellation) =>
         (
@@ -29,9 +26,6 @@ public sealed partial class EngineClient
         CancellationToken cancellation,
         params KeyValuePair<string, string>[] filters
     ) => GetAsync("/configs" + new QueryString().Filters(filters), Wire.SwarmJson.Default.IReadOnlyListConfigInspect, cancellation);
-
-    public Task<Wire.ConfigInspect> ConfigAsync(string config, CancellationToken cancellation) =>
-        GetAsync("/configs/" + ApiPath.Segment(config), Wire.SwarmJson.Default.ConfigInspect, cancellation);
 
     /// <returns>The config's id.</returns>
     public async Task<string> CreateConfigAsync(Wire.ConfigSpec spec, CancellationToken cancellation) =>

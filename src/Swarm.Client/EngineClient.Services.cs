@@ -16,10 +16,6 @@ public sealed partial class EngineClient
     public Task<Wire.Service> ServiceAsync(string service, CancellationToken cancellation) =>
         GetAsync("/services/" + ApiPath.Segment(service), Wire.SwarmJson.Default.Service, cancellation);
 
-    /// <summary>Returns a service with the default values of the settings that its spec leaves out.</summary>
-    public Task<Wire.Service> ServiceWithDefaultsAsync(string service, CancellationToken cancellation) =>
-        GetAsync($"/services/{ApiPath.Segment(service)}?insertDefaults=true", Wire.SwarmJson.Default.Service, cancellation);
-
     /// <summary>
     /// Creates a service. Returns once the cluster has committed it, without waiting for its tasks to run.
     /// </summary>

@@ -71,6 +71,11 @@ public static class ImageEndpoints
             throw EngineException.BadRequest("image name cannot be blank");
         }
 
+        if (context.QueryStrings("platforms").Count > 0)
+        {
+            throw EngineException.NotImplemented("removing single platforms of an image is not supported: remove the whole image");
+        }
+
         var deleted = images.Remove(name, context.QueryBool("force"), !context.QueryBool("noprune"), use);
         return context.WriteJsonAsync(ImageMapping.ToWire(deleted), ImageWireJson.Default.ListImageDeleteItem);
     }

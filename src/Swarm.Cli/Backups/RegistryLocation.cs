@@ -16,7 +16,7 @@ internal sealed class RegistryLocation(ImageReference repository, string? auth, 
 
     private readonly RegistryCredentials? _credentials = RegistryAuth.Parse(auth);
     private readonly RegistryClient _client = new(
-        new RegistryOptions { Proxies = new ProxySettings(Variable("http_proxy"), Variable("https_proxy"), Variable("no_proxy")) },
+        new RegistryOptions { Proxies = GlobalOptions.Proxies },
         time
     );
 
@@ -106,9 +106,6 @@ internal sealed class RegistryLocation(ImageReference repository, string? auth, 
                 return [];
             }
         });
-
-    private static string Variable(string name) =>
-        Environment.GetEnvironmentVariable(name.ToUpperInvariant()) ?? Environment.GetEnvironmentVariable(name) ?? "";
 
     /// <summary>Returns a stream at the start of the file, whose disposal leaves the file open.</summary>
     private static FileStream Borrow(FileStream file) =>

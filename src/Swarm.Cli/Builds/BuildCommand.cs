@@ -12,9 +12,14 @@ internal static class BuildCommand
     {
         var set = new FlagSet();
         var flags = new BuildFlags(set);
+        var trust = new Images.ContentTrust(set);
+        set.Refuse("isolation", "string", "Linux has only the default isolation", "", "default");
+        set.Refuse("security-opt", "strings", "builds take no security options: use RUN --security with --allow", "");
         return new Command("PATH | URL | -", "Build an image from a Dockerfile", set, ArgumentCount.Exactly(1), call =>
-            isClassic ? ClassicBuild.RunAsync(call, flags) : BuildKitBuild.RunAsync(call, flags)
-        )
+        {
+            trust.Check();
+            return isClassic ? ClassicBuild.RunAsync(call, flags) : BuildKitBuild.RunAsync(call, flags);
+        })
         {
             Plugin = ["buildx", "build"],
         };

@@ -11,7 +11,7 @@ internal sealed class BuildFlags(FlagSet flags)
     public Flag<IReadOnlyList<string>> Allowed { get; } =
         flags.List("allow", null, "Allow privileges, such as network.host or security.insecure", "strings");
 
-    public Flag<IReadOnlyList<string>> Arguments { get; } = flags.List("build-arg", null, "Set build arguments");
+    public Flag<IReadOnlyList<string>> Arguments { get; } = flags.List("build-arg", null, "Set build arguments", check: Checks.Variable);
 
     public Flag<IReadOnlyList<string>> Attestations { get; } =
         flags.List("attest", null, "Attach an attestation, as type=provenance,mode=max", "stringArray");
@@ -47,7 +47,7 @@ internal sealed class BuildFlags(FlagSet flags)
     public Flag<long?> Memory { get; } = flags.Size("memory", 'm', "Memory limit of the steps" + ClassicOnly);
 
     public Flag<long?> MemorySwap { get; } =
-        flags.Size("memory-swap", null, "Limit of memory and swap together; -1 for unlimited swap" + ClassicOnly);
+        flags.Size("memory-swap", null, "Limit of memory and swap together; -1 for unlimited swap" + ClassicOnly, mayBeUnlimited: true);
 
     public Flag<string> MetadataFile { get; } = flags.Text("metadata-file", null, "Write the result's metadata to a file");
     public Flag<string> Network { get; } = flags.Text("network", null, "Network of the steps", "default");
@@ -116,7 +116,7 @@ internal sealed class BuildFlags(FlagSet flags)
     public Dictionary<string, string> ArgumentsOf(Session session)
     {
         var arguments = session.Configuration.ProxyVariables(EngineConnection.DefaultHost(session)).ToDictionary();
-        foreach (var (name, value) in Values.Map(VariableFiles.Environment([], Arguments.Value)))
+        foreach (var (name, value) in Values.Map(VariableFiles.Environment([], Arguments.Value).Where(text => text.Contains('='))))
         {
             arguments[name] = value;
         }

@@ -1,7 +1,10 @@
+using System.Buffers.Text;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Swarm.Api.Client;
+using Swarm.Api.Images;
 using Swarm.BuildKit.Client;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
@@ -163,10 +166,10 @@ internal static class BuildKitBuild
                 return null;
             }
 
-            var login = JsonElement.Parse(System.Buffers.Text.Base64Url.DecodeFromChars(encoded));
-            return login.Text("identitytoken") is { Length: > 0 } token
+            var login = JsonSerializer.Deserialize(Base64Url.DecodeFromChars(encoded), ClientJson.Of<AuthRequest>())!;
+            return login.IdentityToken is { Length: > 0 } token
                 ? new ClientLogin("", token)
-                : new ClientLogin(login.Text("username"), login.Text("password"));
+                : new ClientLogin(login.Username ?? "", login.Password ?? "");
         }
         catch (ComposeException e)
         {

@@ -9,9 +9,6 @@ namespace Swarm.Cli.Builds;
 /// <summary>Completes a build on the client: saves images, and reports the result.</summary>
 internal static class BuildResult
 {
-    /// <summary>An empty JSON object in Base64. The API requires credentials even if there are none.</summary>
-    private const string NoCredentials = "e30=";
-
     /// <param name="result">The exporter's response.</param>
     public static async Task FinishAsync(
         Session session,
@@ -30,12 +27,7 @@ internal static class BuildResult
             var names = output.Names.Split(',', StringSplitOptions.RemoveEmptyEntries);
             if (output.Type == OutputType.Archive)
             {
-                var query = new QueryString();
-                foreach (var name in names.DefaultIfEmpty(id))
-                {
-                    query.Add("names", name);
-                }
-
+                var query = new QueryString().AddEach("names", names.DefaultIfEmpty(id));
                 using var response = await session.Engine.RequestAsync(HttpMethod.Get, "/images/get" + query, cancellation);
                 await output.WriteAsync(await response.Content.ReadAsStreamAsync(cancellation), session.Streams, cancellation);
             }
@@ -44,12 +36,7 @@ internal static class BuildResult
             {
                 var (repository, tag) = ImageName.Split(ImageName.WithTag(name));
                 await new ProgressDisplay(flags.Quiet.Value ? TextWriter.Null : session.Error, columns: null).ShowAsync(
-                    session.Engine.JsonLinesAsync(
-                        HttpMethod.Post,
-                        $"/images/{Requests.Segment(repository)}/push{new QueryString().Add("tag", tag)}",
-                        cancellation,
-                        registryAuth: session.Configuration.Credentials.For(name) ?? NoCredentials
-                    )
+                    PushCommand.Start(session, repository, tag, platform: null, cancellation)
                 );
             }
         }

@@ -50,12 +50,12 @@ internal static class ClassicBuild
         }
 
         var id = "";
-        var messages = session.Engine.JsonLinesAsync(HttpMethod.Post, "/build" + query, call.Cancellation, content);
+        var messages = session.Engine.FollowProgressAsync("/build" + query, call.Cancellation, content);
         try
         {
             await new ProgressDisplay(log, session.Streams.IsTerminal && !flags.Quiet.Value ? session.Streams.Columns : null).ShowAsync(
                 messages,
-                result => id = result.Text("ID") is { Length: > 0 } built ? built : id
+                result => id = result.Id is { Length: > 0 } built ? built : id
             );
         }
         catch (CommandException) when (flags.Quiet.Value)

@@ -9,7 +9,7 @@ internal static class FlagFields
     public static Dictionary<string, string> Parse(string text, params IReadOnlyList<string> known)
     {
         var fields = new Dictionary<string, string>();
-        foreach (var field in Split(text))
+        foreach (var field in Csv.Fields(text))
         {
             if (field.Split('=', 2) is not [var name, var value])
             {
@@ -26,17 +26,5 @@ internal static class FlagFields
         }
 
         return fields;
-    }
-
-    private static IEnumerable<string> Split(string text)
-    {
-        for (var start = 0; start <= text.Length; )
-        {
-            var isQuoted = start < text.Length && text[start] == '"';
-            var end = isQuoted ? text.IndexOf('"', start + 1) : text.IndexOf(',', start);
-            end = end < 0 ? text.Length : end;
-            yield return isQuoted ? text[(start + 1)..end] : text[start..end];
-            start = end + (isQuoted ? 2 : 1);
-        }
     }
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Swarm.Api.Client;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Builds;
@@ -26,13 +24,8 @@ internal static class PruneCommand
                 return 0;
             }
 
-            var query = new QueryString()
-                .Add("all", all.Value)
-                .Add("keep-storage", keep.Value?.ToString(CultureInfo.InvariantCulture))
-                .Filters(Values.Filters(filter.Value));
-            var answer = await session.Engine.JsonAsync(HttpMethod.Post, "/build/prune" + query, call.Cancellation);
-            await Prune.PrintAsync(session, answer, "Deleted build cache objects", "CachesDeleted");
-            await session.Out.WriteLineAsync($"Total:\t{Units.Size(answer.Number("SpaceReclaimed"))}");
+            var space = await Prune.BuildCacheAsync(call, filter.Value, all.Value, keep.Value);
+            await session.Out.WriteLineAsync($"Total:\t{Units.Size(space)}");
             return 0;
         }) { Plugin = ["buildx", "prune"] };
     }

@@ -73,7 +73,7 @@ internal sealed class ClusterFlags(FlagSet flags)
     /// <exception cref="FormatException">The text names no URL, or its certificate cannot be read.</exception>
     public static ExternalCA Authority(string text)
     {
-        var fields = Values.Map(text.Split(','));
+        var fields = Values.Map(Csv.Fields(text));
         var file = fields.GetValueOrDefault("cacert");
         if (!fields.TryGetValue("url", out var url))
         {

@@ -1,61 +1,57 @@
 using System.Text;
-using System.Text.Json;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Cli.Services;
 
 namespace Swarm.Cli.Cluster;
 
 /// <summary>`docker secret` and `docker config`, which share most of their behaviour.</summary>
-/// <param name="name">secret or config.</param>
-internal sealed class PayloadCommands(string name)
+internal sealed class PayloadCommands(PayloadKind kind)
 {
-    public static PayloadCommands Secrets { get; } = new("secret");
-    public static PayloadCommands Configs { get; } = new("config");
+    public static PayloadCommands Secrets { get; } = new(PayloadKind.Secret);
+    public static PayloadCommands Configs { get; } = new(PayloadKind.Config);
 
-    private string Argument => name.ToUpperInvariant();
-    private bool IsSecret => name == "secret";
+    private string Argument => kind.Name.ToUpperInvariant();
+    private bool IsSecret => kind == PayloadKind.Secret;
 
     public Command Create()
     {
         var flags = new FlagSet();
         var driver = IsSecret ? flags.Text("driver", 'd', "Driver that keeps the secret") : null;
-        var labels = flags.List("label", 'l', $"Set metadata of the {name}");
+        var labels = flags.List("label", 'l', $"Set metadata of the {kind.Name}", check: Checks.Label);
         var templateDriver = flags.Text("template-driver", null, "Fill the content in as a template: golang");
         var count = IsSecret ? ArgumentCount.Between(1, 2) : ArgumentCount.Exactly(2);
         return new Command(
             $"{Argument} {(IsSecret ? "[file|-]" : "file|-")}",
-            $"Create a {name} from a file or the standard input",
+            $"Create a {kind.Name} from a file or the standard input",
             flags,
             count,
             async call =>
             {
-                var spec = new Dictionary<string, object?>
+                var isProvided = driver is { Value.Length: > 0 };
+                if (isProvided == (call.Arguments.Count == 2))
                 {
-                    ["Name"] = call.Arguments[0],
-                    ["Labels"] = JsonText.Map(Values.Map(labels.Value)),
-                    ["Templating"] = templateDriver.IsSet ? new Dictionary<string, object?> { ["Name"] = templateDriver.Value } : null,
+                    throw new CommandException(
+                        isProvided
+                            ? "when using a secret driver, the secret data must be empty"
+                            : "secret data source is required: name a file, or - for the standard input"
+                    );
+                }
+
+                var spec = new SecretSpec
+                {
+                    Name = call.Arguments[0],
+                    Labels = SpecParts.Merge(null, labels.Value),
+                    Templating = templateDriver.Value.Length > 0 ? new Driver { Name = templateDriver.Value } : null,
+                    Driver = isProvided ? new Driver { Name = driver!.Value } : null,
                 };
-                if (driver is { IsSet: true })
+                if (!isProvided)
                 {
-                    spec["Driver"] = new Dictionary<string, object?> { ["Name"] = driver.Value };
-                }
-                else if (call.Arguments.Count < 2)
-                {
-                    throw new CommandException("secret data source is required: name a file, or - for the standard input");
+                    spec = spec with { Data = await ReadAsync(call, call.Arguments[1]) };
                 }
 
-                if (call.Arguments.Count == 2)
-                {
-                    spec["Data"] = Convert.ToBase64String(await ReadAsync(call, call.Arguments[1]));
-                }
-
-                var created = await call.Session.Engine.JsonAsync(
-                    HttpMethod.Post,
-                    $"/{name}s/create",
-                    call.Cancellation,
-                    JsonText.Content(spec)
-                );
-                await call.Session.Out.WriteLineAsync(created.Text("ID"));
+                await call.Session.Out.WriteLineAsync(await kind.CreateAsync(call.Session.Engine, spec, call.Cancellation));
                 return 0;
             }
         );
@@ -64,38 +60,30 @@ internal sealed class PayloadCommands(string name)
     public Command List()
     {
         var flags = new FlagSet();
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
-        var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
-        return new Command("", $"List {name}s", flags, ArgumentCount.None, async call =>
+        var list = new ListFlags(flags, $"{kind.Name}Format");
+        return new Command("", $"List {kind.Name}s", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
-            var found = await session.GetAsync($"/{name}s{new QueryString().Filters(Values.Filters(filter.Value))}", call.Cancellation);
-            var fields = new FieldList<JsonElement>
+            var found = await kind.ListAsync(session.Engine, call.Cancellation, list.Filters);
+            var fields = new FieldList<SecretInspect>
             {
-                { "ID", "ID", one => one.Text("ID") },
-                { "Name", "NAME", one => one.Member("Spec").Text("Name") },
-                { "CreatedAt", "CREATED", one => Since(session, one.Text("CreatedAt")) },
-                { "UpdatedAt", "UPDATED", one => Since(session, one.Text("UpdatedAt")) },
-                { "Labels", "LABELS", one => one.Member("Spec").Labels() },
-                { "Label", "", one => one.Member("Spec").Label() },
+                { "ID", "ID", payload => payload.ID },
+                { "Name", "NAME", payload => payload.Spec?.Name ?? "" },
+                { "CreatedAt", "CREATED", payload => Units.Age(payload.CreatedAt, session.Time) },
+                { "UpdatedAt", "UPDATED", payload => Units.Age(payload.UpdatedAt, session.Time) },
+                { "Labels", "LABELS", payload => Labels.Text(payload.Spec?.Labels) },
+                { "Label", "", payload => Labels.Function(payload.Spec?.Labels) },
             };
             if (IsSecret)
             {
-                fields.Add("Driver", "DRIVER", one => one.Member("Spec").Member("Driver").Text("Name"));
+                fields.Add("Driver", "DRIVER", payload => payload.Spec?.Driver?.Name ?? "");
             }
 
-            var template =
-                quiet.Value && !format.IsSet ? "{{.ID}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text($"{name}Format") ?? "";
-            var defaultTable = IsSecret
-                ? "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.CreatedAt}}\t{{.UpdatedAt}}"
-                : "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.UpdatedAt}}";
-            await new ListFormat<JsonElement>(fields, defaultTable).WriteAsync(
+            var table = "{{.ID}}\t{{.Name}}" + (IsSecret ? "\t{{.Driver}}" : "") + "\t{{.CreatedAt}}\t{{.UpdatedAt}}";
+            await new ListFormat<SecretInspect>(fields, table).WriteAsync(
                 session,
-                template,
-                found.Items().OrderBy(one => one.Member("Spec").Text("Name"), StringComparer.Ordinal)
+                list.Format(session),
+                found.OrderBy(payload => payload.Spec?.Name, NaturalOrder.Instance)
             );
             return 0;
         });
@@ -108,16 +96,14 @@ internal sealed class PayloadCommands(string name)
         var pretty = flags.Switch("pretty", null, "Print the most important fields for people");
         return new Command(
             $"{Argument} [{Argument}...]",
-            $"Show everything about one or more {name}s",
+            $"Show everything about one or more {kind.Name}s",
             flags,
             ArgumentCount.AtLeast(1),
             async call =>
             {
                 if (!pretty.Value)
                 {
-                    return await InspectFormat.RunAsync(call, format.Value, one =>
-                        call.Session.Engine.BytesAsync(HttpMethod.Get, $"/{name}s/{Requests.Segment(one)}", call.Cancellation)
-                    );
+                    return await InspectFormat.RunAsync(call, format.Value, payload => GetAsync(call, payload));
                 }
 
                 if (format.IsSet)
@@ -125,38 +111,34 @@ internal sealed class PayloadCommands(string name)
                     throw new CommandException("--format is incompatible with human friendly format");
                 }
 
-                return await call.ForEachAsync(async one =>
-                    Describe(call.Session, await call.Session.GetAsync($"/{name}s/{Requests.Segment(one)}", call.Cancellation))
-                );
+                return await call.ForEachAsync(async payload => Describe(call.Session, (await GetAsync(call, payload)).Read<SecretInspect>()));
             }
         );
     }
 
     public Command Remove() =>
-        new($"{Argument} [{Argument}...]", $"Remove one or more {name}s", new FlagSet(), ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(one => call.Session.DeleteAsync($"/{name}s/{Requests.Segment(one)}", call.Cancellation))
+        new($"{Argument} [{Argument}...]", $"Remove one or more {kind.Name}s", new FlagSet(), ArgumentCount.AtLeast(1), call =>
+            call.ForEachAsync(payload => kind.RemoveAsync(call.Session.Engine, payload, call.Cancellation))
         );
+
+    private Task<Inspected> GetAsync(Invocation call, string payload) =>
+        Inspected.GetAsync<SecretInspect>(call, $"/{kind.Name}s/{ApiPath.Segment(payload)}");
 
     /// <summary>Matches the layout of docker's client, which pads secrets with spaces and configs with tabs.</summary>
-    private string Describe(Session session, JsonElement found)
+    private string Describe(Session session, SecretInspect found)
     {
-        var (spec, zone) = (found.Member("Spec"), session.Time.LocalTimeZone);
-        var labels = string.Concat(spec.Members("Labels").Select(label => $"\n - {label.Name}={label.Value.GetString()}"));
-        labels = labels.Length > 0 ? $"\nLabels:{labels}" : "";
-        var (created, updated) = (
-            Units.Created(found.Text("CreatedAt"), zone).ToLowerInvariant(),
-            Units.Created(found.Text("UpdatedAt"), zone).ToLowerInvariant()
-        );
+        var (spec, zone) = (found.Spec ?? new SecretSpec(), session.Time.LocalTimeZone);
+        var lines = spec.Labels?.OrderBy(label => label.Key, StringComparer.Ordinal).Select(label => $"\n - {label.Key}={label.Value}");
+        var labels = spec.Labels is { Count: > 0 } ? $"\nLabels:{string.Concat(lines!)}" : "";
+        var created = Units.PreciseTime(found.CreatedAt, zone).ToLowerInvariant();
+        var updated = Units.PreciseTime(found.UpdatedAt, zone).ToLowerInvariant();
         return IsSecret
-            ? $"ID:              {found.Text("ID")}\nName:              {spec.Text("Name")}{labels}\n"
-                + $"Driver:            {spec.Member("Driver").Text("Name")}\nCreated at:        {created}\nUpdated at:        {updated}"
-            : $"ID:\t\t\t{found.Text("ID")}\nName:\t\t\t{spec.Text("Name")}{labels}\n"
+            ? $"ID:              {found.ID}\nName:              {spec.Name}{labels}\n"
+                + $"Driver:            {spec.Driver?.Name}\nCreated at:        {created}\nUpdated at:        {updated}"
+            : $"ID:\t\t\t{found.ID}\nName:\t\t\t{spec.Name}{labels}\n"
                 + $"Created at:            \t{created}\nUpdated at:            \t{updated}\nData:\n"
-                + $"{Encoding.UTF8.GetString(Convert.FromBase64String(spec.Text("Data")))}\n";
+                + $"{Encoding.UTF8.GetString(spec.Data ?? [])}\n";
     }
-
-    private static string Since(Session session, string time) =>
-        DateTimeOffset.TryParse(time, out var then) ? Units.Duration(session.Time.GetUtcNow() - then) + " ago" : time;
 
     private static async Task<byte[]> ReadAsync(Invocation call, string file)
     {

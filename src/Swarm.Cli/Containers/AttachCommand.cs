@@ -26,23 +26,21 @@ internal static class AttachCommand
     public static async Task<int> RunAsync(Invocation call, bool sendsInput, bool forwardsSignals, string? detachKeys, bool starts)
     {
         var (session, cancellation) = (call.Session, call.Cancellation);
-        var container = await session.GetAsync($"/containers/{Requests.Segment(call.Arguments[0])}/json", cancellation);
-        var (id, config, state) = (container.Text("Id"), container.Member("Config"), container.Member("State"));
-        if (!starts && (!state.Flag("Running") || state.Flag("Paused") || state.Flag("Restarting")))
+        var container = await session.Engine.ContainerAsync(call.Arguments[0], cancellation);
+        var obstacle = container.State switch
         {
-            var what =
-                state.Flag("Paused") ? "paused"
-                : state.Flag("Restarting") ? "restarting"
-                : "stopped";
-            throw new CommandException(
-                what == "stopped"
-                    ? "You cannot attach to a stopped container, start it first"
-                    : $"You cannot attach to a {what} container, {(what == "paused" ? "unpause it first" : "wait until it is running")}"
-            );
+            { Paused: true } => "paused container, unpause it first",
+            { Restarting: true } => "restarting container, wait until it is running",
+            { Running: false } => "stopped container, start it first",
+            _ => null,
+        };
+        if (!starts && obstacle is not null)
+        {
+            throw new CommandException("You cannot attach to a " + obstacle);
         }
 
-        var hasTerminal = config.Flag("Tty");
-        sendsInput &= config.Flag("OpenStdin");
+        var (id, hasTerminal) = (container.Id, container.Config.Tty);
+        sendsInput &= container.Config.OpenStdin;
         if (sendsInput && hasTerminal && session.Streams.InputTerminal is null)
         {
             throw new CommandException("the input device is not a TTY");
@@ -56,19 +54,16 @@ internal static class AttachCommand
             .Add("stderr", true)
             .Add("detachKeys", detachKeys);
         await using var connection = await session.Engine.UpgradeAsync($"/containers/{id}/attach{query}", null, cancellation);
-        var condition =
-            container.Member("HostConfig").Flag("AutoRemove") ? "removed"
-            : starts ? "next-exit"
-            : "not-running";
-        var exit = session.Engine.JsonAsync(HttpMethod.Post, $"/containers/{id}/wait?condition={condition}", cancellation);
+        var end = starts ? "next-exit" : "not-running";
+        var exit = session.Engine.WaitForContainerAsync(id, container.HostConfig.AutoRemove ? "removed" : end, cancellation);
         using var streams = new AttachedStreams(session, connection, hasTerminal, detachKeys);
         var copying = streams.RunAsync(sendsInput, cancellation);
         if (starts)
         {
-            await session.PostAsync($"/containers/{id}/start", cancellation);
+            await session.Engine.StartContainerAsync(id, cancellation);
         }
 
-        using var size = hasTerminal ? AttachedStreams.FollowSize(session, $"/containers/{id}", cancellation) : null;
-        return await copying ? 0 : (int)(await exit).Number("StatusCode");
+        using var size = hasTerminal ? AttachedStreams.FollowSize(session, id, cancellation) : null;
+        return await AttachedStreams.ExitCodeAsync(copying, exit);
     }
 }

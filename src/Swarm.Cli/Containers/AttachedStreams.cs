@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Swarm.Api.Client;
 using Swarm.Engine.Containers;
+using Swarm.Engine.Containers.Wire;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Containers;
@@ -42,9 +43,30 @@ internal sealed class AttachedStreams(Session session, UpgradedConnection connec
 
     public void Dispose() => _rawMode?.Dispose();
 
+    /// <summary>Returns the exit code of a container after its output has ended, or 0 if the user detached.</summary>
+    /// <exception cref="CommandException">The engine could not wait for the container.</exception>
+    public static async Task<int> ExitCodeAsync(Task<bool> copying, Task<ContainerWaited> exit)
+    {
+        if (await copying)
+        {
+            return 0;
+        }
+
+        var waited = await exit;
+        if (waited.Error is { Message.Length: > 0 } error && waited.StatusCode == 0)
+        {
+            throw new CommandException($"error waiting for container: {error.Message}");
+        }
+
+        return waited.StatusCode;
+    }
+
     /// <summary>Sends the terminal size to the engine, now and on every change.</summary>
-    /// <param name="path">Such as /containers/ID or /exec/ID.</param>
-    public static IDisposable? FollowSize(Session session, string path, CancellationToken cancellation)
+    public static IDisposable? FollowSize(Session session, string container, CancellationToken cancellation) =>
+        FollowSize(session, (rows, columns) => session.Engine.ResizeContainerAsync(container, rows, columns, cancellation));
+
+    /// <param name="resize">Receives the rows and the columns.</param>
+    public static IDisposable? FollowSize(Session session, Func<int, int, Task> resize)
     {
         if (session.Streams.OutputTerminal is not { } terminal)
         {
@@ -58,15 +80,15 @@ internal sealed class AttachedStreams(Session session, UpgradedConnection connec
         {
             if (Terminal.SizeOf(terminal) is { Rows: > 0 } size)
             {
-                _ = ResizeAsync($"{path}/resize?h={size.Rows}&w={size.Columns}");
+                _ = ResizeAsync(size.Rows, size.Columns);
             }
         }
 
-        async Task ResizeAsync(string request)
+        async Task ResizeAsync(int rows, int columns)
         {
             try
             {
-                await session.PostAsync(request, cancellation);
+                await resize(rows, columns);
             }
             catch (Exception e) when (e is EngineClientException or EngineUnreachableException)
             {

@@ -20,20 +20,15 @@ internal static class CommitCommand
             async call =>
             {
                 var (repository, tag) = ImageName.Split(call.Arguments.ElementAtOrDefault(1) ?? "");
-                var query = new QueryString()
-                    .Add("container", call.Arguments[0])
-                    .Add("repo", repository)
-                    .Add("tag", tag)
-                    .Add("comment", message.Value)
-                    .Add("author", author.Value)
-                    .Add("pause", pause.Value ? "1" : "0");
-                foreach (var instruction in change.Value)
+                var options = new CommitOptions(repository, tag)
                 {
-                    query.Add("changes", instruction);
-                }
-
-                var image = await call.Session.Engine.JsonAsync(HttpMethod.Post, "/commit" + query, call.Cancellation);
-                await call.Session.Out.WriteLineAsync(image.Text("Id"));
+                    Comment = message.Value,
+                    Author = author.Value,
+                    Pauses = pause.Value,
+                    Changes = change.Value,
+                };
+                var image = await call.Session.Engine.CommitContainerAsync(call.Arguments[0], options, call.Cancellation);
+                await call.Session.Out.WriteLineAsync(image.Id);
                 return 0;
             }
         );

@@ -14,7 +14,8 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<IReadOnlyList<string>> _extraHosts = flags.List(
         "add-host",
         null,
-        "Add a name to the container's hosts file, as NAME:IP"
+        "Add a name to the container's hosts file, as NAME:IP",
+        check: text => Values.Host(text)
     );
     private readonly Flag<IReadOnlyList<string>> _annotations = flags.List(
         "annotation",
@@ -22,17 +23,14 @@ internal sealed class ContainerFlags(FlagSet flags)
         "Add an annotation for the OCI runtime",
         "map"
     );
-    private readonly Flag<IReadOnlyList<string>> _attach = flags.List("attach", 'a', "Attach to STDIN, STDOUT or STDERR");
+    private readonly Flag<IReadOnlyList<string>> _attach = flags.List("attach", 'a', "Attach to STDIN, STDOUT or STDERR", check: Checks.Stream);
     private readonly Flag<IReadOnlyList<string>> _capAdd = flags.List("cap-add", null, "Add Linux capabilities");
     private readonly Flag<IReadOnlyList<string>> _capDrop = flags.List("cap-drop", null, "Drop Linux capabilities");
     private readonly Flag<string> _cgroupParent = flags.Text("cgroup-parent", null, "Parent control group of the container");
     private readonly Flag<string> _cgroupns = flags.Text("cgroupns", null, "Control group namespace: host or private");
-    private readonly Flag<IReadOnlyList<string>> _dns = flags.List("dns", null, "DNS servers of the container", check: CheckAddress);
-    private readonly Flag<IReadOnlyList<string>> _dnsOptions = flags.List("dns-option", null, "DNS options");
-    private readonly Flag<IReadOnlyList<string>> _dnsSearch = flags.List("dns-search", null, "DNS search domains");
     private readonly Flag<string> _domainname = flags.Text("domainname", null, "NIS domain name of the container");
     private readonly Flag<string> _entrypoint = flags.Text("entrypoint", null, "Replace the image's entrypoint");
-    private readonly Flag<IReadOnlyList<string>> _env = flags.List("env", 'e', "Set environment variables");
+    private readonly Flag<IReadOnlyList<string>> _env = flags.List("env", 'e', "Set environment variables", check: Checks.Variable);
     private readonly Flag<IReadOnlyList<string>> _envFile = flags.List("env-file", null, "Read environment variables from a file");
     private readonly Flag<IReadOnlyList<string>> _expose = flags.List("expose", null, "Expose a port or a range of ports");
     private readonly Flag<IReadOnlyList<string>> _groups = flags.List("group-add", null, "Add groups to the container's user");
@@ -46,7 +44,7 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<string> _ipc = flags.Text("ipc", null, "IPC mode");
     private readonly Flag<string> _isolation = flags.Text("isolation", null, "Isolation technology of the container");
     private readonly Flag<long?> _kernelMemory = flags.Size("kernel-memory", null, "Limit of kernel memory");
-    private readonly Flag<IReadOnlyList<string>> _labels = flags.List("label", 'l', "Set metadata of the container");
+    private readonly Flag<IReadOnlyList<string>> _labels = flags.List("label", 'l', "Set metadata of the container", check: Checks.Label);
     private readonly Flag<IReadOnlyList<string>> _labelFile = flags.List("label-file", null, "Read labels from a file");
     private readonly Flag<string> _logDriver = flags.Text("log-driver", null, "Log driver of the container");
     private readonly Flag<IReadOnlyList<string>> _logOptions = flags.List("log-opt", null, "Options of the log driver");
@@ -67,7 +65,8 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<long?> _oomScore = flags.Number(
         "oom-score-adj",
         null,
-        "Preference of the out-of-memory killer, from -1000 to 1000"
+        "Preference of the out-of-memory killer, from -1000 to 1000",
+        "int32"
     );
     private readonly Flag<string> _pid = flags.Text("pid", null, "PID namespace");
     private readonly Flag<bool> _privileged = flags.Switch("privileged", null, "Give the container all privileges of the host");
@@ -79,9 +78,9 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<IReadOnlyList<string>> _security = flags.List("security-opt", null, "Security options");
     private readonly Flag<long?> _shmSize = flags.Size("shm-size", null, "Size of /dev/shm");
     private readonly Flag<string> _stopSignal = flags.Text("stop-signal", null, "Signal that stops the container");
-    private readonly Flag<long?> _stopTimeout = flags.Number("stop-timeout", null, "Seconds to wait before killing the container");
+    private readonly Flag<long?> _stopTimeout = flags.Number("stop-timeout", null, "Seconds to wait before killing the container", "int32");
     private readonly Flag<IReadOnlyList<string>> _storageOptions = flags.List("storage-opt", null, "Options of the storage driver");
-    private readonly Flag<IReadOnlyList<string>> _sysctls = flags.List("sysctl", null, "Kernel parameters of the container", "map");
+    private readonly Flag<IReadOnlyList<string>> _sysctls = flags.List("sysctl", null, "Kernel parameters of the container", "map", Checks.Sysctl);
     private readonly Flag<IReadOnlyList<string>> _tmpfs = flags.List("tmpfs", null, "Mount a tmpfs");
     private readonly Flag<bool> _tty = flags.Switch("tty", 't', "Allocate a terminal");
     private readonly Flag<IReadOnlyList<string>> _ulimits = flags.List(
@@ -89,7 +88,7 @@ internal sealed class ContainerFlags(FlagSet flags)
         null,
         "Resource limits, as NAME=SOFT[:HARD]",
         "ulimit",
-        text => Limit(text)
+        text => Values.Ulimit(text)
     );
     private readonly Flag<string> _user = flags.Text("user", 'u', "User and group: NAME|UID[:GROUP|GID]");
     private readonly Flag<string> _userns = flags.Text("userns", null, "User namespace");
@@ -99,28 +98,17 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<IReadOnlyList<string>> _volumesFrom = flags.List("volumes-from", null, "Mount the volumes of another container");
     private readonly Flag<string> _workdir = flags.Text("workdir", 'w', "Working directory in the container");
 
-    public bool RemovesItself => _remove.Value;
-
     /// <param name="arguments">The image, then the command.</param>
     /// <param name="attaches">Whether to attach the standard streams by default.</param>
     /// <exception cref="CommandException">Flags are malformed or contradict each other.</exception>
     public ContainerCreateRequest ToRequest(Session session, IReadOnlyList<string> arguments, bool attaches)
     {
+        Check();
         var attached = _attach.Value.Select(stream => stream.ToLowerInvariant()).ToList();
-        if (attached.Find(stream => stream is not ("stdin" or "stdout" or "stderr")) is not null)
-        {
-            throw new CommandException("valid streams are STDIN, STDOUT and STDERR");
-        }
-
         var byDefault = attaches && attached.Count == 0;
-        if (_remove.Value && _resources.Restarts)
-        {
-            throw new CommandException("conflicting options: cannot specify both --restart and --rm");
-        }
-
         var (exposed, bindings) = PortFlags.Parse(_publish.Value, _expose.Value);
         var (binds, anonymous) = MountFlags.Volumes(_volumes.Value);
-        var attachesInput = attached.Contains("stdin") || (byDefault && _interactive.Value);
+        var attachesInput = attached.Contains("stdin") || (attaches && _interactive.Value);
         return new ContainerCreateRequest
         {
             Hostname = _hostname.Value,
@@ -141,9 +129,9 @@ internal sealed class ContainerFlags(FlagSet flags)
             WorkingDir = _workdir.Value,
             Entrypoint = _entrypoint.IsSet ? [_entrypoint.Value] : null,
             Labels = Values.Map(_labelFile.Value.SelectMany(VariableFiles.Lines).Concat(_labels.Value)),
-            StopSignal = _stopSignal.IsSet ? _stopSignal.Value : null,
+            StopSignal = _stopSignal.Value.Length > 0 ? _stopSignal.Value : null,
             StopTimeout = (int?)_stopTimeout.Value,
-            HostConfig = _devices.AddTo(_resources.AddTo(HostConfig(session, binds, bindings))),
+            HostConfig = _network.AddTo(_devices.AddTo(_resources.AddTo(HostConfig(session, binds, bindings)))),
             NetworkingConfig = _network.ToConfig(),
         };
     }
@@ -156,7 +144,6 @@ internal sealed class ContainerFlags(FlagSet flags)
         {
             Binds = binds.Count > 0 ? binds : null,
             LogConfig = new LogConfig { Type = _logDriver.Value, Config = Values.Map(_logOptions.Value) },
-            NetworkMode = _network.Mode,
             PortBindings = ports,
             AutoRemove = _remove.Value,
             VolumeDriver = _volumeDriver.Value,
@@ -167,17 +154,13 @@ internal sealed class ContainerFlags(FlagSet flags)
                     ? [size.Rows, size.Columns]
                     : null,
             Annotations = _annotations.Value.Count > 0 ? Values.Map(_annotations.Value) : null,
-            CapAdd = Given(_capAdd),
-            CapDrop = Given(_capDrop),
+            CapAdd = _capAdd.IsSet ? Capabilities.Normalize(_capAdd.Value) : null,
+            CapDrop = _capDrop.IsSet ? Capabilities.Normalize(_capDrop.Value) : null,
             CgroupnsMode = _cgroupns.Value,
             CgroupParent = _cgroupParent.Value,
-            Dns = _dns.Value,
-            DnsOptions = _dnsOptions.Value,
-            DnsSearch = _dnsSearch.Value,
-            ExtraHosts = _extraHosts.Value.Count > 0 ? [.. _extraHosts.Value.Select(ExtraHost)] : null,
+            ExtraHosts = _extraHosts.Value.Count > 0 ? [.. _extraHosts.Value.Select(Values.Host).Select(host => $"{host.Name}:{host.Address}")] : null,
             GroupAdd = Given(_groups),
             IpcMode = _ipc.Value,
-            Links = _network.Links.Count > 0 ? _network.Links : null,
             KernelMemory = _kernelMemory.Value ?? 0,
             MemorySwappiness = _memorySwappiness.Value is -1 ? null : _memorySwappiness.Value,
             OomKillDisable = _oomKillDisable.Value,
@@ -190,19 +173,14 @@ internal sealed class ContainerFlags(FlagSet flags)
             MaskedPaths = showsAllPaths ? [] : null,
             ReadonlyPaths = showsAllPaths ? [] : null,
             StorageOpt = _storageOptions.Value.Count > 0 ? Values.Map(_storageOptions.Value) : null,
-            Tmpfs =
-                _tmpfs.Value.Count > 0
-                    ? _tmpfs
-                        .Value.Select(text => text.Split(':', 2))
-                        .ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "")
-                    : null,
+            Tmpfs = _tmpfs.IsSet ? MountFlags.Tmpfs(_tmpfs.Value) : null,
             UTSMode = _uts.Value,
             UsernsMode = _userns.Value,
             ShmSize = _shmSize.Value ?? 0,
             Sysctls = _sysctls.Value.Count > 0 ? Values.Map(_sysctls.Value) : null,
             Runtime = _runtime.IsSet ? _runtime.Value : null,
             Isolation = _isolation.Value,
-            Ulimits = [.. _ulimits.Value.Select(Limit)],
+            Ulimits = Limits(),
             Init = _init.IsSet ? _init.Value : null,
         };
     }
@@ -220,20 +198,11 @@ internal sealed class ContainerFlags(FlagSet flags)
 
     private static IReadOnlyList<string>? Given(Flag<IReadOnlyList<string>> flag) => flag.Value.Count > 0 ? flag.Value : null;
 
-    /// <summary>Accepts NAME=IP besides NAME:IP, and an IPv6 address in brackets.</summary>
-    private static string ExtraHost(string text)
-    {
-        var separator = text.IndexOfAny([':', '=']);
-        return separator > 0
-            ? $"{text[..separator]}:{text[(separator + 1)..].Trim('[', ']')}"
-            : throw new CommandException($"bad format for add-host: \"{text}\"");
-    }
-
     /// <summary>Replaces the path of a seccomp profile by its content, since the file is on the client's machine.</summary>
     private static string SecurityOption(string option)
     {
-        var pair = option.Split(['=', ':'], 2);
-        if (pair.Length == 1 && option != "no-new-privileges")
+        var pair = option.Split(option.Contains('=') ? '=' : ':', 2);
+        if (pair is [_] or [_, ""] && pair[0] != "no-new-privileges")
         {
             throw new CommandException($"invalid --security-opt: \"{option}\"");
         }
@@ -253,25 +222,38 @@ internal sealed class ContainerFlags(FlagSet flags)
         }
     }
 
-    private static void CheckAddress(string text)
-    {
-        if (!System.Net.IPAddress.TryParse(text, out _))
-        {
-            throw new FormatException($"IP address is not correctly formatted: {text}");
-        }
-    }
+    /// <summary>The last limit of a resource counts.</summary>
+    private List<Ulimit> Limits() =>
+        [
+            .. _ulimits
+                .Value.Select(Values.Ulimit)
+                .Reverse()
+                .DistinctBy(limit => limit.Name)
+                .OrderBy(limit => limit.Name, StringComparer.Ordinal)
+                .Select(limit => new Ulimit { Name = limit.Name, Soft = limit.Soft, Hard = limit.Hard }),
+        ];
 
-    private static Ulimit Limit(string text)
+    /// <exception cref="CommandException">A value is out of its range, or flags contradict each other.</exception>
+    private void Check()
     {
-        var pair = text.Split('=', 2);
-        var values = pair.Length == 2 ? pair[1].Split(':') : [];
-        return values.Length is 1 or 2 && long.TryParse(values[0], out var soft) && long.TryParse(values[^1], out var hard)
-            ? new Ulimit
+        Require(!_remove.Value || !_resources.Restarts, "conflicting options: cannot specify both --restart and --rm");
+        Require(
+            _memorySwappiness.Value is null or (>= -1 and <= 100),
+            $"invalid value: {_memorySwappiness.Value}. Valid memory swappiness range is 0-100"
+        );
+        Require(_pid.Value is "" or "host" || _pid.Value.Split(':', 2) is ["container", not ""], "--pid: invalid PID mode");
+        Require(_uts.Value is "" or "host", "--uts: invalid UTS mode");
+        Require(_userns.Value is "" or "host", "--userns: invalid USER mode");
+        Require(_cgroupns.Value is "" or "host" or "private", "--cgroupns: invalid CGROUP mode");
+        Require(_logDriver.Value != "none" || !_logOptions.IsSet, "invalid logging opts for driver none");
+        Require(_storageOptions.Value.All(option => option.Contains('=')), "invalid storage option");
+
+        static void Require(bool condition, string refusal)
+        {
+            if (!condition)
             {
-                Name = pair[0],
-                Soft = soft,
-                Hard = hard,
+                throw new CommandException(refusal);
             }
-            : throw new FormatException($"invalid ulimit argument: {text}");
+        }
     }
 }

@@ -152,12 +152,12 @@ internal static class CopyCommand
     private static async Task PutAsync(Invocation call, string container, QueryString query, HttpContent content)
     {
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
-        var path = $"/containers/{Requests.Segment(container)}/archive{query}";
+        var path = $"/containers/{ApiPath.Segments(container)}/archive{query}";
         using var response = await call.Session.Engine.RequestAsync(HttpMethod.Put, path, call.Cancellation, content);
     }
 
     private static string ArchivePath(string container, string path) =>
-        $"/containers/{Requests.Segment(container)}/archive{new QueryString().Add("path", path)}";
+        $"/containers/{ApiPath.Segments(container)}/archive{new QueryString().Add("path", path)}";
 
     /// <summary>Returns null if the path does not exist.</summary>
     private static async Task<Stat?> StatAsync(Invocation call, string container, string path)
@@ -180,9 +180,8 @@ internal static class CopyCommand
             return null;
         }
 
-        var json = JsonElement.Parse(Convert.FromBase64String(values.First()));
-        var mode = json.Number("mode");
-        return new Stat((mode & GoDirectory) != 0, (mode & GoLink) != 0, json.Text("linkTarget"));
+        var stat = JsonSerializer.Deserialize(Convert.FromBase64String(values.First()), ClientJson.Of<Engine.Files.PathStat>())!;
+        return new Stat((stat.Mode & GoDirectory) != 0, (stat.Mode & GoLink) != 0, stat.LinkTarget);
     }
 
     private sealed record Stat(bool IsFolder, bool IsLink, string Target);

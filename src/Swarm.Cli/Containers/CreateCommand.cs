@@ -1,3 +1,5 @@
+using Swarm.Engine.Containers.Wire;
+
 namespace Swarm.Cli.Containers;
 
 internal static class CreateCommand
@@ -5,7 +7,7 @@ internal static class CreateCommand
     public static Command Create()
     {
         var flags = new FlagSet { StopsAtFirstArgument = true };
-        var (container, creation) = (new ContainerFlags(flags), new ContainerCreation(flags));
+        var creation = new ContainerCreation(flags);
         return new Command(
             "IMAGE [COMMAND] [ARG...]",
             "Create a container without starting it",
@@ -13,7 +15,16 @@ internal static class CreateCommand
             ArgumentCount.AtLeast(1),
             async call =>
             {
-                var request = container.ToRequest(call.Session, call.Arguments, attaches: true);
+                ContainerCreateRequest request;
+                try
+                {
+                    request = creation.ToRequest(call, attaches: true);
+                }
+                catch (CommandException e)
+                {
+                    throw ContainerCreation.Failure(call, e.Message, ContainerCreation.Refused);
+                }
+
                 await call.Session.Out.WriteLineAsync(await creation.RunAsync(call.Session, request, call.Cancellation));
                 return 0;
             }

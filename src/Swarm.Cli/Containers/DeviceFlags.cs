@@ -1,5 +1,3 @@
-using System.Globalization;
-using Swarm.Api.Client;
 using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
@@ -8,44 +6,50 @@ namespace Swarm.Cli.Containers;
 internal sealed class DeviceFlags(FlagSet flags)
 {
     private readonly Flag<IReadOnlyList<string>> _devices = flags.List("device", null, "Add a device of the host, or a CDI device");
-    private readonly Flag<IReadOnlyList<string>> _rules = flags.List("device-cgroup-rule", null, "Add a rule to the allowed devices");
+    private readonly Flag<IReadOnlyList<string>> _rules = flags.List("device-cgroup-rule", null, "Add a rule to the allowed devices", check: Checks.DeviceRule);
     private readonly Flag<IReadOnlyList<string>> _weights = flags.List(
         "blkio-weight-device",
         null,
-        "Relative weight of block I/O of a device, as PATH:WEIGHT"
+        "Relative weight of block I/O of a device, as PATH:WEIGHT",
+        check: text => Weight(text)
     );
     private readonly Flag<IReadOnlyList<string>> _readBps = flags.List(
         "device-read-bps",
         null,
-        "Limit bytes read per second from a device, as PATH:RATE"
+        "Limit bytes read per second from a device, as PATH:RATE",
+        check: text => Bytes(text)
     );
     private readonly Flag<IReadOnlyList<string>> _readIops = flags.List(
         "device-read-iops",
         null,
-        "Limit reads per second from a device, as PATH:RATE"
+        "Limit reads per second from a device, as PATH:RATE",
+        check: text => Operations(text)
     );
     private readonly Flag<IReadOnlyList<string>> _writeBps = flags.List(
         "device-write-bps",
         null,
-        "Limit bytes written per second to a device, as PATH:RATE"
+        "Limit bytes written per second to a device, as PATH:RATE",
+        check: text => Bytes(text)
     );
     private readonly Flag<IReadOnlyList<string>> _writeIops = flags.List(
         "device-write-iops",
         null,
-        "Limit writes per second to a device, as PATH:RATE"
+        "Limit writes per second to a device, as PATH:RATE",
+        check: text => Operations(text)
     );
-    private readonly Flag<string> _gpus = flags.Text("gpus", null, "GPU devices to add: all, a number, or device=ID", type: "gpu-request");
+    private readonly Flag<IReadOnlyList<string>> _gpus = flags.List(
+        "gpus",
+        null,
+        "GPU devices to add: all, a number, or device=ID",
+        "gpu-request",
+        text => Gpus(text)
+    );
 
     /// <exception cref="CommandException">A flag is malformed.</exception>
     public HostConfig AddTo(HostConfig config)
     {
         var cdi = _devices.Value.Where(IsCdi).ToList();
-        var requests = new List<DeviceRequest>();
-        if (_gpus.IsSet)
-        {
-            requests.Add(Gpus(_gpus.Value));
-        }
-
+        var requests = _gpus.Value.Select(Gpus).ToList();
         if (cdi.Count > 0)
         {
             requests.Add(new DeviceRequest { Driver = "cdi", DeviceIDs = cdi });
@@ -56,10 +60,7 @@ internal sealed class DeviceFlags(FlagSet flags)
             Devices = [.. _devices.Value.Where(device => !IsCdi(device)).Select(Device)],
             DeviceCgroupRules = _rules.Value.Count > 0 ? _rules.Value : null,
             DeviceRequests = requests.Count > 0 ? requests : null,
-            BlkioWeightDevice =
-            [
-                .. _weights.Value.Select(Operations).Select(one => new WeightDevice { Path = one.Path, Weight = (int)one.Rate }),
-            ],
+            BlkioWeightDevice = [.. _weights.Value.Select(Weight)],
             BlkioDeviceReadBps = [.. _readBps.Value.Select(Bytes)],
             BlkioDeviceReadIOps = [.. _readIops.Value.Select(Operations)],
             BlkioDeviceWriteBps = [.. _writeBps.Value.Select(Bytes)],
@@ -71,75 +72,73 @@ internal sealed class DeviceFlags(FlagSet flags)
     private static bool IsCdi(string device) =>
         device.IndexOf('=') is > 0 and var equals && device.IndexOf('/') is > 0 and var slash && slash < equals;
 
+    /// <summary>Reads HOST[:CONTAINER][:MODES].</summary>
     private static DeviceMapping Device(string text)
     {
-        var parts = text.Split(':');
-        var hasModes = parts.Length == 3 || (parts.Length == 2 && parts[1].Length > 0 && parts[1].All("rwm".Contains));
-        return parts.Length > 3 || parts[0].Length == 0
-            ? throw new CommandException($"invalid device specification: {text}")
-            : new DeviceMapping
-            {
-                PathOnHost = parts[0],
-                PathInContainer = parts.Length > 1 && !(parts.Length == 2 && hasModes) ? parts[1] : parts[0],
-                CgroupPermissions = hasModes ? parts[^1] : "rwm",
-            };
+        var (host, container, modes) = text.Split(':') switch
+        {
+            [var path] => (path, path, "rwm"),
+            [var path, var last] when AreModes(last) => (path, path, last),
+            [var path, var inside] => (path, inside, "rwm"),
+            [var path, var inside, var last] when AreModes(last) => (path, inside, last),
+            _ => ("", "", ""),
+        };
+        if (host.Length == 0 || !container.StartsWith('/'))
+        {
+            throw new CommandException($"invalid device specification: {text}: use /dev/HOST[:/dev/CONTAINER][:rwm]");
+        }
+
+        return new DeviceMapping { PathOnHost = host, PathInContainer = container, CgroupPermissions = modes };
+
+        static bool AreModes(string modes) => modes.Length > 0 && modes.All("rwm".Contains) && modes.Distinct().Count() == modes.Length;
     }
 
     private static DeviceRequest Gpus(string text)
     {
-        var (count, ids, capabilities) = (0, new List<string>(), new List<string> { "gpu" });
-        foreach (var field in text.Split(','))
+        var fields = Csv.Pairs(text).ConvertAll(field => field.Value is null ? (Name: "count", Value: field.Name) : (field.Name, field.Value));
+        Checks.Require(fields.DistinctBy(field => field.Name).Count() == fields.Count, "each gpu request key can be specified only once");
+        var request = new DeviceRequest { Count = fields.Exists(field => field.Name == "device") ? 0 : 1, Capabilities = [["gpu"]] };
+        foreach (var (name, value) in fields)
         {
-            var pair = field.Split('=', 2);
-            switch (pair)
+            request = name switch
             {
-                case ["all"] or ["count", "all"]:
-                    count = -1;
-                    break;
-                case ["device", var id]:
-                    ids.Add(id.Trim('"'));
-                    break;
-                case ["capabilities", var capability]:
-                    capabilities.Add(capability.Trim('"'));
-                    break;
-                case [.., var number] when pair.Length == 1 || pair[0] == "count":
-                    count = int.TryParse(number, CultureInfo.InvariantCulture, out var given) ? given : throw Unexpected(text, field);
-                    break;
-                default:
-                    throw Unexpected(text, field);
-            }
+                "count" => request with { Count = value == "all" ? -1 : (int)Values.Integer(value, "int32") },
+                "device" => request with { DeviceIDs = value.Trim('"').Split(',') },
+                "driver" => request with { Driver = value },
+                "capabilities" => request with { Capabilities = [[.. value.Trim('"').Split(','), "gpu"]] },
+                "options" => request with { Options = Values.Map(Csv.Fields(value)) },
+                _ => throw new FormatException($"unexpected key '{name}' in '{name}={value}'"),
+            };
         }
 
-        return new DeviceRequest
-        {
-            Count = count,
-            DeviceIDs = ids.Count > 0 ? ids : null,
-            Capabilities = [capabilities],
-        };
+        return request;
     }
 
-    private static CommandException Unexpected(string text, string field) =>
-        new($"invalid argument \"{text}\" for \"--gpus\" flag: unexpected '{field}'");
+    private static WeightDevice Weight(string text)
+    {
+        var (path, number) = Split(text);
+        var weight = (int)Values.Integer(number, "uint16");
+        Checks.Require(weight is 0 or (>= 10 and <= 1000), $"invalid weight for device: {text}");
+        return new WeightDevice { Path = path, Weight = weight };
+    }
 
     private static ThrottleDevice Bytes(string text)
     {
         var (path, rate) = Split(text);
-        return HumanSize.TryParse(rate, out var bytes) ? new ThrottleDevice { Path = path, Rate = (ulong)bytes } : throw Invalid(text);
+        return new ThrottleDevice { Path = path, Rate = (ulong)Values.Size(rate) };
     }
 
     private static ThrottleDevice Operations(string text)
     {
         var (path, rate) = Split(text);
-        return ulong.TryParse(rate, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? new ThrottleDevice { Path = path, Rate = number }
-            : throw Invalid(text);
+        return new ThrottleDevice { Path = path, Rate = (ulong)Values.Integer(rate, "uint") };
     }
 
-    private static (string Path, string Rate) Split(string text)
+    private static (string Path, string Number) Split(string text)
     {
         var colon = text.LastIndexOf(':');
-        return colon > 0 && text.StartsWith("/dev/", StringComparison.Ordinal) ? (text[..colon], text[(colon + 1)..]) : throw Invalid(text);
+        var isValid = colon > 0 && text.StartsWith("/dev/", StringComparison.Ordinal);
+        Checks.Require(isValid, $"invalid value for a block device: {text}: use /dev/NAME:NUMBER");
+        return (text[..colon], text[(colon + 1)..]);
     }
-
-    private static CommandException Invalid(string text) => new($"invalid value for a block device: {text}: use /dev/NAME:NUMBER");
 }

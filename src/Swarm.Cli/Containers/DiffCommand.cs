@@ -5,10 +5,9 @@ internal static class DiffCommand
     public static Command Create() =>
         new("CONTAINER", "Show the files that a container has changed", new FlagSet(), ArgumentCount.Exactly(1), async call =>
         {
-            var changes = await call.Session.GetAsync($"/containers/{Requests.Segment(call.Arguments[0])}/changes", call.Cancellation);
-            foreach (var change in changes.Items())
+            foreach (var change in await call.Session.Engine.ContainerChangesAsync(call.Arguments[0], call.Cancellation))
             {
-                await call.Session.Out.WriteLineAsync($"{"CAD"[(int)change.Number("Kind")]} {change.Text("Path")}");
+                await call.Session.Out.WriteLineAsync($"{"CAD"[(int)change.Kind]} {change.Path}");
             }
 
             return 0;

@@ -1,7 +1,5 @@
 using System.Net;
 using Swarm.Api.Client;
-using Swarm.Engine;
-using Swarm.Engine.Containers;
 using Swarm.Engine.Exec;
 
 namespace Swarm.Cli.Containers;
@@ -13,7 +11,7 @@ internal static class ExecCommand
         var flags = new FlagSet { StopsAtFirstArgument = true };
         var detach = flags.Switch("detach", 'd', "Run the command in the background");
         var detachKeys = flags.Text("detach-keys", null, "Keys that leave the command running, such as ctrl-p,ctrl-q");
-        var env = flags.List("env", 'e', "Set environment variables");
+        var env = flags.List("env", 'e', "Set environment variables", check: Checks.Variable);
         var envFile = flags.List("env-file", null, "Read environment variables from a file");
         var interactive = flags.Switch("interactive", 'i', "Keep the standard input open");
         var privileged = flags.Switch("privileged", null, "Give the command all privileges of the host");
@@ -61,53 +59,50 @@ internal static class ExecCommand
         CancellationToken cancellation
     )
     {
-        var path = await CreateAsync(session, container, request, cancellation);
-        var start = new ExecStartRequest
-        {
-            Detach = detaches,
-            Tty = request.Tty,
-            ConsoleSize = request.ConsoleSize,
-        };
+        var engine = session.Engine;
+        var exec = await CreateAsync(engine, container, request, cancellation);
+        var start = new ExecStartRequest { Tty = request.Tty, ConsoleSize = request.ConsoleSize };
         if (detaches)
         {
-            await session.PostAsync($"{path}/start", cancellation, Requests.Json(start, EngineJson.Default.ExecStartRequest));
+            await engine.StartExecAsync(exec, start, cancellation);
             return 0;
         }
 
-        var body = System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(start, EngineJson.Default.ExecStartRequest);
-        await using var connection = await session.Engine.UpgradeAsync($"{path}/start", body, cancellation);
-        using var size = request.Tty ? AttachedStreams.FollowSize(session, path, cancellation) : null;
+        await using var connection = await engine.AttachExecAsync(exec, start, cancellation);
+        using var size = request.Tty ? AttachedStreams.FollowSize(session, Resize) : null;
         using var streams = new AttachedStreams(session, connection, request.Tty, request.DetachKeys);
-        return await streams.RunAsync(request.AttachStdin, cancellation)
-            ? 0
-            : (int)(await session.GetAsync($"{path}/json", cancellation)).Number("ExitCode");
+        if (await streams.RunAsync(request.AttachStdin, cancellation))
+        {
+            return 0;
+        }
+
+        return (await engine.ExecAsync(exec, cancellation)).ExitCode ?? 0;
+
+        Task Resize(int rows, int columns) => engine.ResizeExecAsync(exec, rows, columns, cancellation);
     }
 
     /// <summary>Creates an exec in a container of this node, or else in a task or service of the cluster.</summary>
-    /// <returns>The path of the exec.</returns>
-    private static async Task<string> CreateAsync(Session session, string name, ExecCreateRequest request, CancellationToken cancellation)
+    private static async Task<ExecReference> CreateAsync(
+        EngineClient engine,
+        string name,
+        ExecCreateRequest request,
+        CancellationToken cancellation
+    )
     {
         try
         {
-            return "/exec/" + await CreateAsync("containers");
+            return await engine.CreateExecAsync(name, request, cancellation);
         }
         catch (EngineClientException missing) when (missing.Status == HttpStatusCode.NotFound)
         {
             try
             {
-                return "/tasks/exec/" + await CreateAsync("tasks");
+                return new ExecReference(await engine.CreateTaskExecAsync(name, request, cancellation), IsInTask: true);
             }
             catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.ServiceUnavailable)
             {
                 throw missing;
             }
-        }
-
-        async Task<string> CreateAsync(string kind)
-        {
-            var path = $"/{kind}/{Requests.Segment(name)}/exec";
-            var body = Requests.Json(request, EngineJson.Default.ExecCreateRequest);
-            return (await session.Engine.JsonAsync(HttpMethod.Post, path, cancellation, body)).Text("Id");
         }
     }
 }

@@ -7,7 +7,7 @@ internal sealed class HealthFlags(FlagSet flags)
 {
     private readonly Flag<string> _command = flags.Text("health-cmd", null, "Command that checks the health");
     private readonly Flag<TimeSpan?> _interval = flags.Duration("health-interval", null, "Time between two checks");
-    private readonly Flag<long?> _retries = flags.Number("health-retries", null, "Failures in a row that make the container unhealthy");
+    private readonly Flag<long?> _retries = flags.Number("health-retries", null, "Failures in a row that make the container unhealthy", "int32");
     private readonly Flag<TimeSpan?> _startInterval = flags.Duration(
         "health-start-interval",
         null,
@@ -25,29 +25,38 @@ internal sealed class HealthFlags(FlagSet flags)
     /// <exception cref="CommandException">The flags contradict each other.</exception>
     public HealthConfig? ToConfig()
     {
-        var isSet = _command.IsSet || _interval.IsSet || _retries.IsSet || _startInterval.IsSet || _startPeriod.IsSet || _timeout.IsSet;
-        if (_none.Value)
+        var config = new HealthConfig
         {
-            return isSet
-                ? throw new CommandException("--no-healthcheck conflicts with --health-* options")
-                : new HealthConfig { Test = ["NONE"] };
+            Test = _command.Value.Length > 0 ? ["CMD-SHELL", _command.Value] : null,
+            Interval = Nanoseconds(_interval),
+            Retries = (int?)Positive(_retries, _retries.Value),
+            StartInterval = Nanoseconds(_startInterval),
+            StartPeriod = Nanoseconds(_startPeriod),
+            Timeout = Nanoseconds(_timeout),
+        };
+        if (config == new HealthConfig())
+        {
+            return _none.Value ? new HealthConfig { Test = ["NONE"] } : null;
         }
 
-        return isSet
-            ? new HealthConfig
-            {
-                Test = _command.Value.Length > 0 ? ["CMD-SHELL", _command.Value] : null,
-                Interval = Nanoseconds(_interval),
-                Retries = (int?)_retries.Value,
-                StartInterval = Nanoseconds(_startInterval),
-                StartPeriod = Nanoseconds(_startPeriod),
-                Timeout = Nanoseconds(_timeout),
-            }
-            : null;
+        if (_none.Value)
+        {
+            throw new CommandException("--no-healthcheck conflicts with --health-* options");
+        }
+
+        return config;
     }
 
-    private static long? Nanoseconds(Flag<TimeSpan?> flag) =>
-        flag.Value is not { } time ? null
-        : time >= TimeSpan.Zero ? time.Ticks * 100
-        : throw new CommandException($"--{flag.Name} cannot be negative");
+    private static long? Nanoseconds(Flag<TimeSpan?> flag) => Positive(flag, flag.Value?.Ticks * TimeSpan.NanosecondsPerTick);
+
+    /// <summary>Zero stands for the image's value.</summary>
+    private static long? Positive(Flag flag, long? value)
+    {
+        if (value < 0)
+        {
+            throw new CommandException($"--{flag.Name} cannot be negative");
+        }
+
+        return value > 0 ? value : null;
+    }
 }

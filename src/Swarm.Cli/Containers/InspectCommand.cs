@@ -1,5 +1,6 @@
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
 
@@ -17,10 +18,9 @@ internal static class InspectCommand
             ArgumentCount.AtLeast(1),
             call =>
                 InspectFormat.RunAsync(call, format.Value, container =>
-                    call.Session.Engine.BytesAsync(
-                        HttpMethod.Get,
-                        $"/containers/{Requests.Segment(container)}/json{new QueryString().Add("size", size.Value)}",
-                        call.Cancellation
+                    Inspected.GetAsync<ContainerInspect>(
+                        call,
+                        $"/containers/{ApiPath.Segments(container)}/json{new QueryString().Add("size", size.Value)}"
                     )
                 )
         );

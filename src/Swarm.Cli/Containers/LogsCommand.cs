@@ -16,7 +16,7 @@ internal static class LogsCommand
         return new Command("CONTAINER", "Show the output of a container", flags, ArgumentCount.Exactly(1), async call =>
         {
             var session = call.Session;
-            var container = await session.GetAsync($"/containers/{Requests.Segment(call.Arguments[0])}/json", call.Cancellation);
+            var container = await session.Engine.ContainerAsync(call.Arguments[0], call.Cancellation);
             var query = new QueryString()
                 .Add("stdout", true)
                 .Add("stderr", true)
@@ -28,11 +28,11 @@ internal static class LogsCommand
                 .Add("until", Times.Parse("until", until.Value, session.Time));
             using var response = await session.Engine.RequestAsync(
                 HttpMethod.Get,
-                $"/containers/{Requests.Segment(container.Text("Id"))}/logs{query}",
+                $"/containers/{container.Id}/logs{query}",
                 call.Cancellation
             );
             await using var stream = await response.Content.ReadAsStreamAsync(call.Cancellation);
-            await ContainerOutput.CopyAsync(stream, !container.Member("Config").Flag("Tty"), session.Streams, call.Cancellation);
+            await ContainerOutput.CopyAsync(stream, !container.Config.Tty, session.Streams, call.Cancellation);
             return 0;
         });
     }

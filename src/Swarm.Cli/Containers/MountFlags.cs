@@ -5,30 +5,45 @@ namespace Swarm.Cli.Containers;
 /// <summary>Reads --volume, --tmpfs and --mount.</summary>
 internal static class MountFlags
 {
-    /// <summary>Splits --volume values into binds with a source, and paths of anonymous volumes.</summary>
+    /// <summary>Fields of --mount that need no value.</summary>
+    private static readonly string[] Switches = ["readonly", "ro", "volume-nocopy", "bind-nonrecursive", "bind-create-src"];
+
+    /// <summary>Types of mounts that have fields of their own, which start with the type's name.</summary>
+    private static readonly string[] Kinds = ["volume", "image", "bind", "tmpfs"];
+
+    /// <summary>Splits --volume values into binds with a source, and paths of anonymous volumes. Equal ones count once.</summary>
+    /// <exception cref="CommandException">A value is malformed.</exception>
     public static (List<string> Binds, List<string> Anonymous) Volumes(IEnumerable<string> volumes)
     {
         var (binds, anonymous) = (new List<string>(), new List<string>());
-        foreach (var volume in volumes)
+        foreach (var volume in volumes.Distinct())
         {
-            var colon = volume.IndexOf(':', StringComparison.Ordinal);
-            if (colon < 0)
+            switch (volume.Split(':'))
             {
-                anonymous.Add(volume);
-                continue;
+                case [""]:
+                    throw new CommandException("invalid empty volume spec");
+                case [_]:
+                    anonymous.Add(volume);
+                    break;
+                case var parts when parts.Contains(""):
+                    throw new CommandException($"invalid spec: {volume}: empty section between colons");
+                case { Length: > 3 }:
+                    throw new CommandException($"invalid spec: {volume}: too many colons");
+                case [var source, ..]:
+                    binds.Add(Absolute(source) + volume[source.Length..]);
+                    break;
             }
-
-            // The engine cannot resolve paths relative to this process.
-            var source = volume[..colon];
-            binds.Add(
-                source is "." or ".." || source.StartsWith("./") || source.StartsWith("../")
-                    ? Path.GetFullPath(source) + volume[colon..]
-                    : volume
-            );
         }
 
         return (binds, anonymous);
     }
+
+    /// <summary>Returns the options of each PATH[:OPTIONS]. The last of a path counts.</summary>
+    public static Dictionary<string, string> Tmpfs(IEnumerable<string> mounts) =>
+        mounts
+            .Select(mount => mount.Split(':', 2))
+            .GroupBy(parts => parts[0])
+            .ToDictionary(path => path.Key, path => path.Last().ElementAtOrDefault(1) ?? "");
 
     /// <summary>Reads type=bind,source=/a,target=/b,readonly.</summary>
     /// <exception cref="FormatException">A field is unknown or has a wrong value.</exception>
@@ -37,19 +52,19 @@ internal static class MountFlags
         var (bind, volume, tmpfs) = (new BindOptions(), new VolumeOptions(), new TmpfsOptions());
         var (driver, labels, options) = (new VolumeDriverConfig(), new Dictionary<string, string>(), new Dictionary<string, string>());
         var mount = new MountRequest { Type = "volume" };
-        foreach (var field in text.Split(','))
+        var fields = Csv.Pairs(text);
+        foreach (var (key, given) in fields)
         {
-            var equals = field.IndexOf('=', StringComparison.Ordinal);
-            var key = (equals < 0 ? field : field[..equals]).Trim().ToLowerInvariant();
-            var value = equals < 0 ? "" : field[(equals + 1)..];
-            bool On() => equals < 0 || Values.Boolean(value);
+            Checks.Require(given is not null || Switches.Contains(key), $"invalid field '{key}' must be a key=value pair");
+            var value = given ?? "";
+            bool On() => given is null || Values.Boolean(value);
             switch (key)
             {
                 case "type":
                     mount = mount with { Type = value.ToLowerInvariant() };
                     break;
                 case "source" or "src":
-                    mount = mount with { Source = value.StartsWith('.') ? Path.GetFullPath(value) : value };
+                    mount = mount with { Source = Absolute(value) };
                     break;
                 case "target" or "dst" or "destination":
                     mount = mount with { Target = value };
@@ -103,10 +118,10 @@ internal static class MountFlags
                     tmpfs = tmpfs with { SizeBytes = Values.Size(value) };
                     break;
                 case "tmpfs-mode":
-                    tmpfs = tmpfs with { Mode = Octal(key, value) };
+                    tmpfs = tmpfs with { Mode = Values.Mode(value, $"invalid value for {key}: {value}") };
                     break;
                 default:
-                    throw new FormatException($"unexpected key '{key}' in '{field}'");
+                    throw new FormatException($"unexpected key '{key}' in '{key}={value}'");
             }
         }
 
@@ -115,9 +130,19 @@ internal static class MountFlags
             driver = driver with { Options = options };
         }
 
-        return string.IsNullOrEmpty(mount.Target)
-            ? throw new FormatException("target is required")
-            : mount with
+        Checks.Require(mount.Type.Length > 0, "type is required");
+        Checks.Require(mount.Target is { Length: > 0 }, "target is required");
+        foreach (var kind in Kinds.Where(kind => kind != mount.Type))
+        {
+            var isMixed = fields.Exists(field => field.Name.StartsWith(kind + "-", StringComparison.Ordinal));
+            Checks.Require(!isMixed, $"cannot mix '{kind}-*' options with mount type '{mount.Type}'");
+        }
+
+        Checks.Require(
+            mount.ReadOnly || !(bind.ReadOnlyNonRecursive || bind.ReadOnlyForceRecursive),
+            "option 'bind-recursive' with 'writable' or 'readonly' requires 'readonly' to be specified in conjunction"
+        );
+        return mount with
             {
                 BindOptions = bind == new BindOptions() ? null : bind,
                 TmpfsOptions = tmpfs == new TmpfsOptions() ? null : tmpfs,
@@ -140,8 +165,7 @@ internal static class MountFlags
         }
     }
 
-    private static uint Octal(string key, string text) =>
-        text.Length is > 0 and < 11 && text.All(digit => digit is >= '0' and <= '7')
-            ? Convert.ToUInt32(text, 8)
-            : throw new FormatException($"invalid value for {key}: {text}");
+    /// <summary>The engine cannot resolve paths relative to this process.</summary>
+    private static string Absolute(string source) =>
+        source.StartsWith('.') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(source)) : source;
 }

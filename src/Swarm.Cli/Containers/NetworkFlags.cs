@@ -1,8 +1,9 @@
+using System.Net.NetworkInformation;
 using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
 
-/// <summary>Reads --network, which may be given several times and with options: name=front,alias=web,ip=10.0.0.5.</summary>
+/// <summary>Reads the flags for a container's networks, addresses and name servers. Flags such as --ip apply to the first network.</summary>
 internal sealed class NetworkFlags
 {
     private readonly Flag<IReadOnlyList<string>> _networks;
@@ -12,154 +13,105 @@ internal sealed class NetworkFlags
     private readonly Flag<string> _ip;
     private readonly Flag<string> _ip6;
     private readonly Flag<string> _macAddress;
+    private readonly Flag<IReadOnlyList<string>> _dns;
+    private readonly Flag<IReadOnlyList<string>> _dnsOptions;
+    private readonly Flag<IReadOnlyList<string>> _dnsSearch;
 
     public NetworkFlags(FlagSet flags)
     {
-        _networks = flags.List("network", null, "Connect the container to a network", "network", text => Parse(text));
-        flags.Add(new Flag<string>("net", null, "network", "", "", Alias) { IsHidden = true });
+        _networks = flags.List("network", null, "Connect the container to a network", "network", text => NetworkOption.Parse(text));
         _aliases = flags.List("network-alias", null, "Add an alias for the container on its network");
-        flags.Add(new Flag<string>("net-alias", null, "list", "", "", NetworkAlias) { IsHidden = true });
-        _links = flags.List("link", null, "Link to another container");
+        _links = flags.List("link", null, "Link to another container", check: Checks.Link);
         _linkLocal = flags.List("link-local-ip", null, "Link-local addresses of the container");
         _ip = flags.Text("ip", null, "IPv4 address, such as 172.30.100.104");
         _ip6 = flags.Text("ip6", null, "IPv6 address, such as 2001:db8::33");
         _macAddress = flags.Text("mac-address", null, "MAC address of the container, such as 92:d0:c6:0a:29:33");
-
-        string Alias(string value, string text)
-        {
-            _networks.Set(text);
-            return value;
-        }
-
-        string NetworkAlias(string value, string text)
-        {
-            _aliases.Set(text);
-            return value;
-        }
+        _dns = flags.List("dns", null, "DNS servers of the container", check: Checks.Address);
+        _dnsOptions = flags.List("dns-option", null, "DNS options");
+        _dnsSearch = flags.List("dns-search", null, "DNS search domains", check: Checks.SearchDomain);
+        flags.Alias("net", _networks);
+        flags.Alias("net-alias", _aliases);
+        flags.Alias("dns-opt", _dnsOptions);
     }
 
-    public IReadOnlyList<string> Links => _links.Value;
-
-    /// <summary>The first network, which the container's HostConfig names.</summary>
-    public string Mode => _networks.Value.Count > 0 ? Parse(_networks.Value[0]).Name : "default";
+    public HostConfig AddTo(HostConfig config) =>
+        config with
+        {
+            NetworkMode = Networks()[0].Name,
+            Links = _links.IsSet ? _links.Value : null,
+            Dns = _dns.Value,
+            DnsOptions = _dnsOptions.Value,
+            DnsSearch = _dnsSearch.Value,
+        };
 
     /// <summary>Returns the container's endpoint of each network; null if the flags say nothing about them.</summary>
     /// <exception cref="CommandException">Options contradict each other.</exception>
     public NetworkingConfig? ToConfig()
     {
-        var networks = _networks.Value.Select(Parse).ToList();
-        var own = new EndpointSettings
+        var networks = Networks();
+        networks[0] = WithFlags(networks[0]);
+        foreach (var network in networks)
         {
-            Aliases = _aliases.Value.Count > 0 ? _aliases.Value : null,
-            Links = _links.Value.Count > 0 ? _links.Value : null,
-            MacAddress = _macAddress.IsSet ? _macAddress.Value : null,
-            IPAMConfig = Addresses(_ip.Value, _ip6.Value, _linkLocal.Value),
-        };
-        var hasOwn = own.Aliases is not null || own.Links is not null || own.MacAddress is not null || own.IPAMConfig is not null;
-        if (networks.Count == 0)
-        {
-            return hasOwn ? new NetworkingConfig { EndpointsConfig = new() { ["default"] = own } } : null;
-        }
-
-        if (
-            networks.Count > 1
-            && networks.FirstOrDefault(one => one.Name is "host" or "none" || one.Name.StartsWith("container:")) is { Name: not null } alone
-        )
-        {
-            throw new CommandException(
-                $"conflicting options: cannot attach both user-defined and non-user-defined network-modes: {alone.Name}"
-            );
-        }
-
-        if (hasOwn && networks[0].Settings != new EndpointSettings())
-        {
-            throw new CommandException("conflicting options: cannot specify the options of a network both in --network and by other flags");
-        }
-
-        return networks is [{ Name: "host" or "none" or "default" }] && !hasOwn
-            ? null
-            : new NetworkingConfig
+            if (Objection(network, networks) is { } objection)
             {
-                EndpointsConfig = networks
-                    .Select((network, index) => (network.Name, Settings: index == 0 && hasOwn ? own : network.Settings))
-                    .ToDictionary(network => network.Name, network => (EndpointSettings?)network.Settings),
-            };
+                throw new CommandException(objection);
+            }
+        }
+
+        if (networks is [var only] && only.Settings == new EndpointSettings())
+        {
+            return null;
+        }
+
+        return new NetworkingConfig { EndpointsConfig = networks.ToDictionary(one => one.Name, one => (EndpointSettings?)one.Settings) };
     }
 
-    private static EndpointIpamConfig? Addresses(string ip, string ip6, IReadOnlyList<string> linkLocal) =>
-        ip.Length + ip6.Length + linkLocal.Count == 0
-            ? null
-            : new EndpointIpamConfig
-            {
-                IPv4Address = ip.Length > 0 ? ip : null,
-                IPv6Address = ip6.Length > 0 ? ip6 : null,
-                LinkLocalIPs = linkLocal.Count > 0 ? linkLocal : null,
-            };
+    private List<NetworkOption> Networks() => [.. _networks.Value.DefaultIfEmpty("default").Select(NetworkOption.Parse)];
 
-    private static (string Name, EndpointSettings Settings) Parse(string text)
+    private static string? Objection(NetworkOption network, List<NetworkOption> all) =>
+        network switch
+        {
+            _ when network.Name.Trim().Length == 0 => "no name set for network",
+            _ when all.Count(other => other.Name == network.Name) > 1 => $"network \"{network.Name}\" is specified multiple times",
+            { IsExclusive: true } when all.Count > 1 =>
+                "conflicting options: cannot attach both user-defined and non-user-defined network-modes",
+            { IsUserDefined: false, Settings.Aliases: not null } => "network-scoped aliases are only supported for user-defined networks",
+            { Settings.MacAddress: { Length: > 0 } address } when !PhysicalAddress.TryParse(address, out _) =>
+                $"{address} is not a valid mac address",
+            _ => null,
+        };
+
+    private NetworkOption WithFlags(NetworkOption network)
     {
-        if (!text.Contains('=', StringComparison.Ordinal))
+        var (settings, given) = (network.Settings, network.Settings.IPAMConfig);
+        var addresses = new EndpointIpamConfig
         {
-            return (text, new EndpointSettings());
+            IPv4Address = Either(_ip, _ip.Value is "" ? null : _ip.Value, given?.IPv4Address),
+            IPv6Address = Either(_ip6, _ip6.Value is "" ? null : _ip6.Value, given?.IPv6Address),
+            LinkLocalIPs = Either(_linkLocal, _linkLocal.IsSet ? _linkLocal.Value : null, given?.LinkLocalIPs),
+        };
+        return network with
+        {
+            Settings = settings with
+            {
+                Aliases = Either(_aliases, _aliases.IsSet ? _aliases.Value : null, settings.Aliases),
+                MacAddress = Either(_macAddress, _macAddress.Value is "" ? null : _macAddress.Value, settings.MacAddress),
+                IPAMConfig = addresses == new EndpointIpamConfig() ? null : addresses,
+
+                // Links on the default bridge are a setting of the container, not of its endpoint.
+                Links = _links.IsSet && network.IsUserDefined ? _links.Value : null,
+            },
+        };
+    }
+
+    private static T? Either<T>(Flag flag, T? ofFlag, T? ofNetwork)
+        where T : class
+    {
+        if (ofFlag is not null && ofNetwork is not null)
+        {
+            throw new CommandException($"conflicting options: cannot specify both --{flag.Name} and the same field of --network");
         }
 
-        var (name, ip, ip6) = ("", "", "");
-        var (aliases, linkLocal, options) = (new List<string>(), new List<string>(), new Dictionary<string, string>());
-        var settings = new EndpointSettings();
-        foreach (var field in text.Split(','))
-        {
-            var pair = field.Split('=', 2);
-            if (pair.Length < 2)
-            {
-                throw new FormatException($"invalid field {field}");
-            }
-
-            var value = pair[1].Trim();
-            switch (pair[0].Trim().ToLowerInvariant())
-            {
-                case "name":
-                    name = value;
-                    break;
-                case "alias":
-                    aliases.Add(value);
-                    break;
-                case "ip":
-                    ip = value;
-                    break;
-                case "ip6":
-                    ip6 = value;
-                    break;
-                case "link-local-ip":
-                    linkLocal.Add(value);
-                    break;
-                case "mac-address":
-                    settings = settings with { MacAddress = value };
-                    break;
-                case "gw-priority":
-                    settings = settings with { GwPriority = (int)Values.Integer(value) };
-                    break;
-                case "driver-opt":
-                    foreach (var (key, option) in Values.Map([value]))
-                    {
-                        options[key] = option;
-                    }
-
-                    break;
-                default:
-                    throw new FormatException($"invalid field key {pair[0]}");
-            }
-        }
-
-        return name.Length == 0
-            ? throw new FormatException("network name/id is not specified")
-            : (
-                name,
-                settings with
-                {
-                    Aliases = aliases.Count > 0 ? aliases : null,
-                    DriverOpts = options.Count > 0 ? options : null,
-                    IPAMConfig = Addresses(ip, ip6, linkLocal),
-                }
-            );
+        return ofFlag ?? ofNetwork;
     }
 }

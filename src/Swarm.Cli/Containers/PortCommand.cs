@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
 
@@ -15,17 +15,17 @@ internal static class PortCommand
 
     private static async Task<int> RunAsync(Invocation call)
     {
-        var container = await call.Session.GetAsync($"/containers/{Requests.Segment(call.Arguments[0])}/json", call.Cancellation);
-        var ports = container.Member("NetworkSettings").Members("Ports").ToList();
+        var container = await call.Session.Engine.ContainerAsync(call.Arguments[0], call.Cancellation);
+        var ports = (container.NetworkSettings.Ports ?? []).OrderBy(port => port.Key.Split('/')[0].Length).ThenBy(port => port.Key, StringComparer.Ordinal).ToList();
         if (call.Arguments.Count == 1)
         {
-            var lines = ports.SelectMany(port => Hosts(port.Value).Select(host => $"{port.Name} -> {host}"));
+            var lines = ports.SelectMany(port => Hosts(port.Value).Select(host => $"{port.Key} -> {host}"));
             await WriteAsync(call, lines);
             return 0;
         }
 
         var wanted = call.Arguments[1].Contains('/') ? call.Arguments[1].ToLowerInvariant() : call.Arguments[1] + "/tcp";
-        var hosts = ports.Where(port => port.Name == wanted).SelectMany(port => Hosts(port.Value)).ToList();
+        var hosts = ports.Where(port => port.Key == wanted).SelectMany(port => Hosts(port.Value)).ToList();
         if (hosts.Count == 0)
         {
             throw new CommandException($"Error: No public port '{call.Arguments[1]}' published for {call.Arguments[0]}");
@@ -43,8 +43,8 @@ internal static class PortCommand
         }
     }
 
-    private static IEnumerable<string> Hosts(JsonElement bindings) =>
-        bindings.Items().Select(binding => $"{Address(binding.Text("HostIp"))}:{binding.Text("HostPort")}");
+    private static IEnumerable<string> Hosts(IReadOnlyList<PortBinding>? bindings) =>
+        (bindings ?? []).Select(binding => $"{Address(binding.HostIp ?? "")}:{binding.HostPort}");
 
     private static string Address(string address) => address.Contains(':') ? $"[{address}]" : address;
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
@@ -50,12 +49,12 @@ internal static class PortFlags
         var container = Range(ports[(containerAt + 1)..], text);
         var host = containerAt <= 0 ? "" : ports[(hostAt + 1)..containerAt];
         var address = hostAt < 0 ? "" : ports[..hostAt].Trim('[', ']');
-        if (address.Length > 0 && !IsAddress(address))
+        if (address.Length > 0 && !Checks.IsAddress(address))
         {
             throw new CommandException($"invalid IP address: {address}");
         }
 
-        var hostPorts = host.Length == 0 ? default((int First, int Last)?) : Range(host, text);
+        var hostPorts = host.Length == 0 ? default((int First, int Last)?) : Range(host, text, "hostPort");
         var count = container.Last - container.First;
         if (hostPorts is { } range && count > 0 && range.Last - range.First != count)
         {
@@ -73,9 +72,6 @@ internal static class PortFlags
         }
     }
 
-    /// <summary>Rejects short forms such as 1.2.3, which .NET accepts.</summary>
-    private static bool IsAddress(string text) => IPAddress.TryParse(text, out _) && (text.Contains(':') || text.Count(c => c == '.') == 3);
-
     private static IEnumerable<string> Expose(string text)
     {
         if (text.Contains(':', StringComparison.Ordinal))
@@ -91,18 +87,22 @@ internal static class PortFlags
     private static (string Ports, string Protocol) SplitProtocol(string text)
     {
         var slash = text.LastIndexOf('/');
-        var protocol = slash < 0 ? "tcp" : text[(slash + 1)..].ToLowerInvariant();
+        var protocol = slash < 0 || slash == text.Length - 1 ? "tcp" : text[(slash + 1)..].ToLowerInvariant();
         return protocol is "tcp" or "udp" or "sctp"
             ? (slash < 0 ? text : text[..slash], protocol)
             : throw new CommandException($"invalid proto: {protocol}");
     }
 
-    private static (int First, int Last) Range(string text, string all)
+    /// <param name="side">containerPort or hostPort.</param>
+    private static (int First, int Last) Range(string text, string all, string side = "containerPort")
     {
         var ends = text.Split('-', 2);
-        return Number(ends[0]) is { } first && Number(ends[^1]) is { } last && first <= last
-            ? (first, last)
-            : throw new CommandException(text.Length == 0 ? $"no port specified: {all}<empty>" : $"invalid containerPort: {text}");
+        if (Number(ends[0]) is not { } first || Number(ends[^1]) is not { } last || first > last)
+        {
+            throw new CommandException(text.Length == 0 ? $"no port specified: {all}<empty>" : $"invalid {side}: {text}");
+        }
+
+        return (first, last);
     }
 
     private static int? Number(string text) =>

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
 
@@ -8,10 +8,10 @@ namespace Swarm.Cli.Containers;
 /// </summary>
 internal static class PortText
 {
-    public static string Of(IEnumerable<JsonElement> ports)
+    public static string Of(IEnumerable<PortSummary> ports)
     {
         var sorted = ports
-            .Select(port => new Port(port.Text("IP"), port.Number("PrivatePort"), port.Number("PublicPort"), port.Text("Type")))
+            .Select(port => new Port(port.IP ?? "", port.PrivatePort, port.PublicPort ?? 0, port.Type))
             .OrderBy(port => port.Private)
             .ThenBy(port => port.Address, StringComparer.Ordinal)
             .ThenBy(port => port.Public)

@@ -10,15 +10,7 @@ internal static class PruneCommand
         var filter = flags.Filter(null, "Remove only what matches, such as until=24h");
         var force = flags.Switch("force", 'f', "Do not ask for confirmation");
         return new Command("", "Remove all stopped containers", flags, ArgumentCount.None, call =>
-            Prune.RunAsync(
-                call,
-                force.Value,
-                "This will remove all stopped containers.",
-                "/containers/prune",
-                filter.Value,
-                "Deleted Containers",
-                "ContainersDeleted"
-            )
+            Prune.RunAsync(call, force.Value, "This will remove all stopped containers.", () => Prune.ContainersAsync(call, filter.Value))
         );
     }
 }

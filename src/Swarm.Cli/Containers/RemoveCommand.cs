@@ -1,5 +1,3 @@
-using Swarm.Api.Client;
-
 namespace Swarm.Cli.Containers;
 
 internal static class RemoveCommand
@@ -11,13 +9,16 @@ internal static class RemoveCommand
         var link = flags.Switch("link", 'l', "Remove the given link instead of the container");
         var volumes = flags.Switch("volumes", 'v', "Remove the container's anonymous volumes too");
         return new Command("CONTAINER [CONTAINER...]", "Remove one or more containers", flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(container =>
+            call.RemoveEachAsync(force.Value, async container =>
             {
                 var name = container.Trim('/');
-                var query = new QueryString().Add("force", force.Value).Add("link", link.Value).Add("v", volumes.Value);
-                return name.Length == 0
-                    ? throw new CommandException("Container name cannot be empty")
-                    : call.Session.DeleteAsync($"/containers/{Requests.Segment(name)}{query}", call.Cancellation);
+                if (name.Length == 0)
+                {
+                    throw new CommandException("Container name cannot be empty");
+                }
+
+                await call.Session.Engine.RemoveContainerAsync(name, force.Value, volumes.Value, link.Value, call.Cancellation);
+                return container;
             })
         );
     }

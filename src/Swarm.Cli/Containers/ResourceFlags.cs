@@ -23,7 +23,7 @@ internal sealed class ResourceFlags(FlagSet flags)
     private readonly Flag<string> _cpusetMems = flags.Text("cpuset-mems", null, "Memory nodes to use, such as 0-3 or 0,1");
     private readonly Flag<long?> _memory = flags.Size("memory", 'm', "Memory limit");
     private readonly Flag<long?> _memoryReservation = flags.Size("memory-reservation", null, "Soft limit of memory");
-    private readonly Flag<long?> _memorySwap = flags.Size("memory-swap", null, "Limit of memory and swap together; -1 for unlimited swap");
+    private readonly Flag<long?> _memorySwap = flags.Size("memory-swap", null, "Limit of memory and swap together; -1 for unlimited swap", mayBeUnlimited: true);
     private readonly Flag<long?> _pidsLimit = flags.Number("pids-limit", null, "Limit of processes; -1 for unlimited");
     private readonly Flag<string> _restart = flags.Text(
         "restart",
@@ -61,15 +61,15 @@ internal sealed class ResourceFlags(FlagSet flags)
             return null;
         }
 
-        var parts = _restart.Value.Split(':');
-        var retries = 0;
-        if (parts.Length > 2 || (parts.Length == 2 && !int.TryParse(parts[1], out retries)))
+        var (parts, retries) = (_restart.Value.Split(':', 2), 0);
+        if (parts is ["", _])
         {
-            throw new CommandException(
-                parts.Length > 2
-                    ? "invalid restart policy format: too many colons"
-                    : "invalid restart policy format: maximum retry count must be an integer"
-            );
+            throw new CommandException("invalid restart policy format: no policy provided before colon");
+        }
+
+        if (parts is [_, not "" and var count] && !int.TryParse(count, out retries))
+        {
+            throw new CommandException("invalid restart policy format: maximum retry count must be an integer");
         }
 
         return new RestartPolicy { Name = parts[0], MaximumRetryCount = retries };

@@ -7,8 +7,7 @@ namespace Swarm.Cli.Containers;
 internal static class RunCommand
 {
     // Exit statuses of docker run for a container that failed to start.
-    private const int EngineFailed = 125,
-        CannotInvoke = 126,
+    private const int CannotInvoke = 126,
         NotFound = 127;
 
     // Errors that docker's client reports before it considers the command as run.
@@ -18,7 +17,7 @@ internal static class RunCommand
     public static Command Create()
     {
         var flags = new FlagSet { StopsAtFirstArgument = true };
-        var (container, creation) = (new ContainerFlags(flags), new ContainerCreation(flags));
+        var creation = new ContainerCreation(flags);
         var detach = flags.Switch("detach", 'd', "Run in the background and print the container's ID");
         var detachKeys = flags.Text("detach-keys", null, "Keys that leave the container running, such as ctrl-p,ctrl-q");
         var forwardSignals = flags.Switch("sig-proxy", null, "Pass signals on to the process", initial: true);
@@ -32,7 +31,7 @@ internal static class RunCommand
                 var (session, cancellation) = (call.Session, call.Cancellation);
                 try
                 {
-                    var request = container.ToRequest(session, call.Arguments, attaches: !detach.Value);
+                    var request = creation.ToRequest(call, attaches: !detach.Value);
                     var attaches = request.AttachStdin || request.AttachStdout || request.AttachStderr;
                     if (detach.Value && attaches)
                     {
@@ -47,23 +46,20 @@ internal static class RunCommand
                     var id = await creation.RunAsync(session, request, cancellation);
                     if (!attaches)
                     {
-                        await session.PostAsync($"/containers/{id}/start", cancellation);
+                        await session.Engine.StartContainerAsync(id, cancellation);
                         await session.Out.WriteLineAsync(id);
                         return 0;
                     }
 
                     var keys = detachKeys.IsSet ? detachKeys.Value : session.Configuration.DetachKeys;
-                    return await RunAttachedAsync(session, id, request, keys, forwardSignals.Value, container.RemovesItself, cancellation);
+                    return await RunAttachedAsync(session, id, request, keys, forwardSignals.Value, cancellation);
                 }
                 catch (Exception e)
                     when (e is EngineClientException or EngineUnreachableException or CommandException
                         && Failures.Describe(e, session) is { } message and not (NoTerminal or Conflict)
                     )
                 {
-                    throw new CommandException(
-                        $"{session.Program}: {message}\n\nRun '{call.Path} --help' for more information",
-                        e is EngineClientException ? StatusOf(message) : EngineFailed
-                    );
+                    throw ContainerCreation.Failure(call, message, e is EngineClientException ? StatusOf(message) : ContainerCreation.Refused);
                 }
             }
         );
@@ -75,7 +71,6 @@ internal static class RunCommand
         ContainerCreateRequest request,
         string? detachKeys,
         bool forwardsSignals,
-        bool removesItself,
         CancellationToken cancellation
     )
     {
@@ -89,13 +84,13 @@ internal static class RunCommand
         await using var connection = await session.Engine.UpgradeAsync($"/containers/{id}/attach{query}", null, cancellation);
 
         // Wait before starting: with --rm, the container may be gone right after its exit.
-        var condition = removesItself ? "removed" : "next-exit";
-        var exit = session.Engine.JsonAsync(HttpMethod.Post, $"/containers/{id}/wait?condition={condition}", cancellation);
+        var condition = request.HostConfig!.AutoRemove ? "removed" : "next-exit";
+        var exit = session.Engine.WaitForContainerAsync(id, condition, cancellation);
         using var streams = new AttachedStreams(session, connection, request.Tty, detachKeys);
         var copying = streams.RunAsync(request.AttachStdin, cancellation);
-        await session.PostAsync($"/containers/{id}/start", cancellation);
-        using var size = request.Tty ? AttachedStreams.FollowSize(session, $"/containers/{id}", cancellation) : null;
-        return await copying ? 0 : (int)(await exit).Number("StatusCode");
+        await session.Engine.StartContainerAsync(id, cancellation);
+        using var size = request.Tty ? AttachedStreams.FollowSize(session, id, cancellation) : null;
+        return await AttachedStreams.ExitCodeAsync(copying, exit);
     }
 
     private static int StatusOf(string message) =>
@@ -104,5 +99,5 @@ internal static class RunCommand
             ? NotFound
         : message.Contains("permission denied", StringComparison.Ordinal) || message.Contains("is a directory", StringComparison.Ordinal)
             ? CannotInvoke
-        : EngineFailed;
+        : ContainerCreation.Refused;
 }

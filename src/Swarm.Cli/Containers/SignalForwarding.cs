@@ -36,7 +36,7 @@ internal sealed class SignalForwarding : IDisposable
         {
             try
             {
-                await session.PostAsync($"/containers/{Requests.Segment(container)}/kill?signal={name}", CancellationToken.None);
+                await session.Engine.KillContainerAsync(container, name, CancellationToken.None);
             }
             catch (EngineClientException)
             {

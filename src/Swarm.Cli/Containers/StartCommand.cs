@@ -32,7 +32,7 @@ internal static class StartCommand
         var failed = call.Arguments.ToList();
         var status = await call.ForEachAsync(async container =>
         {
-            await call.Session.PostAsync($"/containers/{Requests.Segment(container)}/start", call.Cancellation);
+            await call.Session.Engine.StartContainerAsync(container, call.Cancellation);
             failed.Remove(container);
         });
         return status == 0 ? 0 : throw new CommandException($"Error: failed to start containers: {string.Join(", ", failed)}");

@@ -11,18 +11,24 @@ internal static class StateCommands
     {
         var flags = new FlagSet();
         var signal = flags.Text("signal", 's', "Signal to send instead of SIGKILL");
-        return Each("Kill one or more running containers", flags, _ =>
-            "kill" + new QueryString().Add("signal", signal.IsSet ? signal.Value : null)
+        return Each("Kill one or more running containers", flags, (engine, container, cancellation) =>
+            engine.KillContainerAsync(container, signal.Value.Length > 0 ? signal.Value : "KILL", cancellation)
         );
     }
 
-    public static Command Pause() => Each("Pause all processes of one or more containers", new FlagSet(), _ => "pause");
+    public static Command Pause() =>
+        Each("Pause all processes of one or more containers", new FlagSet(), (engine, container, cancellation) =>
+            engine.PauseContainerAsync(container, cancellation)
+        );
 
-    public static Command Unpause() => Each("Resume all processes of one or more containers", new FlagSet(), _ => "unpause");
+    public static Command Unpause() =>
+        Each("Resume all processes of one or more containers", new FlagSet(), (engine, container, cancellation) =>
+            engine.UnpauseContainerAsync(container, cancellation)
+        );
 
-    public static Command Stop() => Ending("Stop one or more running containers", "stop");
+    public static Command Stop() => Ending("Stop one or more running containers", engine => engine.StopContainerAsync);
 
-    public static Command Restart() => Ending("Restart one or more containers", "restart");
+    public static Command Restart() => Ending("Restart one or more containers", engine => engine.RestartContainerAsync);
 
     public static Command Rename() => new("CONTAINER NEW_NAME", "Rename a container", new FlagSet(), ArgumentCount.Exactly(2), async call =>
         {
@@ -32,10 +38,7 @@ internal static class StateCommands
                 throw new CommandException("Error: Neither old nor new names may be empty");
             }
 
-            await call.Session.PostAsync(
-                $"/containers/{Requests.Segment(container)}/rename{new QueryString().Add("name", name)}",
-                call.Cancellation
-            );
+            await call.Session.Engine.RenameContainerAsync(container, name, call.Cancellation);
             return 0;
         });
 
@@ -48,34 +51,25 @@ internal static class StateCommands
             call =>
                 call.ForEachAsync(async container =>
                 {
-                    var path = $"/containers/{Requests.Segment(container)}/wait";
-                    var answer = await call.Session.Engine.JsonAsync(HttpMethod.Post, path, call.Cancellation);
-                    return answer.Number("StatusCode").ToString();
+                    var waited = await call.Session.Engine.WaitForContainerAsync(container, "not-running", call.Cancellation);
+                    return waited.StatusCode.ToString();
                 })
         );
 
-    private static Command Ending(string summary, string action)
+    /// <param name="end">Returns the request, which takes a container, a signal and a timeout.</param>
+    private static Command Ending(string summary, Func<EngineClient, Func<string, string?, long?, CancellationToken, Task>> end)
     {
         var flags = new FlagSet();
         var signal = flags.Text("signal", 's', "Signal to send to the container");
         var timeout = flags.Number("timeout", 't', "Seconds to wait before killing the container");
-        flags.Add(new Flag<long?>("time", null, "int", "", null, Ignored) { IsHidden = true });
-        return Each(summary, flags, _ =>
-            action + new QueryString().Add("signal", signal.IsSet ? signal.Value : null).Add("t", timeout.Value?.ToString())
+        flags.Alias("time", timeout);
+        return Each(summary, flags, (engine, container, cancellation) =>
+            end(engine)(container, signal.Value.Length > 0 ? signal.Value : null, timeout.Value, cancellation)
         );
-
-        // --time is the former name of --timeout.
-        long? Ignored(long? value, string text)
-        {
-            timeout.Set(text);
-            return value;
-        }
     }
 
-    private static Command Each(string summary, FlagSet flags, Func<string, string> request) =>
+    private static Command Each(string summary, FlagSet flags, Func<EngineClient, string, CancellationToken, Task> request) =>
         new(Containers, summary, flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(container =>
-                call.Session.PostAsync($"/containers/{Requests.Segment(container)}/{request(container)}", call.Cancellation)
-            )
+            call.ForEachAsync(container => request(call.Session.Engine, container, call.Cancellation))
         );
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
-using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Engine.Stats;
 
 namespace Swarm.Cli.Containers;
 
@@ -42,7 +41,7 @@ internal static class StatsCommand
     {
         var session = call.Session;
         var latest = new ConcurrentDictionary<string, Sample>();
-        var streams = names.ToDictionary(name => name, name => WatchAsync(call, name, latest));
+        var streams = names.Distinct().ToDictionary(name => name, name => WatchAsync(call, name, latest));
         while (true)
         {
             if (call.Arguments.Count == 0)
@@ -76,36 +75,24 @@ internal static class StatsCommand
 
     private static async Task WatchAsync(Invocation call, string name, ConcurrentDictionary<string, Sample> latest)
     {
-        latest[name] = new Sample(name, default);
-        await foreach (
-            var json in call.Session.Engine.JsonLinesAsync(
-                HttpMethod.Get,
-                $"/containers/{Requests.Segment(name)}/stats?stream=1",
-                call.Cancellation
-            )
-        )
+        latest[name] = new Sample(name, null);
+        await foreach (var stats in call.Session.Engine.ContainerStatsAsync(name, follow: true, call.Cancellation))
         {
-            latest[name] = new Sample(name, json);
+            latest[name] = new Sample(name, stats);
         }
     }
 
     private static async Task<Sample> OneAsync(Invocation call, string name) =>
-        new(
-            name,
-            await call.Session.Engine.JsonAsync(HttpMethod.Get, $"/containers/{Requests.Segment(name)}/stats?stream=0", call.Cancellation)
-        );
+        new(name, await call.Session.Engine.ContainerStatsAsync(name, follow: false, call.Cancellation).FirstOrDefaultAsync());
 
-    private static async Task<IReadOnlyList<string>> NamesAsync(Invocation call, bool all)
-    {
-        var containers = await call.Session.GetAsync("/containers/json" + new QueryString().Add("all", all), call.Cancellation);
-        return [.. containers.Items().Select(container => container.Text("Id"))];
-    }
+    private static async Task<IReadOnlyList<string>> NamesAsync(Invocation call, bool all) =>
+        [.. (await call.Session.Engine.ContainersAsync(all, call.Cancellation)).Select(container => container.Id)];
 
     private static FieldList<Sample> Fields(bool isUntruncated) =>
         new()
         {
             { "Container", "CONTAINER", sample => sample.Container },
-            { "Name", "NAME", sample => sample.Json.Text("name").TrimStart('/') is { Length: > 0 } name ? name : "--" },
+            { "Name", "NAME", sample => sample.Stats?.Name?.TrimStart('/') is { Length: > 0 } name ? name : "--" },
             { "ID", "CONTAINER ID", sample => isUntruncated ? sample.Id : Units.ShortId(sample.Id) },
             { "CPUPerc", "CPU %", sample => sample.IsEmpty ? "--" : $"{sample.Cpu:0.00}%" },
             {
@@ -121,34 +108,30 @@ internal static class StatsCommand
             {
                 "NetIO",
                 "NET I/O",
-                sample => sample.IsEmpty ? "--" : $"{Units.Size(sample.Network("rx_bytes"))} / {Units.Size(sample.Network("tx_bytes"))}"
+                sample => sample.IsEmpty ? "--" : $"{Units.Size(sample.Network(net => net.RxBytes))} / {Units.Size(sample.Network(net => net.TxBytes))}"
             },
             {
                 "BlockIO",
                 "BLOCK I/O",
                 sample => sample.IsEmpty ? "--" : $"{Units.Size(sample.Disk("read"))} / {Units.Size(sample.Disk("write"))}"
             },
-            { "PIDs", "PIDS", sample => sample.IsEmpty ? "--" : sample.Json.Member("pids_stats").Number("current").ToString() },
+            { "PIDs", "PIDS", sample => sample.IsEmpty ? "--" : $"{sample.Stats!.PidsStats.Current ?? 0}" },
         };
 
-    /// <param name="Json">The engine's sample. Undefined until the first one arrives.</param>
-    private sealed record Sample(string Container, JsonElement Json)
+    /// <param name="Stats">The engine's sample; `null` until the first one arrives. That of a stopped container has only zeros.</param>
+    private sealed record Sample(string Container, ContainerStats? Stats)
     {
-        public bool IsEmpty => Json.ValueKind != JsonValueKind.Object || Json.Text("read").StartsWith("0001-", StringComparison.Ordinal);
-        public string Id => Json.Text("id") is { Length: > 0 } id ? id : Container;
-        public long MemoryLimit => Json.Member("memory_stats").Number("limit");
+        public bool IsEmpty => Stats is null;
+        public string Id => Stats?.Id is { Length: > 0 } id ? id : Container;
+        public ulong MemoryLimit => Stats?.MemoryStats.Limit ?? 0;
 
         /// <summary>Memory usage without the inactive page cache.</summary>
-        public long Memory
+        public ulong Memory
         {
             get
             {
-                var memory = Json.Member("memory_stats");
-                var (usage, stats) = (memory.Number("usage"), memory.Member("stats"));
-                var cache =
-                    stats.Member("total_inactive_file").ValueKind == JsonValueKind.Number
-                        ? stats.Number("total_inactive_file")
-                        : stats.Number("inactive_file");
+                var (usage, counters) = (Stats?.MemoryStats.Usage ?? 0, Stats?.MemoryStats.Stats ?? []);
+                var cache = counters.GetValueOrDefault("total_inactive_file", counters.GetValueOrDefault("inactive_file"));
                 return cache < usage ? usage - cache : usage;
             }
         }
@@ -158,20 +141,18 @@ internal static class StatsCommand
         {
             get
             {
-                var (now, before) = (Json.Member("cpu_stats"), Json.Member("precpu_stats"));
-                double used = now.Member("cpu_usage").Number("total_usage") - before.Member("cpu_usage").Number("total_usage");
-                double passed = now.Number("system_cpu_usage") - before.Number("system_cpu_usage");
-                var cpus = Math.Max(now.Number("online_cpus"), 1);
-                return used > 0 && passed > 0 ? used / passed * cpus * 100 : 0;
+                var (now, before) = (Stats!.CpuStats, Stats.PrecpuStats);
+                var used = (double)now.CpuUsage.TotalUsage - before.CpuUsage.TotalUsage;
+                var passed = (double)(now.SystemCpuUsage ?? 0) - (before.SystemCpuUsage ?? 0);
+                return used > 0 && passed > 0 ? used / passed * Math.Max(now.OnlineCpus ?? 1, 1) * 100 : 0;
             }
         }
 
-        public long Network(string counter) => Json.Members("networks").Sum(network => network.Value.Number(counter));
+        public long Network(Func<NetworkStats, ulong> counter) => Stats?.Networks?.Values.Sum(network => (long)counter(network)) ?? 0;
 
         public long Disk(string operation) =>
-            Json.Member("blkio_stats")
-                .Items("io_service_bytes_recursive")
-                .Where(entry => entry.Text("op").Equals(operation, StringComparison.OrdinalIgnoreCase))
-                .Sum(entry => entry.Number("value"));
+            (Stats?.BlkioStats.IoServiceBytesRecursive ?? [])
+                .Where(entry => entry.Op.Equals(operation, StringComparison.OrdinalIgnoreCase))
+                .Sum(entry => (long)entry.Value);
     }
 }

@@ -1,5 +1,3 @@
-using Swarm.Api.Client;
-
 namespace Swarm.Cli.Containers;
 
 internal static class TopCommand
@@ -16,13 +14,9 @@ internal static class TopCommand
             async call =>
             {
                 var options = string.Join(' ', call.Arguments.Skip(1));
-                var query = new QueryString().Add("ps_args", options.Length > 0 ? options : null);
-                var answer = await call.Session.GetAsync(
-                    $"/containers/{Requests.Segment(call.Arguments[0])}/top{query}",
-                    call.Cancellation
-                );
-                var rows = answer.Items("Processes").Select(row => row.Items().Select(cell => cell.GetString() ?? "").ToList());
-                foreach (var row in rows.Prepend([.. answer.Texts("Titles")]))
+                var name = call.Arguments[0];
+                var top = await call.Session.Engine.ContainerProcessesAsync(name, options.Length > 0 ? options : null, call.Cancellation);
+                foreach (var row in (top.Processes ?? []).Prepend(top.Titles))
                 {
                     var columns = row.SkipLast(1).Select(cell => cell.PadRight(Math.Max(LeastWidth, cell.Length + 1)));
                     await call.Session.Out.WriteLineAsync(string.Concat(columns) + row.LastOrDefault());

@@ -1,5 +1,3 @@
-using Swarm.Engine;
-using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
@@ -26,13 +24,8 @@ internal static class UpdateCommand
                 var warnings = new List<string>();
                 var status = await call.ForEachAsync(async container =>
                 {
-                    var answer = await call.Session.Engine.JsonAsync(
-                        HttpMethod.Post,
-                        $"/containers/{Requests.Segment(container)}/update",
-                        call.Cancellation,
-                        Requests.Json(request, EngineJson.Default.HostConfig)
-                    );
-                    warnings.AddRange(answer.Texts("Warnings"));
+                    var updated = await call.Session.Engine.UpdateContainerAsync(container, request, call.Cancellation);
+                    warnings.AddRange(updated.Warnings ?? []);
                     return container;
                 });
                 foreach (var warning in warnings)

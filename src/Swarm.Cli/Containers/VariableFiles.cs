@@ -4,12 +4,12 @@ namespace Swarm.Cli.Containers;
 internal static class VariableFiles
 {
     /// <summary>
-    /// Returns the variables of the files, then those of the flags. A name alone takes its value from this process, or
-    /// is left out.
+    /// Returns the variables of the files, then those of the flags. A name alone takes its value from this process. If that
+    /// lacks it, a file's name is left out, and a flag's stays, which unsets the image's variable.
     /// </summary>
     /// <exception cref="CommandException">A file cannot be read, or has a line without a name.</exception>
     public static List<string> Environment(IEnumerable<string> files, IEnumerable<string> variables) =>
-        [.. files.SelectMany(Lines).Concat(variables.Select(Checked)).Select(Resolve).OfType<string>()];
+        [.. files.SelectMany(Lines).Select(Resolve).Where(variable => variable.Contains('=')), .. variables.Select(Resolve)];
 
     /// <inheritdoc cref="Environment"/>
     public static IEnumerable<string> Lines(string file)
@@ -40,11 +40,6 @@ internal static class VariableFiles
         }
     }
 
-    private static string Checked(string variable) =>
-        variable.Length > 0 && variable[0] != '=' ? variable : throw new CommandException($"invalid environment variable: {variable}");
-
-    private static string? Resolve(string variable) =>
-        variable.Contains('=', StringComparison.Ordinal) ? variable
-        : System.Environment.GetEnvironmentVariable(variable) is { } value ? $"{variable}={value}"
-        : null;
+    private static string Resolve(string variable) =>
+        !variable.Contains('=') && System.Environment.GetEnvironmentVariable(variable) is { } value ? $"{variable}={value}" : variable;
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Contexts;
@@ -147,7 +148,7 @@ internal static class ContextCommands
                         },
                     }
                 );
-                return Task.FromResult(System.Text.Encoding.UTF8.GetBytes(json));
+                return Task.FromResult(new Inspected(JsonElement.Parse(json), Type: null));
             });
         });
     }

@@ -41,3 +41,9 @@ internal sealed class Flag<T>(string name, char? shorthand, string type, string 
 
     protected override void Read(string text) => Value = read(Value, text);
 }
+
+/// <summary>Another name of a flag.</summary>
+internal sealed class FlagAlias(string name, Flag flag) : Flag(name, null, flag.Type, flag.Help)
+{
+    protected override void Read(string text) => flag.Set(text);
+}

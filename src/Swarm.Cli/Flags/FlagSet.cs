@@ -41,17 +41,27 @@ internal sealed class FlagSet
                 return [.. list, text];
             }));
 
+    /// <summary>A flag that may be given several times, each with several values that commas separate.</summary>
+    public Flag<IReadOnlyList<string>> Strings(string name, char? shorthand, string help) =>
+        Add(
+            new Flag<IReadOnlyList<string>>(name, shorthand, "strings", help, [], (list, text) =>
+                text.Length == 0 ? list : [.. list, .. Csv.Fields(text)]
+            )
+        );
+
+    /// <param name="type">Go's name of the range: int, uint, uint16 or uint32.</param>
     public Flag<long?> Number(string name, char? shorthand, string help, string type = "int", long? shownDefault = null) =>
         Add(
-            new Flag<long?>(name, shorthand, type, help, null, (_, text) => Values.Integer(text))
+            new Flag<long?>(name, shorthand, type, help, null, (_, text) => Values.Integer(text, type))
             {
                 Default = shownDefault?.ToString(CultureInfo.InvariantCulture),
             }
         );
 
     /// <summary>Bytes, as in 512m or 1.5g.</summary>
-    public Flag<long?> Size(string name, char? shorthand, string help) =>
-        Add(new Flag<long?>(name, shorthand, "bytes", help, null, (_, text) => Values.Size(text)));
+    /// <param name="mayBeUnlimited">Whether -1 is a value, too.</param>
+    public Flag<long?> Size(string name, char? shorthand, string help, bool mayBeUnlimited = false) =>
+        Add(new Flag<long?>(name, shorthand, "bytes", help, null, (_, text) => mayBeUnlimited && text == "-1" ? -1 : Values.Size(text)));
 
     /// <summary>A length of time such as 1m30s.</summary>
     public Flag<TimeSpan?> Duration(string name, char? shorthand, string help, string? shownDefault = null) =>
@@ -60,6 +70,24 @@ internal sealed class FlagSet
     /// <summary>Name=value conditions of a list.</summary>
     public Flag<IReadOnlyList<string>> Filter(char? shorthand = 'f', string help = "Filter the output by conditions") =>
         List("filter", shorthand, help, "filter", Values.CheckFilter);
+
+    /// <summary>Adds an earlier name of a flag, which the help does not list.</summary>
+    public void Alias(string name, Flag flag) => Add(new FlagAlias(name, flag) { IsHidden = true });
+
+    /// <summary>Adds a flag of docker's client whose work is not supported. Using it is an error, unless its value asks for nothing.</summary>
+    /// <param name="type">Empty for a switch.</param>
+    /// <param name="reason">A sentence that says what to do instead.</param>
+    public void Refuse(string name, string type, string reason, params string[] harmless) =>
+        Add(
+            new Flag<bool>(name, null, type, "", false, (_, text) =>
+            {
+                Checks.Require(type.Length == 0 ? !Values.Boolean(text) : harmless.Contains(text), reason);
+                return false;
+            })
+            {
+                IsHidden = true,
+            }
+        );
 
     public T Add<T>(T flag)
         where T : Flag

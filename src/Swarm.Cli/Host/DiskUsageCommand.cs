@@ -1,15 +1,15 @@
-using System.Text.Json;
-using Swarm.Cli.Images;
+using System.Text;
+using Swarm.Api.Daemon;
 using Swarm.Cli.Output;
 using Swarm.Cli.Volumes;
+using Swarm.Engine.Containers.Wire;
+using Swarm.Engine.Volumes;
 
 namespace Swarm.Cli.Host;
 
 /// <summary>`docker system df`.</summary>
 internal static class DiskUsageCommand
 {
-    private const int CommandWidth = 20;
-
     public static Command Create()
     {
         var flags = new FlagSet();
@@ -17,14 +17,14 @@ internal static class DiskUsageCommand
         var verbose = flags.Switch("verbose", 'v', "Show each image, container and volume");
         return new Command("", "Show the disk space that images, containers and volumes use", flags, ArgumentCount.None, async call =>
         {
-            var usage = await call.Session.GetAsync("/system/df", call.Cancellation);
+            var usage = await call.Session.Engine.DiskUsageAsync(call.Cancellation);
             if (verbose.Value)
             {
-                await WriteAllAsync(call.Session, usage);
+                await WriteAllAsync(call.Session, usage, format.Value);
                 return 0;
             }
 
-            Row[] rows = [Images(usage), Containers(usage), Volumes(usage), BuildCache(usage)];
+            Row[] rows = [Images(usage), Containers(usage.Containers ?? []), Volumes(usage.Volumes ?? []), BuildCache(usage.BuildCache ?? [])];
             var fields = new FieldList<Row>
             {
                 { "Type", "TYPE", row => row.Type },
@@ -47,94 +47,95 @@ internal static class DiskUsageCommand
         });
     }
 
-    private static Row Images(JsonElement usage)
+    private static Row Images(DiskUsage usage)
     {
-        var images = usage.Items("Images").ToList();
-        var used = images
-            .Where(image => image.Number("Containers") > 0)
-            .Sum(image => image.Number("Size") - Math.Max(image.Number("SharedSize"), 0));
-        var size = usage.Number("LayersSize");
-        return new Row("Images", images.Count, images.Count(image => image.Number("Containers") > 0), size, Math.Max(size - used, 0));
+        var used = (usage.Images ?? []).Where(image => image.Containers > 0).ToList();
+        var needed = used.Sum(image => image.Size - Math.Max(image.SharedSize, 0));
+        return new Row("Images", usage.Images?.Count ?? 0, used.Count, usage.LayersSize, Math.Max(usage.LayersSize - needed, 0));
     }
 
-    private static Row Containers(JsonElement usage)
+    private static Row Containers(IReadOnlyList<ContainerSummary> containers)
     {
-        var containers = usage.Items("Containers").ToList();
-        var active = containers.Where(container => container.Text("State") is "running" or "paused" or "restarting").ToList();
-        var size = containers.Sum(container => container.Number("SizeRw"));
-        return new Row("Containers", containers.Count, active.Count, size, size - active.Sum(container => container.Number("SizeRw")));
+        var idle = containers.Where(container => container.State is not ("running" or "paused" or "restarting")).ToList();
+        return new Row("Containers", containers.Count, containers.Count - idle.Count, SizeOf(containers), SizeOf(idle));
+
+        static long SizeOf(IEnumerable<ContainerSummary> some) => some.Sum(container => container.SizeRw ?? 0);
     }
 
-    private static Row Volumes(JsonElement usage)
+    private static Row Volumes(IReadOnlyList<VolumeView> volumes)
     {
-        var volumes = usage.Items("Volumes").Select(volume => volume.Member("UsageData")).ToList();
-        var unused = volumes.Where(volume => volume.Number("RefCount") == 0).ToList();
-        return new Row(
-            "Local Volumes",
-            volumes.Count,
-            volumes.Count - unused.Count,
-            volumes.Sum(volume => Math.Max(volume.Number("Size"), 0)),
-            unused.Sum(volume => Math.Max(volume.Number("Size"), 0))
-        );
+        var unused = volumes.Where(volume => volume.UsageData?.RefCount is null or 0).ToList();
+        return new Row("Local Volumes", volumes.Count, volumes.Count - unused.Count, SizeOf(volumes), SizeOf(unused));
+
+        static long SizeOf(IEnumerable<VolumeView> some) => some.Sum(volume => Math.Max(volume.UsageData?.Size ?? 0, 0));
     }
 
-    private static Row BuildCache(JsonElement usage)
-    {
-        var records = usage.Items("BuildCache").ToList();
-        return new Row(
+    private static Row BuildCache(IReadOnlyList<BuildCacheRecord> records) =>
+        new(
             "Build Cache",
             records.Count,
-            records.Count(record => record.Flag("InUse")),
-            records.Where(record => !record.Flag("Shared")).Sum(record => record.Number("Size")),
-            records.Where(record => !record.Flag("InUse") && !record.Flag("Shared")).Sum(record => record.Number("Size")),
+            records.Count(record => record.InUse),
+            records.Where(record => !record.Shared).Sum(record => record.Size),
+            records.Where(record => !record.InUse && !record.Shared).Sum(record => record.Size),
             HasShare: false
         );
-    }
 
-    private static async Task WriteAllAsync(Session session, JsonElement usage)
+    /// <param name="format">Empty for tables. Otherwise, it gets one object with the four lists.</param>
+    private static async Task WriteAllAsync(Session session, DiskUsage usage, string format)
     {
-        await session.Out.WriteLineAsync("Images space usage:\n");
-        var images = new FieldList<JsonElement>
-        {
-            { "Repository", "REPOSITORY", image => ImageName.Split(image.Texts("RepoTags").FirstOrDefault() ?? "<none>").Repository },
-            { "Tag", "TAG", image => ImageName.Split(image.Texts("RepoTags").FirstOrDefault() ?? "<none>:<none>").Tag },
-            { "ID", "IMAGE ID", image => Units.ShortId(image.Text("Id")) },
-            { "Created", "CREATED", image => Age(session, image) },
-            { "Size", "SIZE", image => Units.Size(image.Number("Size")) },
-            { "Shared", "SHARED SIZE", image => Units.PreciseSize(Math.Max(image.Number("SharedSize"), 0)) },
-            { "Unique", "UNIQUE SIZE", image => Units.PreciseSize(image.Number("Size") - Math.Max(image.Number("SharedSize"), 0)) },
-            { "Containers", "CONTAINERS", image => image.Number("Containers").ToString() },
-        };
-        const string imageTable = "{{.Repository}}\t{{.Tag}}\t{{.ID}}\t{{.Created}}\t{{.Size}}\t{{.Shared}}\t{{.Unique}}\t{{.Containers}}";
-        await new ListFormat<JsonElement>(images, imageTable).WriteAsync(session, "", usage.Items("Images"));
-        await session.Out.WriteLineAsync("\nContainers space usage:\n");
-        var containers = new FieldList<JsonElement>
-        {
-            { "ID", "CONTAINER ID", container => Units.ShortId(container.Text("Id")) },
-            { "Image", "IMAGE", container => container.Text("Image").Split('@')[0] },
-            { "Command", "COMMAND", container => $"\"{Units.Ellipsis(container.Text("Command"), CommandWidth)}\"" },
-            {
-                "Volumes",
-                "LOCAL VOLUMES",
-                container => container.Items("Mounts").Count(mount => mount.Text("Driver") == "local").ToString()
-            },
-            { "Size", "SIZE", container => Units.Size(container.Number("SizeRw")) },
-            { "Created", "CREATED", container => Age(session, container) },
-            { "Status", "STATUS", container => container.Text("Status") },
-            { "Names", "NAMES", container => string.Join(',', container.Texts("Names").Select(name => name.TrimStart('/'))) },
-        };
-        const string containerTable = "{{.ID}}\t{{.Image}}\t{{.Command}}\t{{.Volumes}}\t{{.Size}}\t{{.Created}}\t{{.Status}}\t{{.Names}}";
-        await new ListFormat<JsonElement>(containers, containerTable).WriteAsync(session, "", usage.Items("Containers"));
-        await session.Out.WriteLineAsync("\nLocal Volumes space usage:\n");
-        await new ListFormat<JsonElement>(VolumeCommands.Fields, "{{.Name}}\t{{.Links}}\t{{.Size}}").WriteAsync(
-            session,
-            "",
-            usage.Items("Volumes")
+        var isTable = format is "" or "table";
+        var lists = new Dictionary<string, object?>();
+        var text = new StringBuilder();
+        Add(
+            "Images",
+            "Images space usage:",
+            Cli.Images.ListCommand.Fields(session, !isTable),
+            "{{.Repository}}\t{{.Tag}}\t{{.ID}}\t{{.CreatedSince}}\t{{.Size}}\t{{.SharedSize}}\t{{.UniqueSize}}\t{{.Containers}}",
+            usage.Images?.Select(image => Cli.Images.ListCommand.Rows(image, showsDigests: false).First())
         );
+        Add(
+            "Containers",
+            "\nContainers space usage:",
+            Cli.Containers.ListCommand.Fields(session, !isTable),
+            "{{.ID}}\t{{.Image}}\t{{.Command}}\t{{.LocalVolumes}}\t{{.Size}}\t{{.RunningFor}}\t{{.Status}}\t{{.Names}}",
+            usage.Containers?.Select(container => container with { SizeRootFs = null })
+        );
+        Add("Volumes", "\nLocal Volumes space usage:", VolumeCommands.Fields, "{{.Name}}\t{{.Links}}\t{{.Size}}", usage.Volumes);
+        Add(
+            "BuildCache",
+            $"\nBuild cache usage: {Units.PreciseSize(BuildCache(usage.BuildCache ?? []).Size)}",
+            CacheFields(session.Time),
+            "{{.ID}}\t{{.CacheType}}\t{{.Size}}\t{{.CreatedSince}}\t{{.LastUsedSince}}\t{{.UsageCount}}\t{{.Shared}}",
+            usage.BuildCache
+        );
+        if (isTable)
+        {
+            await session.Out.WriteAsync(text.ToString());
+            return;
+        }
+
+        await session.Out.WriteLineAsync(Functions.Parse(format == "json" ? "{{json .}}" : format).Execute(lists, Functions.All));
+
+        void Add<T>(string name, string title, FieldList<T> fields, string table, IEnumerable<T>? items)
+        {
+            var byName = fields.ToDictionary(field => field.Name);
+            lists[name] = (items ?? []).Select(object? (item) => new ItemView<T>(item, byName)).ToList();
+            text.Append($"{title}\n\n{new ListFormat<T>(fields, table).Print("", items ?? [])}");
+        }
     }
 
-    private static string Age(Session session, JsonElement item) =>
-        Units.Duration(session.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeSeconds(item.Number("Created"))) + " ago";
+    private static FieldList<BuildCacheRecord> CacheFields(TimeProvider time) =>
+        new()
+        {
+            { "ID", "CACHE ID", record => Units.ShortId(record.ID ?? "") + (record.InUse ? "*" : "") },
+            { "CacheType", "CACHE TYPE", record => record.Type ?? "" },
+            { "Description", "DESCRIPTION", record => record.Description ?? "" },
+            { "Size", "SIZE", record => Units.Size(record.Size) },
+            { "CreatedSince", "CREATED", record => Units.Age(record.CreatedAt, time) },
+            { "LastUsedSince", "LAST USED", record => record.LastUsedAt is { } used ? Units.Age(used, time) : "" },
+            { "UsageCount", "USAGE", record => record.UsageCount.ToString() },
+            { "Shared", "SHARED", record => record.Shared ? "true" : "false" },
+        };
 
     private sealed record Row(string Type, long Total, long Active, long Size, long Reclaimable, bool HasShare = true);
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Engine.Events;
 
 namespace Swarm.Cli.Host;
 
@@ -24,10 +24,14 @@ internal static class EventsCommand
                 .Filters(Values.Filters(filter.Value));
             await foreach (var message in session.Engine.JsonLinesAsync(HttpMethod.Get, "/events" + query, call.Cancellation))
             {
+                var (inspected, zone) = (new Inspected(message, typeof(EngineEvent)), session.Time.LocalTimeZone);
                 await session.Out.WriteLineAsync(
-                    template is not null ? template.Execute(message, Functions.All)
-                    : format.Value == "json" ? message.GetRawText()
-                    : Describe(message, session.Time.LocalTimeZone)
+                    format.Value switch
+                    {
+                        "" => Describe(inspected.Read<EngineEvent>(), zone),
+                        "json" => message.GetRawText(),
+                        _ => inspected.Print(template!, zone),
+                    }
                 );
                 await session.FlushAsync();
             }
@@ -36,18 +40,14 @@ internal static class EventsCommand
         });
     }
 
-    private static string Describe(JsonElement message, TimeZoneInfo zone)
+    private static string Describe(EngineEvent message, TimeZoneInfo zone)
     {
-        var nanoseconds = message.Number("timeNano");
+        var nanoseconds = message.TimeNano;
         var time = TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(nanoseconds / 1_000_000_000), zone);
         var stamp = time.ToString("yyyy-MM-ddTHH:mm:ss", CultureInfo.InvariantCulture);
-        var actor = message.Member("Actor");
-        var attributes = string.Join(
-            ", ",
-            actor.Members("Attributes").Select(attribute => $"{attribute.Name}={attribute.Value.GetString()}")
-        );
-        return $"{stamp}.{nanoseconds % 1_000_000_000:000000000}{time:zzz} {message.Text("Type")} {message.Text("Action")} "
-            + $"{actor.Text("ID")}"
+        var pairs = message.Actor.Attributes?.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}");
+        var attributes = string.Join(", ", pairs ?? []);
+        return $"{stamp}.{nanoseconds % 1_000_000_000:000000000}{time:zzz} {message.Type} {message.Action} {message.Actor.ID}"
             + (attributes.Length > 0 ? $" ({attributes})" : "");
     }
 }

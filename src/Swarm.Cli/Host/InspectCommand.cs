@@ -1,6 +1,10 @@
 using System.Net;
 using Swarm.Api.Client;
+using Swarm.Api.Images;
+using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Engine.Containers.Wire;
+using Swarm.Engine.Volumes;
 
 namespace Swarm.Cli.Host;
 
@@ -8,17 +12,17 @@ namespace Swarm.Cli.Host;
 internal static class InspectCommand
 {
     /// <summary>Kinds of objects, in lookup order.</summary>
-    private static readonly (string Type, Func<string, bool, string> Path)[] Kinds =
+    private static readonly Kind[] Kinds =
     [
-        ("container", (name, size) => $"/containers/{Requests.Segment(name)}/json{new QueryString().Add("size", size)}"),
-        ("image", (name, _) => $"/images/{Requests.Segment(name)}/json"),
-        ("network", (name, _) => $"/networks/{Requests.Segment(name)}"),
-        ("volume", (name, _) => $"/volumes/{Requests.Segment(name)}"),
-        ("service", (name, _) => $"/services/{Requests.Segment(name)}"),
-        ("task", (name, _) => $"/tasks/{Requests.Segment(name)}"),
-        ("node", (name, _) => $"/nodes/{Requests.Segment(name)}"),
-        ("config", (name, _) => $"/configs/{Requests.Segment(name)}"),
-        ("secret", (name, _) => $"/secrets/{Requests.Segment(name)}"),
+        new("container", typeof(ContainerInspect), "/json"),
+        new("image", typeof(ImageInspect), "/json"),
+        new("network", typeof(NetworkResource)),
+        new("volume", typeof(VolumeView)),
+        new("service", typeof(Service), "?insertDefaults=true"),
+        new("task", typeof(TaskInspect)),
+        new("node", typeof(Node)),
+        new("config", typeof(ConfigInspect)),
+        new("secret", typeof(SecretInspect)),
     ];
 
     public static Command Create()
@@ -29,33 +33,39 @@ internal static class InspectCommand
         var type = flags.Text("type", null, "Kind of the objects, such as container or network");
         return new Command("NAME|ID [NAME|ID...]", "Show everything about objects of any kind", flags, ArgumentCount.AtLeast(1), call =>
         {
-            var kinds = Kinds.Where(kind => type.Value.Length == 0 || kind.Type == type.Value).ToList();
-            return kinds.Count > 0
-                ? InspectFormat.RunAsync(call, format.Value, name =>
-                    FindAsync(call, name, kinds.ConvertAll(kind => kind.Path(name, size.Value)), type.Value)
-                )
-                : throw new CommandException($"\"{type.Value}\" is not a valid value for --type");
+            var kinds = Kinds.Where(kind => type.Value.Length == 0 || kind.Name == type.Value).ToList();
+            if (kinds.Count == 0)
+            {
+                throw new CommandException($"\"{type.Value}\" is not a valid value for --type");
+            }
+
+            return InspectFormat.RunAsync(call, format.Value, name => FindAsync(call, name, kinds, size.Value));
         });
     }
 
-    private static async Task<byte[]> FindAsync(Invocation call, string name, IReadOnlyList<string> paths, string type)
+    private static async Task<Inspected> FindAsync(Invocation call, string name, List<Kind> kinds, bool withSize)
     {
-        foreach (var path in paths)
+        foreach (var kind in kinds)
         {
+            var query = new QueryString().Add("size", withSize && kind.Name == "container");
+            var path = $"/{kind.Name}s/{ApiPath.Segments(name)}{kind.Suffix}{query}";
             try
             {
-                return await call.Session.Engine.BytesAsync(HttpMethod.Get, path, call.Cancellation);
+                return new Inspected(await call.Session.Engine.JsonAsync(HttpMethod.Get, path, call.Cancellation), kind.Type);
             }
-            catch (EngineClientException e) when (paths.Count > 1 && IsElsewhere(e.Status))
+            catch (EngineClientException e) when (kinds.Count > 1 && IsElsewhere(e.Status))
             {
                 // Not an object of this kind.
             }
         }
 
-        throw new CommandException($"Error: No such {(type.Length > 0 ? type : "object")}: {name}");
+        throw new CommandException($"Error: No such object: {name}");
     }
 
     /// <summary>Workers return 503 for objects of the cluster, and some names are invalid for other kinds.</summary>
     private static bool IsElsewhere(HttpStatusCode status) =>
         status is HttpStatusCode.NotFound or HttpStatusCode.ServiceUnavailable or HttpStatusCode.NotAcceptable or HttpStatusCode.BadRequest;
+
+    /// <param name="Suffix">What follows the object's name in the request.</param>
+    private sealed record Kind(string Name, Type Type, string Suffix = "");
 }

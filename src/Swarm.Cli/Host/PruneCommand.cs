@@ -1,4 +1,3 @@
-using Swarm.Api.Client;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Host;
@@ -40,43 +39,28 @@ internal static class PruneCommand
                 return await PruneClusterAsync(session, all.Value, volumes.Value, call.Cancellation);
             }
 
-            var space = 0L;
-            var dangling = $"dangling={(all.Value ? "false" : "true")}";
-            await PruneAsync("/containers/prune", filter.Value, "Deleted Containers", "ContainersDeleted");
-            await PruneAsync("/networks/prune", filter.Value, "Deleted Networks", "NetworksDeleted");
+            var space = await Prune.ContainersAsync(call, filter.Value) + await Prune.NetworksAsync(call, filter.Value);
             if (volumes.Value)
             {
-                await PruneAsync("/volumes/prune", filter.Value, "Deleted Volumes", "VolumesDeleted");
+                space += await Prune.VolumesAsync(call, filter.Value);
             }
 
-            await PruneAsync("/images/prune", filter.Value.Append(dangling), "Deleted Images", "ImagesDeleted");
-            await PruneAsync("/build/prune", filter.Value, "Deleted build cache objects", "CachesDeleted", all.Value);
+            space += await Prune.ImagesAsync(call, filter.Value, all.Value) + await Prune.BuildCacheAsync(call, filter.Value, all.Value);
             await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(space)}");
             return 0;
-
-            async Task PruneAsync(string path, IEnumerable<string> filters, string title, string list, bool wantsAll = false)
-            {
-                var query = new QueryString().Add("all", wantsAll).Filters(Values.Filters(filters));
-                var answer = await session.Engine.JsonAsync(HttpMethod.Post, path + query, call.Cancellation);
-                await Prune.PrintAsync(session, answer, title, list);
-                space += answer.Number("SpaceReclaimed");
-            }
         });
     }
 
     private static async Task<int> PruneClusterAsync(Session session, bool all, bool volumes, CancellationToken cancellation)
     {
-        var query = new QueryString().Add("all", all).Add("volumes", volumes);
-        var nodes = (await session.Engine.JsonAsync(HttpMethod.Post, "/nodes/prune" + query, cancellation)).EnumerateArray().ToList();
+        var nodes = await session.Engine.PruneNodesAsync(all, volumes, cancellation);
         foreach (var node in nodes)
         {
-            var error = node.Text("Error");
-            var result = error.Length > 0 ? error : Units.Size(node.Number("SpaceReclaimed"));
-            await session.Out.WriteLineAsync($"{node.Text("Hostname")}: {result}");
+            await session.Out.WriteLineAsync($"{node.Hostname}: {(node.Error.Length > 0 ? node.Error : Units.Size(node.SpaceReclaimed))}");
         }
 
-        await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(nodes.Sum(node => node.Number("SpaceReclaimed")))}");
-        return nodes.TrueForAll(node => node.Text("Error").Length == 0) ? 0 : 1;
+        await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(nodes.Sum(node => node.SpaceReclaimed))}");
+        return nodes.All(node => node.Error.Length == 0) ? 0 : 1;
     }
 
     private static string Warning(bool all, bool volumes, IReadOnlyList<string> filters, bool cluster)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Host;
@@ -15,10 +16,10 @@ internal static class VersionCommand
             var session = call.Session;
             var template = format.Value is "" or "json" ? null : Functions.Parse(format.Value, "version");
             EngineUnreachableException? unreachable = null;
-            JsonElement? server = null;
+            Inspected? server = null;
             try
             {
-                server = await session.GetAsync("/version", call.Cancellation);
+                server = await Inspected.GetAsync<SystemVersion>(call, "/version");
             }
             catch (EngineUnreachableException e)
             {
@@ -26,17 +27,21 @@ internal static class VersionCommand
                 unreachable = e;
             }
 
-            var versions = new Dictionary<string, object?> { ["Client"] = Client(session), ["Server"] = server };
-            var json = JsonText.Of(versions);
+            var typed = server is null ? null : new GoValues(session.Time.LocalTimeZone).Of(server.Json, typeof(SystemVersion));
+            var client = JsonElement.Parse(JsonText.Of(Client(session)));
+            var versions = new Dictionary<string, object?> { ["Client"] = client, ["Server"] = typed };
             if (unreachable is not null && template is not null && format.Value.Contains(".Server", StringComparison.Ordinal))
             {
                 throw unreachable;
             }
 
             await session.Out.WriteLineAsync(
-                template is not null ? template.Execute(JsonElement.Parse(json), Functions.All)
-                : format.Value == "json" ? json
-                : Describe(session, server)
+                format.Value switch
+                {
+                    "" => Describe(session, server?.Read<SystemVersion>()),
+                    "json" => JsonText.Of(versions),
+                    _ => template!.Execute(versions, Functions.All),
+                }
             );
             return unreachable is null ? 0 : throw unreachable;
         });
@@ -57,7 +62,7 @@ internal static class VersionCommand
             ["Context"] = EngineConnection.CurrentContext(session),
         };
 
-    private static string Describe(Session session, JsonElement? server)
+    private static string Describe(Session session, SystemVersion? server)
     {
         var api = session.Engine.ApiVersion;
         var client = $"""
@@ -73,21 +78,18 @@ internal static class VersionCommand
             return client;
         }
 
-        var components = engine
-            .Items("Components")
-            .Select(component => $" {component.Text("Name")}:\n  Version:          {component.Text("Version")}\n{Details(component)}");
-        return $"{client}\n\nServer: {engine.Member("Platform").Text("Name")}\n{string.Concat(components)}".TrimEnd('\n');
+        var components = engine.Components?.Select(part => $" {part.Name}:\n  Version:          {part.Version}\n{Details(part.Details)}");
+        return $"{client}\n\nServer: {engine.Platform?.Name}\n{string.Concat(components ?? [])}".TrimEnd('\n');
     }
 
-    private static string Details(JsonElement component)
+    private static string Details(IReadOnlyDictionary<string, string>? details)
     {
-        var details = component.Member("Details");
-        var api = details.Text("ApiVersion") is { Length: > 0 } version
-            ? $"  API version:      {version} (minimum version {details.Text("MinAPIVersion")})\n"
-            : "";
-        var system = details.Text("Os") is { Length: > 0 } os ? $"  OS/Arch:          {os}/{details.Text("Arch")}\n" : "";
-        var commit = details.Text("GitCommit") is { Length: > 0 } hash ? $"  Git commit:       {hash}\n" : "";
-        var experimental = details.Text("Experimental") is { Length: > 0 } value ? $"  Experimental:     {value}\n" : "";
+        var api = Detail("ApiVersion") is { } version ? $"  API version:      {version} (minimum version {Detail("MinAPIVersion")})\n" : "";
+        var system = Detail("Os") is { } os ? $"  OS/Arch:          {os}/{Detail("Arch")}\n" : "";
+        var commit = Detail("GitCommit") is { } hash ? $"  Git commit:       {hash}\n" : "";
+        var experimental = Detail("Experimental") is { } value ? $"  Experimental:     {value}\n" : "";
         return api + commit + system + experimental;
+
+        string? Detail(string name) => details?.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
     }
 }

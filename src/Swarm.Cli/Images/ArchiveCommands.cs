@@ -14,13 +14,8 @@ internal static class ArchiveCommands
         var platform = flags.Text("platform", null, "Save only one platform, such as linux/arm64");
         return new Command("IMAGE [IMAGE...]", "Save one or more images to a tar archive", flags, ArgumentCount.AtLeast(1), call =>
         {
-            var query = new QueryString();
-            foreach (var image in call.Arguments)
-            {
-                query.Add("names", image);
-            }
-
-            return DownloadAsync(call, "/images/get" + query.Add("platform", platform.IsSet ? platform.Value : null), output.Value);
+            var query = new QueryString().AddEach("names", call.Arguments).Add("platform", PlatformFlag.Parse(platform.Value));
+            return DownloadAsync(call, "/images/get" + query, output.Value);
         });
     }
 
@@ -29,7 +24,7 @@ internal static class ArchiveCommands
         var flags = new FlagSet();
         var output = flags.Text("output", 'o', "Write to a file instead of the standard output");
         return new Command("CONTAINER", "Export a container's file system as a tar archive", flags, ArgumentCount.Exactly(1), call =>
-            DownloadAsync(call, $"/containers/{Requests.Segment(call.Arguments[0])}/export", output.Value)
+            DownloadAsync(call, $"/containers/{ApiPath.Segments(call.Arguments[0])}/export", output.Value)
         );
     }
 
@@ -42,15 +37,15 @@ internal static class ArchiveCommands
         return new Command("", "Load images from a tar archive", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
-            if (!input.IsSet && session.Streams.InputTerminal is not null)
+            if (input.Value.Length == 0 && session.Streams.InputTerminal is not null)
             {
                 throw new CommandException("requested load from stdin, but stdin is empty");
             }
 
-            await using var archive = input.IsSet ? File.OpenRead(input.Value) : session.Streams.Input;
+            await using var archive = input.Value.Length > 0 ? File.OpenRead(input.Value) : session.Streams.Input;
             var isQuiet = quiet.Value || !session.Streams.IsTerminal;
-            var query = new QueryString().Add("quiet", isQuiet ? "1" : "0").Add("platform", platform.IsSet ? platform.Value : null);
-            var messages = session.Engine.JsonLinesAsync(HttpMethod.Post, "/images/load" + query, call.Cancellation, Tar(archive));
+            var query = new QueryString().Add("quiet", isQuiet ? "1" : "0").Add("platform", PlatformFlag.Parse(platform.Value));
+            var messages = session.Engine.FollowProgressAsync("/images/load" + query, call.Cancellation, Tar(archive));
             await new ProgressDisplay(session.Out, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
             return 0;
         });
@@ -61,7 +56,7 @@ internal static class ArchiveCommands
         var flags = new FlagSet();
         var change = flags.List("change", 'c', "Apply a Dockerfile instruction to the image");
         var message = flags.Text("message", 'm', "Commit message of the image");
-        var platform = flags.Text("platform", null, "Platform of the image, such as linux/arm64");
+        var platform = PlatformFlag.WithDefault(flags);
         return new Command(
             "file|URL|- [REPOSITORY[:TAG]]",
             "Create an image from a tar archive of a file system",
@@ -78,18 +73,13 @@ internal static class ArchiveCommands
                     .Add("message", message.IsSet ? message.Value : null)
                     .Add("repo", repository)
                     .Add("tag", tag)
-                    .Add("platform", platform.IsSet ? platform.Value : null);
-                foreach (var instruction in change.Value)
-                {
-                    query.Add("changes", instruction);
-                }
-
+                    .Add("platform", platform.Value.Length > 0 ? platform.Value : null)
+                    .AddEach("changes", change.Value);
                 await using var archive =
                     isRemote ? null
                     : source == "-" ? session.Streams.Input
                     : File.OpenRead(source);
-                var messages = session.Engine.JsonLinesAsync(
-                    HttpMethod.Post,
+                var messages = session.Engine.FollowProgressAsync(
                     "/images/create" + query,
                     call.Cancellation,
                     archive is null ? null : Tar(archive)
@@ -133,7 +123,14 @@ internal static class ArchiveCommands
         var temporary = $"{file}.{Environment.ProcessId}.tmp";
         try
         {
-            await using (var output = File.Create(temporary))
+            // Images and file systems may contain secrets.
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            };
+            await using (var output = new FileStream(temporary, options))
             {
                 await archive.CopyToAsync(output, call.Cancellation);
             }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Swarm.Api.Images;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Images;
@@ -13,37 +13,34 @@ internal static class HistoryCommand
         var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
         var human = flags.Switch("human", 'H', "Print sizes and dates for people", initial: true);
         var noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
+        var platform = flags.Text("platform", null, "Show the steps of one platform, such as linux/arm64");
         var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
         return new Command("IMAGE", "Show the steps that made an image", flags, ArgumentCount.Exactly(1), async call =>
         {
             var session = call.Session;
-            var steps = await session.GetAsync($"/images/{Requests.Segment(call.Arguments[0])}/history", call.Cancellation);
-            var fields = new FieldList<JsonElement>
+            var steps = await session.Engine.ImageHistoryAsync(call.Arguments[0], PlatformFlag.Parse(platform.Value), call.Cancellation);
+            var fields = new FieldList<HistoryItem>
             {
-                { "ID", "IMAGE", step => noTruncate.Value ? step.Text("Id") : Units.ShortId(step.Text("Id")) },
-                { "CreatedAt", "CREATED AT", step => Created(step).ToString("yyyy-MM-ddTHH:mm:ssK") },
-                {
-                    "CreatedSince",
-                    "CREATED",
-                    step =>
-                        step.Number("Created") == 0 ? "N/A"
-                        : human.Value ? Units.Duration(session.Time.GetUtcNow() - Created(step)) + " ago"
-                        : Created(step).ToString("yyyy-MM-ddTHH:mm:ssK")
-                },
-                { "CreatedBy", "CREATED BY", step => Shorten(step.Text("CreatedBy").Replace('\t', ' ')) },
-                { "Size", "SIZE", step => human.Value ? Units.Size(step.Number("Size")) : step.Number("Size").ToString() },
-                { "Comment", "COMMENT", step => step.Text("Comment") },
+                { "ID", "IMAGE", step => noTruncate.Value ? step.Id : Units.ShortId(step.Id) },
+                { "CreatedAt", "CREATED AT", Date },
+                { "CreatedSince", "CREATED", step => human.Value ? Age(step) : Date(step) },
+                { "CreatedBy", "CREATED BY", step => Shorten(step.CreatedBy.Replace('\t', ' ')) },
+                { "Size", "SIZE", step => human.Value ? Units.Size(step.Size) : step.Size.ToString() },
+                { "Comment", "COMMENT", step => step.Comment },
             };
-            var template = quiet.Value && !format.IsSet ? "{{.ID}}" : format.Value;
-            await new ListFormat<JsonElement>(fields, "{{.ID}}\t{{.CreatedSince}}\t{{.CreatedBy}}\t{{.Size}}\t{{.Comment}}").WriteAsync(
-                session,
-                template,
-                steps.Items()
-            );
+            var template = quiet.Value && format.Value is "" or "table" ? "{{.ID}}" : format.Value;
+            const string table = "{{.ID}}\t{{.CreatedSince}}\t{{.CreatedBy}}\t{{.Size}}\t{{.Comment}}";
+            await new ListFormat<HistoryItem>(fields, table).WriteAsync(session, template, steps);
             return 0;
 
-            DateTimeOffset Created(JsonElement step) =>
-                TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(step.Number("Created")), session.Time.LocalTimeZone);
+            string Age(HistoryItem step) =>
+                step.Created == 0 ? "N/A" : Units.Age(DateTimeOffset.FromUnixTimeSeconds(step.Created), session.Time);
+
+            string Date(HistoryItem step) =>
+                TimeZoneInfo
+                    .ConvertTime(DateTimeOffset.FromUnixTimeSeconds(step.Created), session.Time.LocalTimeZone)
+                    .ToString("yyyy-MM-ddTHH:mm:ssK")
+                    .Replace("+00:00", "Z", StringComparison.Ordinal);
 
             string Shorten(string text) => noTruncate.Value ? text : Units.Ellipsis(text, StepWidth);
         });

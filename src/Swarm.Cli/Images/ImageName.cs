@@ -10,6 +10,16 @@ internal static class ImageName
         return colon > name.LastIndexOf('/') ? (name[..colon], name[(colon + 1)..]) : (name, "");
     }
 
+    /// <summary>Returns the short form of a name, with its tag: docker.io/library/nginx becomes nginx:latest.</summary>
+    public static string Familiar(string name)
+    {
+        const string hub = "docker.io/",
+            library = "library/";
+        var path = name.StartsWith(hub, StringComparison.Ordinal) ? name[hub.Length..] : name;
+        var isOfficial = path.StartsWith(library, StringComparison.Ordinal) && path.Count(letter => letter == '/') == 1;
+        return Engine.Images.ImageReference.TryParse(name, out _) is null ? name : WithTag(isOfficial ? path[library.Length..] : path);
+    }
+
     /// <summary>Adds ":latest" to a name without tag or digest.</summary>
     public static string WithTag(string name) =>
         name.Contains('@', StringComparison.Ordinal) || Split(name).Tag.Length > 0 ? name : name + ":latest";

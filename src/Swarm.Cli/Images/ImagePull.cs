@@ -16,7 +16,7 @@ internal static class ImagePull
     )
     {
         var digest = image.IndexOf('@', StringComparison.Ordinal);
-        var (repository, tag) = digest < 0 ? ImageName.Split(image) : (image[..digest], image[(digest + 1)..]);
+        var (repository, tag) = digest < 0 ? ImageName.Split(image) : (ImageName.Split(image[..digest]).Repository, image[(digest + 1)..]);
         var query = new QueryString()
             .Add("fromImage", repository)
             .Add(
@@ -26,8 +26,7 @@ internal static class ImagePull
                     : "latest"
             )
             .Add("platform", platform.Length > 0 ? platform : null);
-        var messages = session.Engine.JsonLinesAsync(
-            HttpMethod.Post,
+        var messages = session.Engine.FollowProgressAsync(
             "/images/create" + query,
             cancellation,
             registryAuth: session.Configuration.Credentials.For(image)

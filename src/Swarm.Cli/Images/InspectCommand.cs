@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Api.Images;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Images;
@@ -12,10 +13,9 @@ internal static class InspectCommand
         var platform = flags.Text("platform", null, "Platform of the image, such as linux/arm64");
         return new Command("IMAGE [IMAGE...]", "Show everything about one or more images", flags, ArgumentCount.AtLeast(1), call =>
             InspectFormat.RunAsync(call, format.Value, image =>
-                call.Session.Engine.BytesAsync(
-                    HttpMethod.Get,
-                    $"/images/{Requests.Segment(image)}/json{new QueryString().Add("platform", platform.IsSet ? platform.Value : null)}",
-                    call.Cancellation
+                Inspected.GetAsync<ImageInspect>(
+                    call,
+                    $"/images/{ApiPath.Segments(image)}/json{new QueryString().Add("platform", PlatformFlag.Parse(platform.Value))}"
                 )
             )
         );

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Swarm.Api.Client;
+using Swarm.Api.Images;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Images;
@@ -14,67 +13,55 @@ internal static class ListCommand
         var flags = new FlagSet();
         var all = flags.Switch("all", 'a', "Show all images, also those of intermediate steps");
         var digests = flags.Switch("digests", null, "Show digests");
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
         var noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
-        var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
+        var list = new ListFlags(flags, "imagesFormat");
+        flags.Refuse("tree", "", "it is not supported: 'image inspect --platform' shows a platform of an image");
         return new Command("[REPOSITORY[:TAG]]", "List images", flags, ArgumentCount.Between(0, 1), async call =>
         {
             var session = call.Session;
-            var filters = Values.Filters(filter.Value).ToList();
-            if (call.Arguments.Count > 0)
+            var references = call.Arguments.Where(name => name.Length > 0).Select(name => KeyValuePair.Create("reference", name));
+            var images = await session.Engine.ImagesAsync(all.Value, call.Cancellation, [.. list.Filters, .. references]);
+            var format = list.Format(session);
+            var showsDigests = digests.Value || format.Contains(".Digest", StringComparison.Ordinal);
+            var table = "{{.Repository}}\t{{.Tag}}" + (digests.Value ? "\t{{.Digest}}" : "") + "\t{{.ID}}\t{{.CreatedSince}}\t{{.Size}}";
+            var raw =
+                "repository: {{.Repository}}\ntag: {{.Tag}}\n"
+                + (digests.Value ? "digest: {{.Digest}}\n" : "")
+                + "image_id: {{.ID}}\ncreated_at: {{.CreatedAt}}\nvirtual_size: {{.Size}}\n";
+            await new ListFormat<Row>(Fields(session, noTruncate.Value), table)
             {
-                filters.Add(KeyValuePair.Create("reference", call.Arguments[0]));
-            }
-
-            var images = await session.GetAsync(
-                "/images/json" + new QueryString().Add("all", all.Value).Filters(filters),
-                call.Cancellation
-            );
-            var template =
-                quiet.Value && !format.IsSet ? "{{.ID}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text("imagesFormat") ?? "";
-            var showsDigests = digests.Value || template.Contains(".Digest", StringComparison.Ordinal);
-            var rows = images.Items().SelectMany(image => Names(image, showsDigests)).ToList();
-            var defaultTable =
-                "{{.Repository}}\t{{.Tag}}" + (digests.Value ? "\t{{.Digest}}" : "") + "\t{{.ID}}\t{{.CreatedSince}}\t{{.Size}}";
-            await new ListFormat<Row>(Fields(session, noTruncate.Value), defaultTable).WriteAsync(session, template, rows);
+                Raw = list.IsQuiet ? "image_id: {{.ID}}" : raw,
+            }.WriteAsync(session, format, images.SelectMany(image => Rows(image, showsDigests)));
             return 0;
         });
     }
 
-    private static FieldList<Row> Fields(Session session, bool isUntruncated) =>
+    public static FieldList<Row> Fields(Session session, bool isUntruncated) =>
         new()
         {
-            { "ID", "IMAGE ID", row => isUntruncated ? row.Image.Text("Id") : Units.ShortId(row.Image.Text("Id")) },
+            { "ID", "IMAGE ID", row => isUntruncated ? row.Image.Id : Units.ShortId(row.Image.Id) },
             { "Repository", "REPOSITORY", row => row.Repository },
             { "Tag", "TAG", row => row.Tag },
             { "Digest", "DIGEST", row => row.Digest },
-            { "CreatedSince", "CREATED", row => Units.Duration(session.Time.GetUtcNow() - row.Created) + " ago" },
+            { "CreatedSince", "CREATED", row => Units.Age(row.Created, session.Time) },
             { "CreatedAt", "CREATED AT", row => Units.Time(row.Created, session.Time.LocalTimeZone) },
-            { "Size", "SIZE", row => Units.Size(row.Image.Number("Size")) },
-            { "VirtualSize", "SIZE", row => Units.PreciseSize(row.Image.Number("Size")) },
-            { "SharedSize", "SHARED SIZE", row => SizeOrUnknown(row.Image.Number("SharedSize")) },
-            {
-                "UniqueSize",
-                "UNIQUE SIZE",
-                row => row.Image.Number("SharedSize") < 0 ? "N/A" : Units.Size(row.Image.Number("Size") - row.Image.Number("SharedSize"))
-            },
-            { "Containers", "CONTAINERS", row => row.Image.Number("Containers") is >= 0 and var count ? count.ToString() : "N/A" },
+            { "Size", "SIZE", row => Units.Size(row.Image.Size) },
+            { "VirtualSize", "SIZE", row => Units.PreciseSize(row.Image.Size) },
+            { "SharedSize", "SHARED SIZE", row => SizeOrUnknown(row.Image.SharedSize) },
+            { "UniqueSize", "UNIQUE SIZE", row => SizeOrUnknown(row.Image.SharedSize < 0 ? -1 : row.Image.Size - row.Image.SharedSize) },
+            { "Containers", "CONTAINERS", row => row.Image.Containers >= 0 ? row.Image.Containers.ToString() : "N/A" },
         };
 
-    private static string SizeOrUnknown(long size) => size < 0 ? "N/A" : Units.Size(size);
+    private static string SizeOrUnknown(long size) => size < 0 ? "N/A" : Units.PreciseSize(size);
 
     /// <summary>Returns one row per tag, and one per digest without a tag.</summary>
-    private static IEnumerable<Row> Names(JsonElement image, bool showsDigests)
+    public static IEnumerable<Row> Rows(ImageSummary image, bool showsDigests)
     {
-        var digests = image
-            .Texts("RepoDigests")
+        var digests = (image.RepoDigests ?? [])
             .Select(name => name.Split('@', 2))
             .Where(pair => pair.Length == 2 && pair[0] != None)
             .ToList();
-        var tags = image.Texts("RepoTags").Where(name => name != "<none>:<none>").Select(ImageName.Split).ToList();
+        var tags = (image.RepoTags ?? []).Where(name => name != "<none>:<none>").Select(ImageName.Split).ToList();
         var rows = new List<Row>();
         foreach (var (repository, tag) in tags)
         {
@@ -91,8 +78,8 @@ internal static class ListCommand
         return rows.Count > 0 ? rows : [new Row(image, None, None, None)];
     }
 
-    private sealed record Row(JsonElement Image, string Repository, string Tag, string Digest)
+    public sealed record Row(ImageSummary Image, string Repository, string Tag, string Digest)
     {
-        public DateTimeOffset Created => DateTimeOffset.FromUnixTimeSeconds(Image.Number("Created"));
+        public DateTimeOffset Created => DateTimeOffset.FromUnixTimeSeconds(Image.Created);
     }
 }

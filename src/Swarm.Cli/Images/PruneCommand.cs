@@ -17,10 +17,7 @@ internal static class PruneCommand
                 all.Value
                     ? "This will remove all images without at least one container associated to them."
                     : "This will remove all dangling images.",
-                "/images/prune",
-                filter.Value.Append($"dangling={(all.Value ? "false" : "true")}"),
-                "Deleted Images",
-                "ImagesDeleted"
+                () => Prune.ImagesAsync(call, filter.Value, all.Value)
             )
         );
     }

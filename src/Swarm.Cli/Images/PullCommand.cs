@@ -8,11 +8,13 @@ internal static class PullCommand
     {
         var flags = new FlagSet();
         var allTags = flags.Switch("all-tags", 'a', "Pull all tags of the repository");
-        var platform = flags.Text("platform", null, "Platform of the image, such as linux/arm64");
+        var platform = PlatformFlag.WithDefault(flags);
+        var trust = new ContentTrust(flags);
         var quiet = flags.Switch("quiet", 'q', "Show only the name of the image");
         return new Command("NAME[:TAG|@DIGEST]", "Pull an image from a registry", flags, ArgumentCount.Exactly(1), async call =>
         {
             var (session, image) = (call.Session, call.Arguments[0]);
+            trust.Check(image);
             var hasTag = ImageName.Split(image).Tag.Length > 0 || image.Contains('@', StringComparison.Ordinal);
             if (allTags.Value && hasTag)
             {
@@ -32,7 +34,7 @@ internal static class PullCommand
                 call.Cancellation,
                 allTags.Value
             );
-            await session.Out.WriteLineAsync(ImageReference.Parse(image).ToString());
+            await session.Out.WriteLineAsync(ImageReference.Parse(allTags.Value ? image : ImageName.WithTag(image)).ToString());
             return 0;
         });
     }

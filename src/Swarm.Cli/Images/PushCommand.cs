@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Api.Images;
 using Swarm.Cli.Output;
 using Swarm.Engine.Images;
 
@@ -14,10 +15,12 @@ internal static class PushCommand
         var flags = new FlagSet();
         var allTags = flags.Switch("all-tags", 'a', "Push all tags of the repository");
         var platform = flags.Text("platform", null, "Push the image of one platform only, such as linux/arm64");
+        var trust = new ContentTrust(flags);
         var quiet = flags.Switch("quiet", 'q', "Show only the name of the image");
         return new Command("NAME[:TAG]", "Push an image to a registry", flags, ArgumentCount.Exactly(1), async call =>
         {
             var (session, image) = (call.Session, call.Arguments[0]);
+            trust.Check();
             var (repository, tag) = ImageName.Split(image);
             if (allTags.Value && tag.Length > 0)
             {
@@ -30,34 +33,29 @@ internal static class PushCommand
                 await session.Out.WriteAsync(quiet.Value ? "" : "Using default tag: latest\n");
             }
 
-            var query = new QueryString().Add("tag", tag.Length > 0 ? tag : null).Add("platform", PlatformOf(platform.Value));
-            var messages = session.Engine.JsonLinesAsync(
-                HttpMethod.Post,
-                $"/images/{Requests.Segment(repository)}/push{query}",
-                call.Cancellation,
-                registryAuth: session.Configuration.Credentials.For(image) ?? NoCredentials
-            );
+            var messages = Start(session, repository, tag, PlatformFlag.Parse(platform.Value), call.Cancellation);
             var progress = quiet.Value ? TextWriter.Null : session.Out;
             await new ProgressDisplay(progress, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
             if (quiet.Value)
             {
-                await session.Out.WriteLineAsync(ImageReference.Parse(image).ToString());
+                await session.Out.WriteLineAsync(ImageReference.Parse(allTags.Value ? image : ImageName.WithTag(image)).ToString());
             }
 
             return 0;
         });
     }
 
-    /// <summary>Turns linux/arm64/v8 into the JSON that the API takes.</summary>
-    private static string? PlatformOf(string text)
+    /// <param name="tag">Empty for all tags of the repository.</param>
+    public static IAsyncEnumerable<ProgressLine> Start(
+        Session session,
+        string repository,
+        string tag,
+        DistributionPlatform? platform,
+        CancellationToken cancellation
+    )
     {
-        if (text.Length == 0)
-        {
-            return null;
-        }
-
-        var parts = text.Split('/');
-        var names = new[] { "os", "architecture", "variant" };
-        return JsonText.Of(names.Zip(parts).Select(pair => KeyValuePair.Create(pair.First, (object?)pair.Second)).ToDictionary());
+        var query = new QueryString().Add("tag", tag.Length > 0 ? tag : null).Add("platform", platform);
+        var credentials = session.Configuration.Credentials.For(repository) ?? NoCredentials;
+        return session.Engine.FollowProgressAsync($"/images/{ApiPath.Segments(repository)}/push{query}", cancellation, null, credentials);
     }
 }

@@ -10,10 +10,7 @@ internal static class TagCommand
             var (repository, tag) = ImageName.Split(call.Arguments[1]);
             try
             {
-                await call.Session.PostAsync(
-                    $"/images/{Requests.Segment(call.Arguments[0])}/tag{new QueryString().Add("repo", repository).Add("tag", tag)}",
-                    call.Cancellation
-                );
+                await call.Session.Engine.TagImageAsync(call.Arguments[0], repository, tag, call.Cancellation);
             }
             catch (EngineClientException e) when (e.Message.StartsWith("invalid reference format", StringComparison.Ordinal))
             {

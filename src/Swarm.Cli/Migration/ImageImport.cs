@@ -7,11 +7,11 @@ internal sealed class ImageImport(ImportRun run)
 {
     public async Task RunAsync()
     {
-        var present = (await run.GetAsync(run.Target, "/images/json")).Items().SelectMany(image => image.Texts("RepoTags")).ToHashSet();
-        foreach (var image in (await run.GetAsync(run.Source, "/images/json")).Items())
+        var present = (await run.Target.ImagesAsync(run.Cancellation)).SelectMany(image => image.RepoTags ?? []).ToHashSet();
+        foreach (var image in await run.Source.ImagesAsync(run.Cancellation))
         {
             // Engines before API 1.43 list an image without tags as <none>:<none>.
-            var tags = image.Texts("RepoTags").Where(tag => tag is not ("<none>:<none>" or VolumeImport.EmptyImage)).ToList();
+            var tags = (image.RepoTags ?? []).Where(tag => tag is not ("<none>:<none>" or VolumeImport.EmptyImage)).ToList();
             foreach (var tag in tags.Where(present.Contains))
             {
                 await run.KeepAsync("image", tag);
@@ -26,7 +26,7 @@ internal sealed class ImageImport(ImportRun run)
 
     private async Task CopyAsync(List<string> tags)
     {
-        var query = tags.Aggregate(new QueryString(), (all, tag) => all.Add("names", tag));
+        var query = new QueryString().AddEach("names", tags);
         using var response = await run.Source.RequestAsync(HttpMethod.Get, "/images/get" + query, run.Cancellation);
         await run.Target.LoadImagesAsync(await response.Content.ReadAsStreamAsync(run.Cancellation), run.Cancellation);
     }

@@ -1,7 +1,4 @@
 using System.Net;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Swarm.Api.Client;
 
 namespace Swarm.Cli.Migration;
@@ -30,32 +27,17 @@ internal sealed class ImportRun(
     public IReadOnlyList<string> Stacks => stacks;
     public CancellationToken Cancellation => cancellation;
 
-    public static StringContent Body(JsonNode json) => new(json.ToJsonString(), Encoding.UTF8, "application/json");
-
-    /// <summary>Returns a copy of some members of an object.</summary>
-    public static JsonObject Pick(JsonElement json, params string[] names) =>
-        new(
-            names
-                .Where(name => json.Member(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null))
-                .Select(name => KeyValuePair.Create(name, JsonNode.Parse(json.Member(name).GetRawText())))
-        );
-
     public bool Selects(string? stack) => stacks.Count == 0 || stacks.Contains(stack);
 
-    /// <param name="json">An object with labels.</param>
-    public bool Selects(JsonElement json) => Selects(json.Member("Labels").Text(Model.StackName.Label));
+    public bool Selects<T>(IReadOnlyDictionary<string, T>? labels) =>
+        Selects(labels is null ? null : labels.GetValueOrDefault(Model.StackName.Label) as string);
 
-    public Task<JsonElement> GetAsync(EngineClient engine, string path) => engine.JsonAsync(HttpMethod.Get, path, cancellation);
-
-    public Task<JsonElement> PostAsync(EngineClient engine, string path, JsonNode body) =>
-        engine.JsonAsync(HttpMethod.Post, path, cancellation, Body(body));
-
-    /// <summary>Removes an object if it exists.</summary>
-    public async Task DeleteAsync(EngineClient engine, string path)
+    /// <summary>Waits for the removal of an object that may not exist.</summary>
+    public static async Task RemoveAsync(Task removal)
     {
         try
         {
-            await engine.BytesAsync(HttpMethod.Delete, path, cancellation);
+            await removal;
         }
         catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -66,21 +48,19 @@ internal sealed class ImportRun(
     /// <exception cref="CommandException">Source and target are the same, or not managers.</exception>
     public async Task CheckEnginesAsync(bool needsManagers)
     {
-        var (from, to) = (await GetAsync(source, "/info"), await GetAsync(Target, "/info"));
+        var (from, to) = (await source.InfoAsync(cancellation), await Target.InfoAsync(cancellation));
         foreach (var (engine, info) in new[] { (source, from), (Target, to) })
         {
-            if (needsManagers && !info.Member("Swarm").Flag("ControlAvailable"))
+            if (needsManagers && info.Swarm?.ControlAvailable != true)
             {
                 throw new CommandException($"{engine.Endpoint} is not a manager: without --volumes or --images, both engines must be");
             }
         }
 
-        if (needsManagers ? ClusterOf(from) == ClusterOf(to) : from.Text("ID") == to.Text("ID"))
+        if (needsManagers ? from.Swarm!.Cluster?.ID == to.Swarm!.Cluster?.ID : from.ID == to.ID)
         {
             throw new CommandException($"{source.Endpoint} and {Target.Endpoint} are the same {(needsManagers ? "cluster" : "engine")}");
         }
-
-        static string ClusterOf(JsonElement info) => info.Member("Swarm").Member("Cluster").Text("ID");
     }
 
     /// <summary>Runs the copy unless this is a dry run, and reports it.</summary>

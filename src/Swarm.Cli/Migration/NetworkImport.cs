@@ -1,6 +1,5 @@
 using System.Net;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using Swarm.Api.Wire;
 
 namespace Swarm.Cli.Migration;
 
@@ -18,15 +17,20 @@ internal sealed class NetworkImport(ImportRun run)
     /// <returns>The name of each network that services can use in the target, by its id and by its name in the source.</returns>
     public async Task<Dictionary<string, string>> RunAsync(IReadOnlySet<string> used)
     {
-        var present = (await run.GetAsync(run.Target, "/networks")).Items().ToList();
+        var present = (await run.Target.NetworksAsync(run.Cancellation)).ToList();
         var taken = present.Where(IsOfCluster).SelectMany(SubnetsOf).ToList();
-        var networks = (await run.GetAsync(run.Source, "/networks")).Items().Where(IsOfCluster).ToList();
+        var networks = (await run.Source.NetworksAsync(run.Cancellation)).Where(IsOfCluster).ToList();
         var names = new Dictionary<string, string>();
 
         // Docker's services refer to `host` and `bridge` by ids that its list does not show.
-        foreach (var id in used.Where(id => !networks.Exists(network => network.Text("Id") == id || network.Text("Name") == id)))
+        foreach (var id in used.Where(id => !networks.Exists(network => network.Id == id || network.Name == id)))
         {
-            var name = Predefined.Contains(id) ? id : (await run.GetAsync(run.Source, "/networks/" + Requests.Segment(id))).Text("Name");
+            var name = id;
+            if (!Predefined.Contains(id))
+            {
+                name = (await run.Source.NetworkAsync(id, scope: null, run.Cancellation)).Name;
+            }
+
             if (Predefined.Contains(name))
             {
                 names[id] = name;
@@ -35,62 +39,63 @@ internal sealed class NetworkImport(ImportRun run)
 
         // Networks that get a new subnet come last, so that they cannot take one that another network keeps.
         var wanted = networks
-            .Where(one => !one.Flag("Ingress") && (run.Selects(one) || used.Contains(one.Text("Id")) || used.Contains(one.Text("Name"))))
+            .Where(one => !one.Ingress && (run.Selects(one.Labels) || used.Contains(one.Id) || used.Contains(one.Name)))
             .Select(one => (Network: one, IsMoved: SubnetsOf(one).Any(subnet => taken.Exists(other => Overlap(subnet, other)))))
             .OrderBy(one => one.IsMoved)
-            .ThenBy(one => one.Network.Text("Name"), StringComparer.Ordinal);
+            .ThenBy(one => one.Network.Name, StringComparer.Ordinal);
         foreach (var (network, isMoved) in wanted)
         {
-            var name = network.Text("Name");
-            if (await EnsureAsync(network, present.Find(one => one.Text("Name") == name), isMoved))
+            var name = network.Name;
+            if (await EnsureAsync(network, present.Find(one => one.Name == name), isMoved))
             {
-                names[network.Text("Id")] = names[name] = name;
+                names[network.Id] = names[name] = name;
             }
         }
 
         return names;
     }
 
-    internal static JsonObject RequestOf(JsonElement network, bool isMoved)
+    internal static NetworkCreateRequest RequestOf(NetworkResource network, bool isMoved)
     {
-        var request = ImportRun.Pick(network, "Name", "Driver", "Scope", "Attachable", "Labels");
-        if (network.Member("ConfigFrom").Text("Network") is { Length: > 0 } plan)
+        var request = new NetworkCreateRequest
         {
-            request["ConfigFrom"] = new JsonObject { ["Network"] = plan };
-            return request;
+            Name = network.Name,
+            Driver = network.Driver,
+            Scope = network.Scope,
+            Attachable = network.Attachable,
+            Labels = network.Labels,
+        };
+        if (network.ConfigFrom is { Network.Length: > 0 } plan)
+        {
+            return request with { ConfigFrom = plan };
         }
 
-        foreach (var (name, value) in ImportRun.Pick(network, "Internal", "EnableIPv6", "Options"))
+        return request with
         {
-            request[name] = value!.DeepClone();
-        }
-
-        (request["Options"] as JsonObject)?.Remove(VxlanOption);
-        if (!isMoved)
-        {
-            request["IPAM"] = ImportRun.Pick(network.Member("IPAM"), "Driver", "Config");
-        }
-
-        return request;
+            Internal = network.Internal,
+            EnableIPv6 = network.EnableIPv6,
+            Options = network.Options?.Where(option => option.Key != VxlanOption).ToDictionary(),
+            IPAM = isMoved ? null : new IPAMRequest { Driver = network.IPAM?.Driver, Config = network.IPAM?.Config },
+        };
     }
 
-    private async Task<bool> EnsureAsync(JsonElement network, JsonElement existing, bool isMoved)
+    private async Task<bool> EnsureAsync(NetworkResource network, NetworkResource? existing, bool isMoved)
     {
-        var name = network.Text("Name");
-        if (existing.ValueKind == JsonValueKind.Undefined)
+        var name = network.Name;
+        if (existing is null)
         {
             return await run.CopyAsync(
                 Kind,
                 name,
-                () => run.PostAsync(run.Target, "/networks/create", RequestOf(network, isMoved)),
+                () => run.Target.CreateNetworkAsync(RequestOf(network, isMoved), run.Cancellation),
                 isMoved ? [$"{string.Join(", ", SubnetsOf(network))} is in use here, so the network gets another subnet"] : []
             );
         }
 
         var isAlike =
             IsOfCluster(existing)
-            && existing.Text("Driver") == network.Text("Driver")
-            && existing.Flag("Internal") == network.Flag("Internal")
+            && existing.Driver == network.Driver
+            && existing.Internal == network.Internal
             && IsEncrypted(existing) == IsEncrypted(network);
         await (
             isAlike
@@ -100,17 +105,17 @@ internal sealed class NetworkImport(ImportRun run)
         return isAlike;
     }
 
-    private static bool IsOfCluster(JsonElement network) => network.Text("Scope") == "swarm";
+    private static bool IsOfCluster(NetworkResource network) => network.Scope == "swarm";
 
-    private static bool IsEncrypted(JsonElement network) => network.Members("Options").Any(option => option.Name == "encrypted");
+    private static bool IsEncrypted(NetworkResource network) => network.Options?.ContainsKey("encrypted") == true;
 
     private static bool Overlap(IPNetwork one, IPNetwork other) => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
 
-    private static IEnumerable<IPNetwork> SubnetsOf(JsonElement network)
+    private static IEnumerable<IPNetwork> SubnetsOf(NetworkResource network)
     {
-        foreach (var pool in network.Member("IPAM").Items("Config"))
+        foreach (var pool in network.IPAM?.Config ?? [])
         {
-            if (IPNetwork.TryParse(pool.Text("Subnet"), out var subnet))
+            if (IPNetwork.TryParse(pool.Subnet, out var subnet))
             {
                 yield return subnet;
             }

@@ -1,4 +1,5 @@
-using System.Text.Json;
+using Swarm.Api.Wire;
+using Swarm.Cli.Cluster;
 
 namespace Swarm.Cli.Migration;
 
@@ -11,10 +12,10 @@ internal sealed class PayloadImport(ImportRun run)
     /// <param name="used">Names that the selected services refer to.</param>
     public async Task<Dictionary<string, string>> ConfigsAsync(IReadOnlySet<string> used)
     {
-        var (ids, missing) = await CompareAsync("config", used);
+        var (ids, missing) = await CompareAsync(PayloadKind.Config, used);
         foreach (var config in missing)
         {
-            await CreateAsync("config", config, () => Task.FromResult(config.Member("Spec").Text("Data")), ids);
+            await CreateAsync(PayloadKind.Config, config, () => Task.FromResult(config.Spec?.Data ?? []), ids);
         }
 
         return ids;
@@ -23,23 +24,24 @@ internal sealed class PayloadImport(ImportRun run)
     /// <param name="reader">`null` if the user did not allow reading secrets.</param>
     public async Task<Dictionary<string, string>> SecretsAsync(IReadOnlySet<string> used, SecretReader? reader)
     {
-        var (ids, missing) = await CompareAsync("secret", used);
-        var readable = new List<JsonElement>();
+        var (ids, missing) = await CompareAsync(PayloadKind.Secret, used);
+        var readable = new List<SecretInspect>();
         foreach (var secret in missing)
         {
-            var spec = secret.Member("Spec");
-            var obstacle =
-                spec.Member("Driver").Text("Name").Length > 0 ? "a plugin provides it; create it by hand"
-                : spec.Member("Templating").Text("Name").Length > 0 ? "a task sees only the result of its template; create it by hand"
-                : reader is null ? "no API returns a secret; create it by hand, or allow --read-secrets"
-                : null;
+            var obstacle = secret.Spec switch
+            {
+                { Driver.Name.Length: > 0 } => "a plugin provides it; create it by hand",
+                { Templating.Name.Length: > 0 } => "a task sees only the result of its template; create it by hand",
+                _ when reader is null => "no API returns a secret; create it by hand, or allow --read-secrets",
+                _ => null,
+            };
             if (obstacle is null)
             {
                 readable.Add(secret);
             }
             else
             {
-                await run.FailAsync("secret", spec.Text("Name"), obstacle);
+                await run.FailAsync("secret", NameOf(secret), obstacle);
             }
         }
 
@@ -47,61 +49,53 @@ internal sealed class PayloadImport(ImportRun run)
         {
             foreach (var secret in readable)
             {
-                await CreateAsync("secret", secret, () => Task.FromResult(""), ids);
+                await CreateAsync(PayloadKind.Secret, secret, () => Task.FromResult<byte[]>([]), ids);
             }
         }
         else if (reader is not null)
         {
-            await reader.ReadAsync(readable, (secret, read) =>
-                CreateAsync("secret", secret, async () => Convert.ToBase64String(await read()), ids)
-            );
+            await reader.ReadAsync(readable, (secret, read) => CreateAsync(PayloadKind.Secret, secret, read, ids));
         }
 
         return ids;
     }
 
-    private async Task<(Dictionary<string, string> Ids, List<JsonElement> Missing)> CompareAsync(string kind, IReadOnlySet<string> used)
+    private async Task<(Dictionary<string, string> Ids, List<SecretInspect> Missing)> CompareAsync(PayloadKind kind, IReadOnlySet<string> used)
     {
-        var present = (await run.GetAsync(run.Target, $"/{kind}s")).Items().ToDictionary(NameOf);
-        var (ids, missing) = (new Dictionary<string, string>(), new List<JsonElement>());
-        var wanted = (await run.GetAsync(run.Source, $"/{kind}s"))
-            .Items()
-            .Where(one => run.Selects(one.Member("Spec")) || used.Contains(NameOf(one)));
-        foreach (var one in wanted.OrderBy(NameOf, StringComparer.Ordinal))
+        var present = (await kind.ListAsync(run.Target, run.Cancellation)).ToDictionary(NameOf);
+        var (ids, missing) = (new Dictionary<string, string>(), new List<SecretInspect>());
+        var all = await kind.ListAsync(run.Source, run.Cancellation);
+        foreach (var one in all.Where(one => run.Selects(one.Spec?.Labels) || used.Contains(NameOf(one))).OrderBy(NameOf, StringComparer.Ordinal))
         {
             if (!present.TryGetValue(NameOf(one), out var existing))
             {
                 missing.Add(one);
             }
-            else if (existing.Member("Spec").Text("Data") != one.Member("Spec").Text("Data"))
+            else if (!existing.Spec!.Data.AsSpan().SequenceEqual(one.Spec!.Data))
             {
-                await run.FailAsync(kind, NameOf(one), $"a {kind} of this name exists with other content");
+                await run.FailAsync(kind.Name, NameOf(one), $"a {kind.Name} of this name exists with other content");
             }
             else
             {
-                ids[NameOf(one)] = existing.Text("ID");
-                await run.KeepAsync(kind, NameOf(one));
+                ids[NameOf(one)] = existing.ID;
+                await run.KeepAsync(kind.Name, NameOf(one));
             }
         }
 
         return (ids, missing);
     }
 
-    /// <param name="data">Returns the content in base64.</param>
-    private async Task CreateAsync(string kind, JsonElement original, Func<Task<string>> data, Dictionary<string, string> ids)
+    private async Task CreateAsync(PayloadKind kind, SecretInspect original, Func<Task<byte[]>> read, Dictionary<string, string> ids)
     {
         var id = "";
-        var isCopied = await run.CopyAsync(kind, NameOf(original), async () =>
-        {
-            var spec = ImportRun.Pick(original.Member("Spec"), "Name", "Labels", "Templating");
-            spec["Data"] = await data();
-            id = (await run.PostAsync(run.Target, $"/{kind}s/create", spec)).Text("ID");
-        });
+        var isCopied = await run.CopyAsync(kind.Name, NameOf(original), async () =>
+            id = await kind.CreateAsync(run.Target, original.Spec! with { Data = await read(), Driver = null }, run.Cancellation)
+        );
         if (isCopied)
         {
             ids[NameOf(original)] = id;
         }
     }
 
-    private static string NameOf(JsonElement payload) => payload.Member("Spec").Text("Name");
+    private static string NameOf(SecretInspect payload) => payload.Spec?.Name ?? "";
 }

@@ -1,7 +1,6 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Engine.Exec;
 
 namespace Swarm.Cli.Migration;
 
@@ -25,12 +24,12 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
 
     /// <param name="use">Receives each secret, and a function that returns its content while the call lasts.</param>
     /// <exception cref="CommandException">The task does not start.</exception>
-    public async Task ReadAsync(IReadOnlyList<JsonElement> secrets, Func<JsonElement, Func<Task<byte[]>>, Task> use)
+    public async Task ReadAsync(IReadOnlyList<SecretInspect> secrets, Func<SecretInspect, Func<Task<byte[]>>, Task> use)
     {
         KeyValuePair<string, string> readers = new("label", ImportRun.Label + "=secrets");
         foreach (var left in await run.Source.ServicesAsync(run.Cancellation, readers))
         {
-            await run.DeleteAsync(run.Source, "/services/" + left.ID);
+            await ImportRun.RemoveAsync(run.Source.RemoveServiceAsync(left.ID, run.Cancellation));
         }
 
         foreach (var batch in secrets.Chunk(BatchSize))
@@ -41,29 +40,29 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
                 var container = await WaitAsync(() => ContainerAsync(service!), "the task that reads the secrets does not start");
                 foreach (var secret in batch)
                 {
-                    await use(secret, () => CatAsync(container, "/run/secrets/" + secret.Text("ID")));
+                    await use(secret, () => CatAsync(container, "/run/secrets/" + secret.ID));
                 }
             }
             finally
             {
-                await run.DeleteAsync(run.Source, "/services/" + service);
+                await ImportRun.RemoveAsync(run.Source.RemoveServiceAsync(service, run.Cancellation));
             }
         }
     }
 
     private async Task<string> NodeIdAsync()
     {
-        var id = (await run.GetAsync(node, "/info")).Member("Swarm").Text("NodeID");
+        var id = (await node.InfoAsync(run.Cancellation)).Swarm?.NodeID ?? "";
         var isActive = (await run.Source.NodesAsync(run.Cancellation)).Any(one => one.ID == id && one.Spec?.Availability == "active");
         return isActive
             ? id
             : throw new CommandException($"{node.Endpoint} is not an active node of the source: name one with --reader-node");
     }
 
-    private ServiceSpec SpecOf(JsonElement[] secrets, string nodeId) =>
+    private ServiceSpec SpecOf(SecretInspect[] secrets, string nodeId) =>
         new()
         {
-            Name = "swarm-import-" + secrets[0].Text("ID"),
+            Name = "swarm-import-" + secrets[0].ID,
             Labels = new Dictionary<string, string?> { [ImportRun.Label] = "secrets" },
             TaskTemplate = new TaskSpec
             {
@@ -79,11 +78,11 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
                     [
                         .. secrets.Select(secret => new SecretReference
                         {
-                            SecretID = secret.Text("ID"),
-                            SecretName = secret.Member("Spec").Text("Name"),
+                            SecretID = secret.ID,
+                            SecretName = secret.Spec?.Name,
                             File = new FileTarget
                             {
-                                Name = secret.Text("ID"),
+                                Name = secret.ID,
                                 UID = "0",
                                 GID = "0",
                                 Mode = OwnerReads,
@@ -99,13 +98,13 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
     /// <summary>Returns the id of the task's container, or `null` while it is starting.</summary>
     private async Task<string?> ContainerAsync(string service)
     {
-        var tasks = await run.GetAsync(run.Source, "/tasks" + new QueryString().Filters([new("service", service)]));
-        var status = tasks.Items().FirstOrDefault().Member("Status");
-        return status.Text("State") switch
+        var tasks = await run.Source.TasksAsync(run.Cancellation, KeyValuePair.Create("service", service));
+        var status = tasks.FirstOrDefault()?.Status;
+        return status?.State switch
         {
-            "running" => status.Member("ContainerStatus").Text("ContainerID"),
+            "running" => status.ContainerStatus?.ContainerID,
             "failed" or "rejected" or "complete" => throw new CommandException(
-                $"the task that reads the secrets has ended: {status.Text("Err")}; --reader-image names another image than {image}"
+                $"the task that reads the secrets has ended: {status.Err}; --reader-image names another image than {image}"
             ),
             _ => null,
         };
@@ -113,10 +112,9 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
 
     private async Task<byte[]> CatAsync(string container, string path)
     {
-        var request = new JsonObject { ["Cmd"] = new JsonArray(JsonValue.Create("cat"), JsonValue.Create(path)), ["AttachStdout"] = true };
-        var exec = (await run.PostAsync(node, $"/containers/{container}/exec", request)).Text("Id");
+        var exec = await node.CreateExecAsync(container, new ExecCreateRequest { Cmd = ["cat", path], AttachStdout = true }, run.Cancellation);
         using var content = new MemoryStream();
-        await using (var connection = await node.UpgradeAsync($"/exec/{exec}/start", "{}"u8.ToArray(), run.Cancellation))
+        await using (var connection = await node.AttachExecAsync(exec, new ExecStartRequest(), run.Cancellation))
         {
             await foreach (var frame in LogFrames.ReadAsync(connection.Stream, run.Cancellation))
             {
@@ -126,7 +124,10 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
 
         var status = await WaitAsync(
             async () =>
-                await run.GetAsync(node, $"/exec/{exec}/json") is var state && state.Flag("Running") ? null : $"{state.Member("ExitCode")}",
+            {
+                var state = await node.ExecAsync(exec, run.Cancellation);
+                return state.Running ? null : $"{state.ExitCode}";
+            },
             "cat does not end"
         );
         return status == "0" ? content.ToArray() : throw new CommandException($"cat in {image} ended with status {status}");

@@ -1,6 +1,6 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Swarm.Api.Client;
+using Swarm.Engine.Containers.Wire;
+using Swarm.Engine.Volumes;
 
 namespace Swarm.Cli.Migration;
 
@@ -24,27 +24,31 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
 
     public async Task RunAsync()
     {
-        var present = (await run.GetAsync(run.Target, "/volumes")).Items("Volumes").ToDictionary(volume => volume.Text("Name"));
-        var volumes = (await run.GetAsync(run.Source, "/volumes")).Items("Volumes").Where(one => !IsAnonymous(one) && run.Selects(one));
-        foreach (var volume in volumes.OrderBy(volume => volume.Text("Name"), StringComparer.Ordinal))
+        var present = (await run.Target.VolumesAsync(run.Cancellation)).ToDictionary(volume => volume.Name);
+        var volumes = (await run.Source.VolumesAsync(run.Cancellation)).Where(one => !IsAnonymous(one) && run.Selects(one.Labels));
+        foreach (var volume in volumes.OrderBy(volume => volume.Name, StringComparer.Ordinal))
         {
-            var name = volume.Text("Name");
+            var name = volume.Name;
             var exists = present.TryGetValue(name, out var existing);
             var isPartial = IsOurs(existing) && IsOurs(present.GetValueOrDefault(name + Incomplete));
             if (exists && !isPartial)
             {
                 await run.KeepAsync(Kind, name);
             }
-            else if (volume.Text("Driver") != "local")
+            else if (volume.Driver != "local")
             {
-                await run.FailAsync(Kind, name, $"its driver {volume.Text("Driver")} is a plugin");
+                await run.FailAsync(Kind, name, $"its driver {volume.Driver} is a plugin");
             }
-            else if (volume.Member("Options").Text("device") is { Length: > 0 } device)
+            else if (volume.Options?.GetValueOrDefault("device") is { Length: > 0 } device)
             {
-                var definition = ImportRun.Pick(volume, "Name", "Labels");
-                definition["DriverOpts"] = JsonNode.Parse(volume.Member("Options").GetRawText());
+                var definition = new VolumeCreateRequest
+                {
+                    Name = name,
+                    Labels = volume.Labels?.ToDictionary(),
+                    DriverOpts = volume.Options.ToDictionary(),
+                };
                 var note = $"only its definition; the data stays in {device}";
-                await run.CopyAsync(Kind, name, () => run.PostAsync(run.Target, "/volumes/create", definition), note);
+                await run.CopyAsync(Kind, name, () => run.Target.CreateVolumeAsync(definition, run.Cancellation), note);
             }
             else if (!allowsLive && await UserAsync(name) is { } user)
             {
@@ -59,24 +63,24 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         foreach (var engine in run.IsDry ? [] : new[] { run.Source, run.Target })
         {
             await RemoveContainerAsync(engine);
-            await run.DeleteAsync(engine, "/images/" + EmptyImage);
+            await RemoveImageAsync(engine);
         }
     }
 
-    private async Task CopyAsync(JsonElement volume, bool isPartial)
+    private async Task CopyAsync(VolumeView volume, bool isPartial)
     {
-        var name = volume.Text("Name");
+        var name = volume.Name;
         await RemoveContainerAsync(run.Source);
         await RemoveContainerAsync(run.Target);
         if (isPartial)
         {
-            await run.DeleteAsync(run.Target, "/volumes/" + Requests.Segment(name));
+            await RemoveVolumeAsync(name);
         }
 
         await CreateImagesAsync();
         await CreateContainerAsync(run.Source, name, isReadOnly: true);
         await CreateVolumeAsync(name + Incomplete, []);
-        await CreateVolumeAsync(name, ImportRun.Pick(volume, "Labels")["Labels"]?.DeepClone().AsObject() ?? []);
+        await CreateVolumeAsync(name, volume.Labels?.ToDictionary() ?? []);
         await CreateContainerAsync(run.Target, name, isReadOnly: false);
 
         // The archive has the volume's own folder, with its owner and mode.
@@ -88,21 +92,26 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         using var archive = new StreamContent(await response.Content.ReadAsStreamAsync(run.Cancellation));
         archive.Headers.ContentType = new("application/x-tar");
         await run.Target.BytesAsync(HttpMethod.Put, $"/containers/{Container}/archive?path=/", run.Cancellation, archive);
-        await run.DeleteAsync(run.Target, "/volumes/" + Requests.Segment(name + Incomplete));
+        await RemoveVolumeAsync(name + Incomplete);
     }
 
-    private Task<JsonElement> CreateVolumeAsync(string name, JsonObject labels)
+    private Task<VolumeView> CreateVolumeAsync(string name, Dictionary<string, string> labels)
     {
         labels[ImportRun.Label] = "volume";
-        return run.PostAsync(run.Target, "/volumes/create", new JsonObject { ["Name"] = name, ["Labels"] = labels });
+        return run.Target.CreateVolumeAsync(new VolumeCreateRequest { Name = name, Labels = labels }, run.Cancellation);
     }
+
+    private Task RemoveVolumeAsync(string name) => run.Target.RemoveVolumeAsync(name, force: true, run.Cancellation);
+
+    private Task RemoveImageAsync(EngineClient engine) =>
+        ImportRun.RemoveAsync(engine.RemoveImageAsync(EmptyImage, force: false, keepsParents: false, run.Cancellation));
 
     /// <summary>An empty image needs no registry.</summary>
     private async Task CreateImagesAsync()
     {
         foreach (var engine in _hasImages ? [] : new[] { run.Source, run.Target })
         {
-            await run.DeleteAsync(engine, "/images/" + EmptyImage);
+            await RemoveImageAsync(engine);
             using var archive = new ByteArrayContent(new byte[EmptyArchive]);
             archive.Headers.ContentType = new("application/x-tar");
             await engine.BytesAsync(HttpMethod.Post, "/images/create?fromSrc=-&repo=" + EmptyImage, run.Cancellation, archive);
@@ -111,43 +120,38 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         _hasImages = true;
     }
 
-    private Task<JsonElement> CreateContainerAsync(EngineClient engine, string volume, bool isReadOnly) =>
-        run.PostAsync(
-            engine,
-            "/containers/create?name=" + Container,
-            new JsonObject
+    private Task<ContainerCreated> CreateContainerAsync(EngineClient engine, string volume, bool isReadOnly) =>
+        engine.CreateContainerAsync(
+            Container,
+            new ContainerCreateRequest
             {
-                ["Image"] = EmptyImage,
-                ["Cmd"] = new JsonArray(JsonValue.Create("never-started")),
-                ["Labels"] = new JsonObject { [ImportRun.Label] = "volume" },
-                ["HostConfig"] = new JsonObject
-                {
-                    ["NetworkMode"] = "none",
-                    ["Binds"] = new JsonArray(JsonValue.Create($"{volume}:/volume:{(isReadOnly ? "ro" : "rw")},nocopy")),
-                },
-            }
+                Image = EmptyImage,
+                Cmd = ["never-started"],
+                Labels = new() { [ImportRun.Label] = "volume" },
+                HostConfig = new HostConfig { NetworkMode = "none", Binds = [$"{volume}:/volume:{(isReadOnly ? "ro" : "rw")},nocopy"] },
+            },
+            run.Cancellation
         );
 
     private async Task RemoveContainerAsync(EngineClient engine)
     {
-        var query = new QueryString().Add("all", true).Filters([new("label", ImportRun.Label + "=volume")]);
-        foreach (var container in (await run.GetAsync(engine, "/containers/json" + query)).Items())
+        var filter = KeyValuePair.Create("label", ImportRun.Label + "=volume");
+        foreach (var container in await engine.ContainersAsync(all: true, run.Cancellation, filter))
         {
-            await run.DeleteAsync(engine, "/containers/" + container.Text("Id"));
+            await ImportRun.RemoveAsync(engine.RemoveContainerAsync(container.Id, force: false, run.Cancellation));
         }
     }
 
     /// <summary>Returns the name of a running container of the source that can write to the volume.</summary>
     private async Task<string?> UserAsync(string volume) =>
-        (await run.GetAsync(run.Source, "/containers/json"))
-            .Items()
-            .Where(container => container.Items("Mounts").Any(mount => mount.Text("Name") == volume && mount.Flag("RW")))
-            .Select(container => container.Texts("Names").First().TrimStart('/'))
+        (await run.Source.ContainersAsync(all: false, run.Cancellation))
+            .Where(container => (container.Mounts ?? []).Any(mount => mount.Name == volume && mount.RW))
+            .Select(container => container.Names[0].TrimStart('/'))
             .FirstOrDefault();
 
-    private static bool IsOurs(JsonElement volume) => volume.Member("Labels").Text(ImportRun.Label).Length > 0;
+    private static bool IsOurs(VolumeView? volume) => volume?.Labels?.ContainsKey(ImportRun.Label) == true;
 
     /// <summary>Docker labels anonymous volumes only since version 23, but their names are always 64 hexadecimal digits.</summary>
-    private static bool IsAnonymous(JsonElement volume) =>
-        volume.Text("Name") is { Length: 64 } name && name.All(char.IsAsciiHexDigitLower);
+    private static bool IsAnonymous(VolumeView volume) =>
+        volume.Name is { Length: 64 } name && name.All(char.IsAsciiHexDigitLower);
 }

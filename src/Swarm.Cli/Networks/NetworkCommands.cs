@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Networks;
@@ -10,36 +10,29 @@ internal static class NetworkCommands
     public static Command List()
     {
         var flags = new FlagSet();
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
         var noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
-        var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
+        var list = new ListFlags(flags, "networksFormat");
         return new Command("", "List networks", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
-            var networks = await session.GetAsync("/networks" + new QueryString().Filters(Values.Filters(filter.Value)), call.Cancellation);
-            var fields = new FieldList<JsonElement>
+            var networks = await session.Engine.NetworksAsync(call.Cancellation, list.Filters);
+            var fields = new FieldList<NetworkResource>
             {
-                { "ID", "NETWORK ID", network => noTruncate.Value ? network.Text("Id") : Units.ShortId(network.Text("Id")) },
-                { "Name", "NAME", network => network.Text("Name") },
-                { "Driver", "DRIVER", network => network.Text("Driver") },
-                { "Scope", "SCOPE", network => network.Text("Scope") },
-                { "IPv4", "IPV4", network => network.Flag("EnableIPv4") ? "true" : "false" },
-                { "IPv6", "IPV6", network => network.Flag("EnableIPv6") ? "true" : "false" },
-                { "Internal", "INTERNAL", network => network.Flag("Internal") ? "true" : "false" },
-                { "Labels", "LABELS", network => network.Labels() },
-                { "Label", "", network => network.Label() },
-                { "CreatedAt", "CREATED AT", network => Units.Created(network.Text("Created"), session.Time.LocalTimeZone) },
+                { "ID", "NETWORK ID", network => noTruncate.Value ? network.Id : Units.ShortId(network.Id) },
+                { "Name", "NAME", network => network.Name },
+                { "Driver", "DRIVER", network => network.Driver },
+                { "Scope", "SCOPE", network => network.Scope },
+                { "IPv4", "IPV4", network => network.EnableIPv4 ? "true" : "false" },
+                { "IPv6", "IPV6", network => network.EnableIPv6 ? "true" : "false" },
+                { "Internal", "INTERNAL", network => network.Internal ? "true" : "false" },
+                { "Labels", "LABELS", network => Labels.Text(network.Labels) },
+                { "Label", "", network => Labels.Function(network.Labels) },
+                { "CreatedAt", "CREATED AT", network => Units.PreciseTime(network.Created, session.Time.LocalTimeZone) },
             };
-            var template =
-                quiet.Value && !format.IsSet ? "{{.ID}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text("networksFormat") ?? "";
-            await new ListFormat<JsonElement>(fields, "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.Scope}}").WriteAsync(
-                session,
-                template,
-                networks.Items().OrderBy(network => network.Text("Name"), StringComparer.Ordinal)
-            );
+            await new ListFormat<NetworkResource>(fields, "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.Scope}}")
+            {
+                Raw = list.IsQuiet ? "network_id: {{.ID}}" : "network_id: {{.ID}}\nname: {{.Name}}\ndriver: {{.Driver}}\nscope: {{.Scope}}\n",
+            }.WriteAsync(session, list.Format(session), networks.OrderBy(network => network.Name, NaturalOrder.Instance));
             return 0;
         });
     }
@@ -51,11 +44,7 @@ internal static class NetworkCommands
         var verbose = flags.Switch("verbose", 'v', "Show the tasks and services on the network too");
         return new Command("NETWORK [NETWORK...]", "Show everything about one or more networks", flags, ArgumentCount.AtLeast(1), call =>
             InspectFormat.RunAsync(call, format.Value, network =>
-                call.Session.Engine.BytesAsync(
-                    HttpMethod.Get,
-                    $"/networks/{Requests.Segment(network)}{new QueryString().Add("verbose", verbose.Value)}",
-                    call.Cancellation
-                )
+                Inspected.GetAsync<NetworkResource>(call, $"/networks/{ApiPath.Segment(network)}{new QueryString().Add("verbose", verbose.Value)}")
             )
         );
     }
@@ -69,7 +58,7 @@ internal static class NetworkCommands
             {
                 try
                 {
-                    await call.Session.DeleteAsync($"/networks/{Requests.Segment(network)}", call.Cancellation);
+                    await call.Session.Engine.RemoveNetworkAsync(network, call.Cancellation);
                     return network;
                 }
                 catch (EngineClientException e) when (force.Value && e.Status == System.Net.HttpStatusCode.NotFound)
@@ -86,8 +75,8 @@ internal static class NetworkCommands
         var force = flags.Switch("force", 'f', "Disconnect the container although it does not answer");
         return new Command("NETWORK CONTAINER", "Disconnect a container from a network", flags, ArgumentCount.Exactly(2), async call =>
         {
-            var body = JsonText.Content(new() { ["Container"] = call.Arguments[1], ["Force"] = force.Value });
-            await call.Session.PostAsync($"/networks/{Requests.Segment(call.Arguments[0])}/disconnect", call.Cancellation, body);
+            var request = new NetworkDisconnectRequest { Container = call.Arguments[1], Force = force.Value };
+            await call.Session.Engine.DisconnectNetworkAsync(call.Arguments[0], request, call.Cancellation);
             return 0;
         });
     }
@@ -102,10 +91,7 @@ internal static class NetworkCommands
                 call,
                 force.Value,
                 "This will remove all custom networks not used by at least one container.",
-                "/networks/prune",
-                filter.Value,
-                "Deleted Networks",
-                "NetworksDeleted",
+                () => Prune.NetworksAsync(call, filter.Value),
                 printsSpace: false
             )
         );

@@ -1,13 +1,14 @@
 using System.Net;
+using Swarm.Api.Wire;
 
 namespace Swarm.Cli.Networks;
 
 /// <summary>Joins the subnets of a network with the ranges, gateways and reserved addresses that belong to each.</summary>
 internal static class SubnetFlags
 {
-    /// <returns>IPAMConfig objects of the API.</returns>
-    /// <exception cref="CommandException">A value is not an address, or is in none of the subnets.</exception>
-    public static List<object?> ToConfig(
+    /// <exception cref="CommandException">A value is not an address.</exception>
+    /// <exception cref="FormatException">A value is in none of the subnets, or in one that has such a value.</exception>
+    public static List<IPAMConfig> ToConfig(
         IReadOnlyList<string> subnets,
         IReadOnlyList<string> ranges,
         IReadOnlyList<string> gateways,
@@ -19,36 +20,39 @@ internal static class SubnetFlags
             throw new CommandException("every ip-range or gateway must have a corresponding subnet");
         }
 
-        var configs = subnets.Select(subnet => (Text: subnet, Config: new Dictionary<string, object?> { ["Subnet"] = subnet })).ToList();
+        var configs = subnets.Select(subnet => new IPAMConfig { Subnet = subnet }).ToList();
         foreach (var range in ranges)
         {
-            Find(Parse(range).BaseAddress, $"no matching subnet for range {range}")["IPRange"] = range;
+            var at = Find(Parse(range).BaseAddress, $"range {range}");
+            Checks.Require(configs[at].IPRange is null, $"cannot configure multiple ranges ({range}, {configs[at].IPRange}) on one subnet");
+            configs[at] = configs[at] with { IPRange = range };
         }
 
         foreach (var gateway in gateways)
         {
-            Find(Address(gateway), $"no matching subnet for gateway {gateway}")["Gateway"] = gateway;
+            var at = Find(Address(gateway), $"gateway {gateway}");
+            Checks.Require(configs[at].Gateway is null, $"cannot configure multiple gateways ({gateway}, {configs[at].Gateway}) for one subnet");
+            configs[at] = configs[at] with { Gateway = gateway };
         }
 
         foreach (var (name, address) in reserved)
         {
-            var config = Find(Address(address), $"no matching subnet for aux-address {address}");
-            var known = config.GetValueOrDefault("AuxiliaryAddresses") as Dictionary<string, object?> ?? [];
+            var at = Find(Address(address), $"aux-address {address}");
+            var known = configs[at].AuxiliaryAddresses?.ToDictionary() ?? [];
             known[name] = address;
-            config["AuxiliaryAddresses"] = known;
+            configs[at] = configs[at] with { AuxiliaryAddresses = known };
         }
 
-        return [.. configs.Select(one => one.Config)];
+        return configs;
 
-        Dictionary<string, object?> Find(IPAddress address, string refusal) =>
-            configs
-                .Find(one =>
-                    Parse(one.Text) is var network
-                    && network.BaseAddress.AddressFamily == address.AddressFamily
-                    && network.Contains(address)
-                )
-                .Config
-            ?? throw new CommandException(refusal);
+        int Find(IPAddress address, string what)
+        {
+            var at = configs.FindIndex(config =>
+                Parse(config.Subnet!) is var network && network.BaseAddress.AddressFamily == address.AddressFamily && network.Contains(address)
+            );
+            Checks.Require(at >= 0, $"no matching subnet for {what}");
+            return at;
+        }
     }
 
     /// <summary>Accepts an address within the subnet, as docker does.</summary>

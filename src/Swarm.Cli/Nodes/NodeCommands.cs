@@ -17,27 +17,23 @@ internal static class NodeCommands
     public static Command List()
     {
         var flags = new FlagSet();
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
-        var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
+        var list = new ListFlags(flags, "nodesFormat");
         return new Command("", "List the nodes of the cluster", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
-            var path = "/nodes" + new QueryString().Filters(Values.Filters(filter.Value));
-            var nodes = System.Text.Json.JsonSerializer.Deserialize(
-                await session.Engine.BytesAsync(HttpMethod.Get, path, call.Cancellation),
-                SwarmJson.Default.IReadOnlyListNode
-            )!;
-            var self = quiet.Value || nodes.Count == 0 ? "" : (await session.Engine.InfoAsync(call.Cancellation)).Swarm?.NodeID;
-            var template =
-                quiet.Value && !format.IsSet ? "{{.ID}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text("nodesFormat") ?? "";
-            await new ListFormat<Node>(
-                Fields(self),
-                "{{.ID}} {{if .Self}}*{{else}} "
-                    + "{{end}}\t{{.Hostname}}\t{{.Status}}\t{{.Availability}}\t{{.ManagerStatus}}\t{{.EngineVersion}}"
-            ).WriteAsync(session, template, nodes.OrderBy(node => node.Description?.Hostname, StringComparer.Ordinal));
+            var nodes = await session.Engine.NodesAsync(call.Cancellation, list.Filters);
+            var self = list.IsQuiet || nodes.Count == 0 ? "" : (await session.Engine.InfoAsync(call.Cancellation)).Swarm?.NodeID;
+            const string table =
+                    "{{.ID}} {{if .Self}}*{{else}} {{end}}"
+                    + "\t{{.Hostname}}\t{{.Status}}\t{{.Availability}}\t{{.ManagerStatus}}\t{{.EngineVersion}}",
+                raw =
+                    "node_id: {{.ID}}\nhostname: {{.Hostname}}\nstatus: {{.Status}}\navailability: {{.Availability}}\n"
+                    + "manager_status: {{.ManagerStatus}}\n";
+            await new ListFormat<Node>(Fields(self), table) { Raw = list.IsQuiet ? "node_id: {{.ID}}" : raw }.WriteAsync(
+                session,
+                list.Format(session),
+                nodes.OrderBy(node => node.Description?.Hostname, NaturalOrder.Instance)
+            );
             return 0;
         });
     }
@@ -62,11 +58,7 @@ internal static class NodeCommands
                     )
                 )
                 : await InspectFormat.RunAsync(call, format.Value, async name =>
-                    await call.Session.Engine.BytesAsync(
-                        HttpMethod.Get,
-                        $"/nodes/{Requests.Segment(await IdAsync(call, name))}",
-                        call.Cancellation
-                    )
+                    await Inspected.GetAsync<Node>(call, $"/nodes/{ApiPath.Segment(await IdAsync(call, name))}")
                 );
         });
     }
@@ -90,12 +82,19 @@ internal static class NodeCommands
         return new Command("NODE", "Change a node", flags, ArgumentCount.Exactly(1), async call =>
         {
             await ChangeAsync(call, call.Arguments[0], spec =>
-                spec with
+            {
+                if (removed.Value.FirstOrDefault(label => spec.Labels?.ContainsKey(label) != true) is { } missing)
+                {
+                    throw new CommandException($"key {missing} doesn't exist in node's labels");
+                }
+
+                return spec with
                 {
                     Availability = availability.IsSet ? availability.Value : spec.Availability,
                     Role = role.IsSet ? role.Value : spec.Role,
-                    Labels = SpecParts.Without(SpecParts.Merge(spec.Labels, added.Value), removed.Value),
-                }
+                    Labels = SpecParts.Merge(SpecParts.Without(spec.Labels, removed.Value), added.Value),
+                };
+            }
             );
             await call.Session.Out.WriteLineAsync(call.Arguments[0]);
             return 0;
@@ -109,7 +108,7 @@ internal static class NodeCommands
     public static Command Tasks()
     {
         var flags = new FlagSet();
-        var (filter, show) = (flags.Filter(), new TaskFlags(flags));
+        var show = new TaskFlags(flags);
         return new Command(
             "[NODE...]",
             "List the tasks on one or more nodes, by default on this one",
@@ -128,11 +127,7 @@ internal static class NodeCommands
                 });
                 if (ids.Count > 0)
                 {
-                    await show.WriteAsync(
-                        call.Session,
-                        await call.Session.Engine.TasksAsync(call.Cancellation, [.. ids, .. Values.Filters(filter.Value)]),
-                        call.Cancellation
-                    );
+                    await show.WriteAsync(call, await show.FindAsync(call, ids));
                 }
 
                 return status;

@@ -1,10 +1,11 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Swarm.Model.Templates;
 
 namespace Swarm.Cli.Output;
 
 /// <summary>The functions that docker's client adds to the templates of --format.</summary>
-internal static class Functions
+internal static partial class Functions
 {
     public static readonly IReadOnlyDictionary<string, TemplateFunction> All = new Dictionary<string, TemplateFunction>
     {
@@ -18,7 +19,7 @@ internal static class Functions
             arguments is [string text, long before, long after]
                 ? text.Length == 0
                     ? ""
-                    : new string(' ', (int)before) + text + new string(' ', (int)after)
+                    : Spaces(before) + text + Spaces(after)
                 : throw Wrong("pad", "a text and two widths"),
         ["truncate"] = arguments =>
             arguments is [string text, long length]
@@ -39,11 +40,20 @@ internal static class Functions
     /// <exception cref="TemplateException">The text is not a template.</exception>
     public static Template Parse(string source, string name = "") => Template.Parse(source, All.ContainsKey, name);
 
+    /// <summary>Returns whether a template names a field, or passes its whole object on. Some fields are expensive to get.</summary>
+    public static bool MayUse(string source, string field) =>
+        source.Contains("." + field, StringComparison.OrdinalIgnoreCase) || WholeObject().IsMatch(source);
+
+    [GeneratedRegex(@"\{\{(?:[^}]*[\s(])?[.$][\s)|}]")]
+    private static partial Regex WholeObject();
+
     private static object? One(string name, IReadOnlyList<object?> arguments) =>
         arguments is [var one] ? one : throw Wrong(name, "one value");
 
     private static string Text(string name, IReadOnlyList<object?> arguments) =>
         One(name, arguments) as string ?? throw Wrong(name, "a text");
+
+    private static string Spaces(long count) => new(' ', (int)Math.Clamp(count, 0, Template.MaxLength));
 
     private static FormatException Wrong(string name, string wanted) => new($"error calling {name}: it takes {wanted}");
 }

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Model.Templates;
 
@@ -9,20 +7,20 @@ namespace Swarm.Cli.Output;
 internal static class InspectFormat
 {
     /// <summary>Prints the objects that exist, and an error for each of the others.</summary>
-    /// <param name="find">Returns the JSON of an object.</param>
-    public static async Task<int> RunAsync(Invocation call, string format, Func<string, Task<byte[]>> find)
+    /// <param name="find">Returns the object of a name.</param>
+    public static async Task<int> RunAsync(Invocation call, string format, Func<string, Task<Inspected>> find)
     {
         var session = call.Session;
         var template = format is "" or "json"
             ? null
             : Functions.Parse(format.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\t", "\t", StringComparison.Ordinal));
-        var found = new List<string>();
+        var found = new List<Inspected>();
         var errors = new List<string>();
         foreach (var name in call.Arguments)
         {
             try
             {
-                found.Add(Encoding.UTF8.GetString(await find(name)));
+                found.Add(await find(name));
             }
             catch (Exception e) when (Failures.Describe(e, session) is { } message && e is not EngineUnreachableException)
             {
@@ -32,11 +30,11 @@ internal static class InspectFormat
 
         if (template is not null)
         {
-            foreach (var json in found)
+            foreach (var inspected in found)
             {
                 try
                 {
-                    await session.Out.WriteLineAsync(template.Execute(JsonElement.Parse(json), Functions.All));
+                    await session.Out.WriteLineAsync(inspected.Print(template, session.Time.LocalTimeZone));
                 }
                 catch (TemplateException e)
                 {
@@ -47,7 +45,7 @@ internal static class InspectFormat
         }
         else
         {
-            var list = $"[{string.Join(',', found)}]";
+            var list = $"[{string.Join(',', found.Select(inspected => inspected.Json.GetRawText()))}]";
             await session.Out.WriteLineAsync(format == "json" ? list : JsonText.Indent(list));
         }
 

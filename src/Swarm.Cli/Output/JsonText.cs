@@ -76,20 +76,13 @@ internal static class JsonText
         void NewLine(int level) => output.Append('\n').Insert(output.Length, indentation, level);
     }
 
-    /// <summary>Creates a JSON request body. Null members are omitted.</summary>
-    public static HttpContent Content(Dictionary<string, object?> members)
-    {
-        var given = members.Where(member => member.Value is not null).ToDictionary();
-        return new StringContent(Of(given), Encoding.UTF8, "application/json");
-    }
-
     public static Dictionary<string, object?> Map(IReadOnlyDictionary<string, string> map) =>
         map.ToDictionary(pair => pair.Key, pair => (object?)pair.Value);
 
     /// <summary>Writes a value of a template as one line of JSON.</summary>
     public static string Of(object? value)
     {
-        if (value is JsonElement element)
+        if (((value as GoStruct)?.Json ?? value) is JsonElement element)
         {
             return element.GetRawText();
         }
@@ -118,6 +111,18 @@ internal static class JsonText
                 break;
             case JsonElement element:
                 writer.WriteRawValue(element.GetRawText());
+                break;
+            case GoStruct fields:
+                Write(writer, fields.Json);
+                break;
+            case TemplateScalar scalar:
+                Write(writer, scalar.Value);
+                break;
+            case TemplateMap map:
+                Write(writer, map.Entries.Select(entry => KeyValuePair.Create($"{entry.Key}", entry.Value)));
+                break;
+            case byte[] bytes:
+                writer.WriteBase64StringValue(bytes);
                 break;
             case string text:
                 writer.WriteStringValue(text);

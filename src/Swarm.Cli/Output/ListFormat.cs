@@ -10,6 +10,9 @@ internal sealed class ListFormat<T>(FieldList<T> fields, string defaultTable)
 
     private readonly Dictionary<string, Field<T>> _fields = fields.ToDictionary(field => field.Name);
 
+    /// <summary>The template of the format `raw`, which has a line for each field.</summary>
+    public string Raw { get; init; } = "raw";
+
     /// <param name="format">The value of --format; empty: the usual table.</param>
     /// <exception cref="CommandException">The format cannot be parsed.</exception>
     /// <exception cref="TemplateException">The format names a field that does not exist.</exception>
@@ -17,7 +20,7 @@ internal sealed class ListFormat<T>(FieldList<T> fields, string defaultTable)
 
     public string Print(string format, IEnumerable<T> items)
     {
-        format = format.Trim(' ');
+        format = format == "raw" ? Raw : format.Trim(' ');
         if (format == "json")
         {
             return string.Concat(items.Select(item => JsonText.Of(new ItemView<T>(item, _fields)) + "\n"));

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Swarm.Api.Images;
 
 namespace Swarm.Cli.Output;
 
@@ -18,19 +18,18 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
     /// <summary>Shows a stream of messages to its end.</summary>
     /// <param name="onResult">Receives the results that some messages carry, such as the digest of a push.</param>
     /// <exception cref="CommandException">The engine reports a failure.</exception>
-    public async Task ShowAsync(IAsyncEnumerable<JsonElement> messages, Action<JsonElement>? onResult = null)
+    public async Task ShowAsync(IAsyncEnumerable<ProgressLine> messages, Action<ProgressAux>? onResult = null)
     {
         await foreach (var message in messages)
         {
-            if (message.Member("error").ValueKind == JsonValueKind.String)
+            if ((message.Error ?? message.ErrorDetail?.Message) is { } error)
             {
-                var code = message.Member("errorDetail").Number("code");
-                throw new CommandException(message.Text("error"), code is > 0 and < 256 ? (int)code : 1);
+                throw new CommandException(error, message.ErrorDetail?.Code is > 0 and < 256 and var code ? code : 1);
             }
 
-            if (message.Member("aux").ValueKind == JsonValueKind.Object)
+            if (message.Aux is { } result)
             {
-                onResult?.Invoke(message.Member("aux"));
+                onResult?.Invoke(result);
                 continue;
             }
 
@@ -38,10 +37,10 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
         }
     }
 
-    private async Task ShowAsync(JsonElement message)
+    private async Task ShowAsync(ProgressLine message)
     {
-        var (id, status, bar) = (message.Text("id"), message.Text("status"), Bar(message.Member("progressDetail")));
-        if (message.Text("stream") is { Length: > 0 } text)
+        var (id, status, bar) = (message.Id ?? "", message.Status, Bar(message.Detail));
+        if (message.Stream is { Length: > 0 } text)
         {
             _layers.Clear();
             await output.WriteAsync(text);
@@ -53,7 +52,7 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
                 await output.WriteLineAsync(id.Length > 0 ? $"{id}: {status}" : status);
             }
         }
-        else if (id.Length == 0 || message.Member("progressDetail").ValueKind != JsonValueKind.Object)
+        else if (id.Length == 0 || message.Detail is null)
         {
             _layers.Clear();
             await output.WriteLineAsync(id.Length > 0 ? $"{id}: {status}" : status);
@@ -81,9 +80,9 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
         await output.WriteAsync($"\e[{up}A\e[2K\r{line}\r\e[{up}B");
     }
 
-    private string Bar(JsonElement detail)
+    private string Bar(ProgressDetail? detail)
     {
-        var (current, total) = (detail.Number("current"), detail.Number("total"));
+        var (current, total) = (detail?.Current ?? 0, detail?.Total ?? 0);
         if (current <= 0 && total <= 0)
         {
             return "";

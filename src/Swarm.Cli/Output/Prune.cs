@@ -1,26 +1,11 @@
-using System.Text.Json;
-using Swarm.Api.Client;
-
 namespace Swarm.Cli.Output;
 
-/// <summary>
-/// Shared steps of the `prune` commands: asks for confirmation, sends the request, and lists what was removed.
-/// </summary>
+/// <summary>The steps of the `prune` commands. Each lists what it removed, and returns the bytes that it freed.</summary>
 internal static class Prune
 {
+    /// <summary>Asks for confirmation, prunes, and prints the freed space.</summary>
     /// <param name="warning">What the command is about to do; the question follows.</param>
-    /// <param name="path">Such as /containers/prune.</param>
-    /// <param name="list">The member of the answer that names what was removed.</param>
-    public static async Task<int> RunAsync(
-        Invocation call,
-        bool force,
-        string warning,
-        string path,
-        IEnumerable<string> filters,
-        string title,
-        string list,
-        bool printsSpace = true
-    )
+    public static async Task<int> RunAsync(Invocation call, bool force, string warning, Func<Task<long>> prune, bool printsSpace = true)
     {
         var session = call.Session;
         if (!force && !await session.ConfirmAsync($"WARNING! {warning}\nAre you sure you want to continue?", call.Cancellation))
@@ -28,31 +13,58 @@ internal static class Prune
             return 0;
         }
 
-        var answer = await session.Engine.JsonAsync(
-            HttpMethod.Post,
-            path + new QueryString().Filters(Values.Filters(filters)),
-            call.Cancellation
-        );
-        await PrintAsync(session, answer, title, list);
+        var space = await prune();
         if (printsSpace)
         {
-            await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(answer.Number("SpaceReclaimed"))}");
+            await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(space)}");
         }
 
         return 0;
     }
 
-    public static async Task PrintAsync(Session session, JsonElement answer, string title, string list)
+    public static async Task<long> ContainersAsync(Invocation call, IEnumerable<string> filters)
     {
-        var removed = answer.Items(list).Select(Describe).ToList();
-        if (removed.Count > 0)
-        {
-            await session.Out.WriteLineAsync($"{title}:\n{string.Join('\n', removed)}\n");
-        }
+        var pruned = await call.Session.Engine.PruneContainersAsync(call.Cancellation, Values.Filters(filters));
+        await ListAsync(call, "Deleted Containers", pruned.ContainersDeleted);
+        return pruned.SpaceReclaimed;
     }
 
-    private static string Describe(JsonElement removed) =>
-        removed.ValueKind == JsonValueKind.String ? removed.GetString()!
-        : removed.Text("Untagged") is { Length: > 0 } name ? "untagged: " + name
-        : "deleted: " + removed.Text("Deleted");
+    public static async Task<long> NetworksAsync(Invocation call, IEnumerable<string> filters)
+    {
+        var pruned = await call.Session.Engine.PruneNetworksAsync(call.Cancellation, Values.Filters(filters));
+        await ListAsync(call, "Deleted Networks", pruned.NetworksDeleted);
+        return 0;
+    }
+
+    public static async Task<long> VolumesAsync(Invocation call, IEnumerable<string> filters)
+    {
+        var pruned = await call.Session.Engine.PruneVolumesAsync(call.Cancellation, Values.Filters(filters));
+        await ListAsync(call, "Deleted Volumes", pruned.VolumesDeleted);
+        return pruned.SpaceReclaimed;
+    }
+
+    /// <param name="all">Whether to remove unused images that have tags.</param>
+    public static async Task<long> ImagesAsync(Invocation call, IEnumerable<string> filters, bool all)
+    {
+        var dangling = all ? "dangling=false" : "dangling=true";
+        var pruned = await call.Session.Engine.PruneImagesAsync(call.Cancellation, Values.Filters(filters.Append(dangling)));
+        var lines = pruned.ImagesDeleted?.Select(item => item.Untagged is { Length: > 0 } name ? "untagged: " + name : "deleted: " + item.Deleted);
+        await ListAsync(call, "Deleted Images", lines?.ToList());
+        return pruned.SpaceReclaimed;
+    }
+
+    public static async Task<long> BuildCacheAsync(Invocation call, IEnumerable<string> filters, bool all, long? keptBytes = null)
+    {
+        var pruned = await call.Session.Engine.PruneBuildCacheAsync(all, keptBytes, call.Cancellation, Values.Filters(filters));
+        await ListAsync(call, "Deleted build cache objects", pruned.CachesDeleted);
+        return pruned.SpaceReclaimed;
+    }
+
+    private static async Task ListAsync(Invocation call, string title, IReadOnlyList<string>? removed)
+    {
+        if (removed is { Count: > 0 })
+        {
+            await call.Session.Out.WriteLineAsync($"{title}:\n{string.Join('\n', removed)}\n");
+        }
+    }
 }

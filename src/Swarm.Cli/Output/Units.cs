@@ -86,19 +86,12 @@ internal static class Units
         return $"{local.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} {sign}{offset:hhmm} {ZoneName(zone, local)}";
     }
 
-    /// <summary>Prints a time of the API with its fraction, as Go prints a time.</summary>
-    public static string Created(string text, TimeZoneInfo zone)
-    {
-        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time))
-        {
-            return text;
-        }
+    /// <summary>Prints a time with its fraction of a second, as Go prints a time.</summary>
+    public static string PreciseTime(DateTimeOffset time, TimeZoneInfo zone) =>
+        Time(time, zone).Insert("yyyy-MM-dd HH:mm:ss".Length, time.ToString(".FFFFFFF", CultureInfo.InvariantCulture));
 
-        // The precision of .NET is 100 ns, so the fraction is copied from the engine's text.
-        var dot = text.IndexOf('.', StringComparison.Ordinal);
-        var fraction = dot < 0 ? "" : text[dot..].TrimEnd('Z').Split('+')[0].TrimEnd('0').TrimEnd('.');
-        return Time(time, zone).Insert("yyyy-MM-dd HH:mm:ss".Length, fraction);
-    }
+    /// <summary>Prints how long ago a time was: 3 days ago.</summary>
+    public static string Age(DateTimeOffset then, TimeProvider time) => Duration(time.GetUtcNow() - then) + " ago";
 
     /// <summary>Returns the first twelve characters of an id, without its algorithm.</summary>
     public static string ShortId(string id)
@@ -114,7 +107,7 @@ internal static class Units
         return runes.Count <= length ? text : string.Concat(runes.Take(length - 1)) + "…";
     }
 
-    private static string ZoneName(TimeZoneInfo zone, DateTimeOffset time) =>
+    public static string ZoneName(TimeZoneInfo zone, DateTimeOffset time) =>
         zone.BaseUtcOffset == TimeSpan.Zero && !zone.SupportsDaylightSavingTime ? "UTC"
         : zone.IsDaylightSavingTime(time) ? zone.DaylightName
         : zone.StandardName;

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Swarm.Api.Wire;
-
 namespace Swarm.Cli.Overview;
 
 /// <summary>`swarm top`. With a container, it is docker's command.</summary>
@@ -29,7 +26,7 @@ internal static class OverviewCommand
             return 0;
         }
 
-        var cluster = (await session.GetAsync("/swarm/top", call.Cancellation)).Deserialize(OverviewJson.Default.ClusterOverview)!;
+        var cluster = await session.Engine.OverviewAsync(call.Cancellation);
         await session.Out.WriteLineAsync(OverviewText.Summary(cluster) + "\n");
         foreach (var line in OverviewText.Tables(cluster, OverviewOrder.Name))
         {

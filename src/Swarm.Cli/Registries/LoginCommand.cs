@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Swarm.Api.Client;
-using Swarm.Cli.Output;
+using Swarm.Api.Images;
 
 namespace Swarm.Cli.Registries;
 
@@ -66,8 +66,8 @@ internal static class LoginCommand
             var secret = passwordInput.Value ? await ReadAllAsync(call) : password.Value;
             var login = await CompleteAsync(call, new Login(server, knownUser, secret), asksForUser: !username.IsSet);
             var answer = await CheckAsync(call, login);
-            await CredentialStorage.KeepAsync(call.Session, login, answer.Text("IdentityToken"), call.Cancellation);
-            await call.Session.Out.WriteLineAsync(answer.Text("Status"));
+            await CredentialStorage.KeepAsync(call.Session, login, answer.IdentityToken ?? "", call.Cancellation);
+            await call.Session.Out.WriteLineAsync(answer.Status);
             return 0;
         });
     }
@@ -86,8 +86,8 @@ internal static class LoginCommand
             return null;
         }
 
-        var json = JsonElement.Parse(Base64Url.DecodeFromChars(encoded));
-        var login = new Login(server, json.Text("username"), json.Text("password"));
+        var stored = JsonSerializer.Deserialize(Base64Url.DecodeFromChars(encoded), ClientJson.Of<AuthRequest>())!;
+        var login = new Login(server, stored.Username ?? "", stored.Password ?? "");
         return login.User.Length > 0 && login.Password.Length > 0 ? login : null;
     }
 
@@ -101,7 +101,7 @@ internal static class LoginCommand
         );
         try
         {
-            await call.Session.Out.WriteLineAsync((await CheckAsync(call, stored)).Text("Status"));
+            await call.Session.Out.WriteLineAsync((await CheckAsync(call, stored)).Status);
             return true;
         }
         catch (EngineClientException e)
@@ -115,18 +115,11 @@ internal static class LoginCommand
         }
     }
 
-    private static Task<JsonElement> CheckAsync(Invocation call, Login login)
-    {
-        var body = JsonText.Content(
-            new()
-            {
-                ["username"] = login.User,
-                ["password"] = login.Password,
-                ["serveraddress"] = login.Server,
-            }
+    private static Task<AuthResponse> CheckAsync(Invocation call, Login login) =>
+        call.Session.Engine.LogInAsync(
+            new AuthRequest { Username = login.User, Password = login.Password, ServerAddress = login.Server },
+            call.Cancellation
         );
-        return call.Session.Engine.JsonAsync(HttpMethod.Post, "/auth", call.Cancellation, body);
-    }
 
     /// <summary>Asks for what is missing.</summary>
     /// <param name="asksForUser">Whether the user name is only a suggestion.</param>

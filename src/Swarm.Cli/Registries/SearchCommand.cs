@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Swarm.Api.Client;
+using Swarm.Api.Images;
 using Swarm.Cli.Output;
 using Swarm.Engine.Images;
 
@@ -18,29 +17,21 @@ internal static class SearchCommand
         var noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
         return new Command("TERM", "Search a registry for images", flags, ArgumentCount.Exactly(1), async call =>
         {
-            var query = new QueryString()
-                .Add("term", call.Arguments[0])
-                .Add("limit", limit.Value?.ToString())
-                .Filters(Values.Filters(filter.Value));
-            using var response = await call.Session.Engine.RequestAsync(
-                HttpMethod.Get,
-                "/images/search" + query,
-                call.Cancellation,
-                registryAuth: call.Session.Configuration.Credentials.For(AnyImageOf(call.Arguments[0]))
-            );
-            var found = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(call.Cancellation));
-            var fields = new FieldList<JsonElement>
+            var (session, term) = (call.Session, call.Arguments[0]);
+            var credentials = session.Configuration.Credentials.For(AnyImageOf(term));
+            var found = await session.Engine.SearchImagesAsync(term, limit.Value, credentials, call.Cancellation, Values.Filters(filter.Value));
+            var fields = new FieldList<SearchItem>
             {
-                { "Name", "NAME", one => one.Text("name") },
-                { "Description", "DESCRIPTION", one => Description(one.Text("description").ReplaceLineEndings(" ")) },
-                { "StarCount", "STARS", one => one.Number("star_count").ToString() },
-                { "IsOfficial", "OFFICIAL", one => one.Flag("is_official") ? "[OK]" : "" },
-                { "IsAutomated", "AUTOMATED", one => one.Flag("is_automated") ? "[OK]" : "" },
+                { "Name", "NAME", image => image.Name },
+                { "Description", "DESCRIPTION", image => Description(image.Description?.ReplaceLineEndings(" ") ?? "") },
+                { "StarCount", "STARS", image => image.Stars.ToString() },
+                { "IsOfficial", "OFFICIAL", image => image.IsOfficial ? "[OK]" : "" },
+                { "IsAutomated", "AUTOMATED", image => image.IsAutomated ? "[OK]" : "" },
             };
-            await new ListFormat<JsonElement>(fields, "{{.Name}}\t{{.Description}}\t{{.StarCount}}\t{{.IsOfficial}}").WriteAsync(
-                call.Session,
+            await new ListFormat<SearchItem>(fields, "{{.Name}}\t{{.Description}}\t{{.StarCount}}\t{{.IsOfficial}}").WriteAsync(
+                session,
                 format.Value,
-                found.Items().OrderByDescending(one => one.Number("star_count"))
+                found.OrderByDescending(image => image.Stars)
             );
             return 0;
 

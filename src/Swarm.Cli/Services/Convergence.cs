@@ -40,7 +40,7 @@ internal sealed class Convergence(Session session)
             var isScheduled = service.JobStatus is not null && service.Spec?.Labels?.ContainsKey(Model.CronLabel.Name) == true;
             if (isForced || !(isScheduled || service.JobStatus?.Held == true))
             {
-                pending.Add(new PendingService(id, name, new ServiceWatch(isRollback)));
+                pending.Add(new PendingService(id, name, new ServiceWatch(isRollback)) { IsJob = service.JobStatus is not null });
             }
             else if (!quiet)
             {
@@ -69,7 +69,7 @@ internal sealed class Convergence(Session session)
                 }
                 else if (!quiet)
                 {
-                    await session.Out.WriteLineAsync($"verify: Service {waited.Id} converged");
+                    await session.Out.WriteLineAsync(waited.IsJob ? "job complete" : $"verify: Service {waited.Id} converged");
                 }
             }
 
@@ -178,6 +178,8 @@ internal sealed class Convergence(Session session)
         internal HashSet<string> Errors { get; } = [];
 
         internal string Name { get; } = name;
+
+        internal bool IsJob { get; init; }
 
         internal string Printed { get; set; } = "";
     }

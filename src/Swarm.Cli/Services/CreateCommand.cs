@@ -1,5 +1,4 @@
 using Swarm.Api.Wire;
-using Swarm.Cli.Images;
 
 namespace Swarm.Cli.Services;
 
@@ -12,29 +11,18 @@ internal static class CreateCommand
         var maxConcurrent = flags.Number("max-concurrent", null, "Tasks of a job that run at once", "uint");
         var mode = flags.Text("mode", null, "Mode of the service: replicated, global, replicated-job or global-job", "replicated");
         var name = flags.Text("name", null, "Name of the service");
-        flags.Add(new Flag<bool>("no-resolve-image", null, "", "", false, (_, text) => Values.Boolean(text)) { IsHidden = true });
         var replicas = flags.Number("replicas", null, "Number of tasks", "uint");
-        var withAuth = flags.Switch("with-registry-auth", null, "Send the credentials of the registry to the nodes");
         var wait = new WaitFlags(flags);
         return new Command("IMAGE [COMMAND] [ARG...]", "Create a service", flags, ArgumentCount.AtLeast(1), async call =>
         {
-            var (session, image) = (call.Session, call.Arguments[0]);
-            var spec = new ServiceSpec
+            var session = call.Session;
+            var bare = new ServiceSpec
             {
                 Name = name.IsSet ? name.Value : null,
                 Mode = Mode(mode.Value, (ulong?)replicas.Value, (ulong?)maxConcurrent.Value),
-                TaskTemplate = new TaskSpec
-                {
-                    ContainerSpec = new ContainerSpec
-                    {
-                        Image = ImageName.WithTag(image),
-                        Init = false,
-                        Args = call.Arguments.Count > 1 ? [.. call.Arguments.Skip(1)] : null,
-                    },
-                },
-            };
-            spec = await ServiceFiles.ResolveAsync(session.Engine, service.Apply(spec), call.Cancellation);
-            var credentials = withAuth.Value ? session.Configuration.Credentials.For(image) : null;
+            }.Container(_ => new ContainerSpec { Init = false, Args = call.Arguments.Count > 1 ? [.. call.Arguments.Skip(1)] : null });
+            var (spec, credentials) = await service.ApplyAsync(call, bare, image: call.Arguments[0]);
+            Check(spec);
             var created = await session.Engine.CreateServiceAsync(spec, call.Cancellation, credentials);
             foreach (var warning in created.Warnings ?? [])
             {
@@ -44,6 +32,20 @@ internal static class CreateCommand
             await session.Out.WriteLineAsync(created.ID);
             return await wait.WaitAsync(session, [created.ID], call.Cancellation);
         });
+    }
+
+    /// <summary>Refuses settings that have no effect in the service's mode.</summary>
+    private static void Check(ServiceSpec spec)
+    {
+        if (spec is { Mode: { Global: not null } or { GlobalJob: not null }, TaskTemplate.Placement.MaxReplicas: > 0 })
+        {
+            throw new CommandException("replicas-max-per-node can only be used with replicated or replicated-job mode");
+        }
+
+        if (spec.Mode is { ReplicatedJob: not null } or { GlobalJob: not null } && (spec.UpdateConfig ?? spec.RollbackConfig) is not null)
+        {
+            throw new CommandException("update and rollback configuration is not supported for jobs");
+        }
     }
 
     private static ServiceMode Mode(string mode, ulong? replicas, ulong? maxConcurrent)
@@ -64,7 +66,7 @@ internal static class CreateCommand
             "global" => new ServiceMode { Global = new GlobalService() },
             "replicated-job" => new ServiceMode
             {
-                ReplicatedJob = new ReplicatedJob { TotalCompletions = replicas ?? 1, MaxConcurrent = maxConcurrent ?? replicas ?? 1 },
+                ReplicatedJob = new ReplicatedJob { TotalCompletions = replicas ?? maxConcurrent ?? 1, MaxConcurrent = maxConcurrent ?? replicas ?? 1 },
             },
             "global-job" => new ServiceMode { GlobalJob = new GlobalJob() },
             _ => throw new CommandException($"Unknown mode: {mode}, only replicated and global supported"),

@@ -21,15 +21,13 @@ internal static class ListCommand
     )
     {
         var flags = new FlagSet();
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
-        var quiet = flags.Switch("quiet", 'q', "Print only the IDs");
+        var list = new ListFlags(flags, "servicesFormat");
         return new Command(usage, summary, flags, count, async call =>
         {
             var session = call.Session;
             var services = await session.Engine.ServicesAsync(
                 call.Cancellation,
-                [.. filters(call.Arguments), .. Values.Filters(filter.Value)]
+                [.. filters(call.Arguments), .. list.Filters]
             );
             if (services.Count == 0 && missing(call.Arguments) is { } complaint)
             {
@@ -37,15 +35,12 @@ internal static class ListCommand
                 return 0;
             }
 
-            var template =
-                quiet.Value && !format.IsSet ? "{{.ID}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text("servicesFormat") ?? "";
-            await new ListFormat<Service>(Fields(), "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}").WriteAsync(
-                session,
-                template,
-                services.OrderBy(service => service.Spec?.Name, StringComparer.Ordinal)
-            );
+            var template = list.Format(session);
+            const string raw = "id: {{.ID}}\nname: {{.Name}}\nmode: {{.Mode}}\nreplicas: {{.Replicas}}\nimage: {{.Image}}\nports: {{.Ports}}\n";
+            await new ListFormat<Service>(Fields(), "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}")
+            {
+                Raw = list.IsQuiet ? "id: {{.ID}}" : raw,
+            }.WriteAsync(session, template, services.OrderBy(service => service.Spec?.Name, NaturalOrder.Instance));
             foreach (var service in services.Where(service => template.Length == 0 && HasFailedUpdate(service)))
             {
                 await session.Error.WriteLineAsync($"WARNING: service {service.Spec?.Name}: {service.UpdateStatus!.Message}");
@@ -97,12 +92,31 @@ internal static class ListCommand
     /// <summary>Returns the image without its pinned digest.</summary>
     private static string Image(ServiceSpec? spec) => (spec?.TaskTemplate?.ContainerSpec?.Image ?? "").Split('@')[0];
 
-    private static string Ports(Service service) =>
-        string.Join(
-            ", ",
-            (service.Endpoint?.Ports ?? [])
-                .Where(port => port.PublishMode is null or "ingress")
-                .OrderBy(port => port.TargetPort)
-                .Select(port => $"*:{port.PublishedPort}->{port.TargetPort}/{port.Protocol ?? "tcp"}")
-        );
+    /// <summary>Consecutive published ports become a range if their targets are consecutive, too, or the same.</summary>
+    private static string Ports(Service service)
+    {
+        var ranges = new List<(PortConfig First, PortConfig Last)>();
+        var ports = (service.Endpoint?.Ports ?? []).Where(port => port.PublishMode is null or "ingress");
+        foreach (var port in ports.OrderBy(port => port.Protocol, StringComparer.Ordinal).ThenBy(port => port.PublishedPort))
+        {
+            if (ranges is [.., var (first, last)] && Continues(last, port))
+            {
+                ranges[^1] = (first, port);
+            }
+            else
+            {
+                ranges.Add((port, port));
+            }
+        }
+
+        return string.Join(", ", ranges.Select(range => Describe(range.First, range.Last)));
+
+        static bool Continues(PortConfig last, PortConfig next) =>
+            last.Protocol == next.Protocol && next.PublishedPort == last.PublishedPort + 1 && next.TargetPort - last.TargetPort <= 1;
+
+        static string Describe(PortConfig first, PortConfig last) =>
+            $"*:{Range(first.PublishedPort, last.PublishedPort)}->{Range(first.TargetPort, last.TargetPort)}/{first.Protocol ?? "tcp"}";
+
+        static string Range(uint? first, uint? last) => last > first ? $"{first}-{last}" : $"{first}";
+    }
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Containers;
 using Swarm.Cli.Output;
@@ -66,26 +65,24 @@ internal static class LogsCommand
     /// <summary>Returns the path of the service or task, and whether its containers have a terminal, whose output has no frames.</summary>
     private static async Task<(string Path, bool HasTerminal)> FindAsync(Invocation call)
     {
-        var name = Requests.Segment(call.Arguments[0]);
+        var (engine, name) = (call.Session.Engine, call.Arguments[0]);
         try
         {
-            var service = await call.Session.GetAsync($"/services/{name}", call.Cancellation);
-            return ($"/services/{service.Text("ID")}", HasTerminal(service.Member("Spec").Member("TaskTemplate")));
+            var service = await engine.ServiceAsync(name, call.Cancellation);
+            return ($"/services/{service.ID}", service.Spec?.TaskTemplate?.ContainerSpec?.TTY == true);
         }
         catch (EngineClientException e) when (e.Status == System.Net.HttpStatusCode.NotFound)
         {
             try
             {
-                var task = await call.Session.GetAsync($"/tasks/{name}", call.Cancellation);
-                return ($"/tasks/{task.Text("ID")}", HasTerminal(task.Member("Spec")));
+                var task = await engine.TaskAsync(name, call.Cancellation);
+                return ($"/tasks/{task.ID}", task.Spec?.ContainerSpec?.TTY == true);
             }
             catch (EngineClientException missing) when (missing.Status == System.Net.HttpStatusCode.NotFound)
             {
                 throw new CommandException($"no such task or service: {call.Arguments[0]}");
             }
         }
-
-        static bool HasTerminal(JsonElement task) => task.Member("ContainerSpec").Flag("TTY");
     }
 
     /// <param name="text">[time] attributes line.</param>
@@ -121,7 +118,7 @@ internal static class LogsCommand
                 return known;
             }
 
-            var slot = (await session.GetAsync($"/tasks/{Requests.Segment(task)}", cancellation)).Number("Slot");
+            var slot = (await session.Engine.TaskAsync(task, cancellation)).Slot ?? 0;
             var serviceName = resolves ? (await session.Engine.ServiceAsync(service, cancellation)).Spec?.Name ?? service : service;
             var nodeName = resolves ? (await session.Engine.NodeAsync(node, cancellation)).Description?.Hostname ?? node : node;
             var id = !showsIds ? "" : "." + (isUntruncated ? task : Units.ShortId(task));

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
@@ -26,37 +25,32 @@ internal static class ServiceCommands
                     throw new CommandException("--format is incompatible with human friendly format");
                 }
 
-                return pretty.Value
-                    ? await call.ForEachAsync(async name =>
-                        ServiceText.Describe(
-                            JsonSerializer.Deserialize(
-                                await BytesAsync(call.Session, name, "Error: no such service: ", call.Cancellation),
-                                SwarmJson.Default.Service
-                            )!
-                        )
-                    )
-                    : await InspectFormat.RunAsync(call, format.Value, name =>
-                        BytesAsync(call.Session, name, "Error: no such service: ", call.Cancellation)
+                if (pretty.Value || format.Value == "pretty")
+                {
+                    var networks = (await call.Session.Engine.NetworksAsync(call.Cancellation)).ToLookup(one => one.Id, one => one.Name);
+                    return await call.ForEachAsync(async name =>
+                        ServiceText.Describe((await GetAsync(call, name, "Error: ")).Read<Service>(), networks, call.Session.Time)
                     );
+                }
+
+                return await InspectFormat.RunAsync(call, format.Value, name => GetAsync(call, name, "Error: "));
             }
         );
     }
 
     /// <summary>Returns a service with all defaults filled in.</summary>
-    private static async Task<byte[]> BytesAsync(Session session, string name, string refusal, CancellationToken cancellation)
+    /// <param name="prefix">Precedes the error for a missing service.</param>
+    private static async Task<Inspected> GetAsync(Invocation call, string name, string prefix = "")
     {
         try
         {
-            return await session.Engine.BytesAsync(HttpMethod.Get, $"/services/{Requests.Segment(name)}?insertDefaults=true", cancellation);
+            return await Inspected.GetAsync<Service>(call, $"/services/{ApiPath.Segment(name)}?insertDefaults=true");
         }
         catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
         {
-            throw new CommandException(refusal + name);
+            throw new CommandException($"{prefix}no such service: {name}");
         }
     }
-
-    private static async Task<JsonElement> FindAsync(Session session, string name, string refusal, CancellationToken cancellation) =>
-        JsonElement.Parse(await BytesAsync(session, name, refusal, cancellation));
 
     public static Command Remove() =>
         new("SERVICE [SERVICE...]", "Remove one or more services", new FlagSet(), ArgumentCount.AtLeast(1), call =>
@@ -66,22 +60,18 @@ internal static class ServiceCommands
     public static Command Tasks()
     {
         var flags = new FlagSet();
-        var (filter, show) = (flags.Filter(), new TaskFlags(flags));
+        var show = new TaskFlags(flags);
         return new Command("SERVICE [SERVICE...]", "List the tasks of one or more services", flags, ArgumentCount.AtLeast(1), async call =>
         {
-            var engine = call.Session.Engine;
             var ids = new List<KeyValuePair<string, string>>();
             var status = await call.ForEachAsync(async name =>
             {
-                ids.Add(
-                    KeyValuePair.Create("service", (await FindAsync(call.Session, name, "no such service: ", call.Cancellation)).Text("ID"))
-                );
+                ids.Add(KeyValuePair.Create("service", (await GetAsync(call, name)).Read<Service>().ID));
                 return null;
             });
             if (ids.Count > 0)
             {
-                var tasks = await engine.TasksAsync(call.Cancellation, [.. ids, .. Values.Filters(filter.Value)]);
-                await show.WriteAsync(call.Session, tasks, call.Cancellation);
+                await show.WriteAsync(call, await show.FindAsync(call, ids));
             }
 
             return status;
@@ -92,16 +82,27 @@ internal static class ServiceCommands
 /// <summary>The flags of all commands that list tasks.</summary>
 internal sealed class TaskFlags(FlagSet flags)
 {
-    private readonly Flag<string> _format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
+    private readonly ListFlags _list = new(flags, "tasksFormat");
     private readonly Flag<bool> _noResolve = flags.Switch("no-resolve", null, "Show IDs instead of names");
     private readonly Flag<bool> _noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
-    private readonly Flag<bool> _quiet = flags.Switch("quiet", 'q', "Print only the IDs");
 
-    public Task WriteAsync(Session session, IReadOnlyList<TaskInspect> tasks, CancellationToken cancellation) =>
-        new TaskList(session, _noTruncate.Value, !_noResolve.Value).WriteAsync(
+    /// <summary>Returns the tasks that match the flags and the command's own filters. The node `self` is that of the engine.</summary>
+    public async Task<IReadOnlyList<TaskInspect>> FindAsync(Invocation call, IEnumerable<KeyValuePair<string, string>> own)
+    {
+        var (engine, filters) = (call.Session.Engine, _list.Filters.ToList());
+        if (filters.RemoveAll(filter => filter is { Key: "node", Value: "self" }) > 0)
+        {
+            filters.Add(KeyValuePair.Create("node", (await engine.InfoAsync(call.Cancellation)).Swarm?.NodeID ?? ""));
+        }
+
+        return await engine.TasksAsync(call.Cancellation, [.. own, .. filters]);
+    }
+
+    public Task WriteAsync(Invocation call, IReadOnlyList<TaskInspect> tasks) =>
+        new TaskList(call.Session, _noTruncate.Value, !_noResolve.Value).WriteAsync(
             tasks,
-            _format.IsSet ? _format.Value : session.Configuration.Text("tasksFormat") ?? "",
-            _quiet.Value,
-            cancellation
+            _list.Format(call.Session),
+            _list.IsQuiet,
+            call.Cancellation
         );
 }

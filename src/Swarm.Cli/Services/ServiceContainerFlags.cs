@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Cli.Containers;
 using static Swarm.Cli.Services.ServiceValues;
 
 namespace Swarm.Cli.Services;
@@ -17,12 +18,8 @@ internal static class ServiceContainerFlags
         flags.Text("stop-signal", null, "Signal that stops the containers", (spec, text) =>
             spec.Container(c => c with { StopSignal = text })
         );
-        flags.Text(
-            "entrypoint",
-            null,
-            "Replace the image's entrypoint",
-            (spec, text) => spec.Container(c => c with { Command = Words(text) }),
-            "command"
+        flags.Parsed("entrypoint", "command", "Replace the image's entrypoint", Words, (spec, words) =>
+            spec.Container(c => c with { Command = words })
         );
         flags.Duration("stop-grace-period", "Time to stop before a container is killed", (spec, time) =>
             spec.Container(c => c with { StopGracePeriod = time })
@@ -34,41 +31,50 @@ internal static class ServiceContainerFlags
         flags.Switch("init", null, "Run an init that forwards signals and reaps processes", (spec, on) =>
             spec.Container(c => c with { Init = on })
         );
-        flags.Text(
-            "oom-score-adj",
-            null,
-            "Preference of the out-of-memory killer, from -1000 to 1000",
-            (spec, text) => spec.Container(c => c with { OomScoreAdj = Values.Integer(text) }),
-            "int"
+        flags.Integer("oom-score-adj", "Preference of the out-of-memory killer, from -1000 to 1000", (spec, score) =>
+            spec.Container(c => c with { OomScoreAdj = score })
         );
-        flags.List("cap-add", null, "Add Linux capabilities", (spec, list) =>
-            spec.Container(c => c with { CapabilityAdd = SpecParts.Merge(c.CapabilityAdd, list.Select(Capability), one => one) })
-        );
-        flags.List("cap-drop", null, "Drop Linux capabilities", (spec, list) =>
-            spec.Container(c => c with { CapabilityDrop = SpecParts.Merge(c.CapabilityDrop, list.Select(Capability), one => one) })
-        );
-        flags.Text("log-driver", null, "Log driver of the service", (spec, text) =>
-            spec.Task(t => t with { LogDriver = (t.LogDriver ?? new Driver()) with { Name = text } })
-        );
-        flags.List("log-opt", null, "Options of the log driver", (spec, list) =>
-            spec.Task(t => t with { LogDriver = (t.LogDriver ?? new Driver()) with { Options = SpecParts.Merge(null, list) } })
-        );
+        AddCapabilities(flags);
+        AddLogging(flags);
         AddHealth(flags);
         if (!isUpdate)
         {
             return;
         }
 
-        flags.Text("image", null, "Image of the service", (spec, text) => spec.Container(c => c with { Image = text }));
-        flags.Text(
-            "args",
-            null,
-            "Command and arguments of the containers",
-            (spec, text) => spec.Container(c => c with { Args = Words(text) }),
-            "command"
+        flags.Parsed("args", "command", "Command and arguments of the containers", Words, (spec, words) =>
+            spec.Container(c => c with { Args = words })
         );
         flags.Switch("force", null, "Replace the tasks although nothing changed", (spec, on) =>
             on ? spec.Task(t => t with { ForceUpdate = (t.ForceUpdate ?? 0) + 1 }) : spec
+        );
+    }
+
+    private static void AddCapabilities(SpecFlags flags)
+    {
+        var add = flags.Set.List("cap-add", null, "Add Linux capabilities");
+        var drop = flags.Set.List("cap-drop", null, "Drop Linux capabilities");
+        flags.Always(spec => add.IsSet || drop.IsSet ? spec.Container(Change) : spec);
+
+        ContainerSpec Change(ContainerSpec container)
+        {
+            var (added, dropped) = Capabilities.Change((container.CapabilityAdd, container.CapabilityDrop), add.Value, drop.Value);
+            return container with { CapabilityAdd = added, CapabilityDrop = dropped };
+        }
+    }
+
+    /// <summary>Options belong to their driver, so naming a driver drops the earlier ones.</summary>
+    private static void AddLogging(SpecFlags flags)
+    {
+        flags.Text("log-driver", null, "Log driver of the service", (spec, name) =>
+            spec.Task(t => t with { LogDriver = name.Length > 0 ? new Driver { Name = name } : t.LogDriver })
+        );
+        flags.List(
+            "log-opt",
+            null,
+            "Options of the log driver",
+            (spec, list) => spec.Task(t => t with { LogDriver = (t.LogDriver ?? new Driver()) with { Options = SpecParts.Merge(null, list) } }),
+            check: Checks.Variable
         );
     }
 
@@ -77,19 +83,28 @@ internal static class ServiceContainerFlags
         flags.Text("health-cmd", null, "Command that checks the health", (spec, text) =>
             spec.Health(h => h with { Test = text.Length > 0 ? ["CMD-SHELL", text] : null })
         );
-        flags.Duration("health-interval", "Time between two checks", (spec, time) => spec.Health(h => h with { Interval = time }));
-        flags.Number("health-retries", "Failures in a row that make a container unhealthy", (spec, count) =>
-            spec.Health(h => h with { Retries = (int)count })
+        flags.Parsed(
+            "health-retries",
+            "int",
+            "Failures in a row that make a container unhealthy",
+            text => (int)Values.Integer(text, "int32"),
+            (spec, count) => spec.Health(h => h with { Retries = count })
         );
-        flags.Duration("health-start-interval", "Time between two checks during the start period", (spec, time) =>
-            spec.Health(h => h with { StartInterval = time })
-        );
-        flags.Duration("health-start-period", "Time to start in which failures do not count", (spec, time) =>
-            spec.Health(h => h with { StartPeriod = time })
-        );
-        flags.Duration("health-timeout", "Longest time that a check may take", (spec, time) => spec.Health(h => h with { Timeout = time }));
+        Time("health-interval", "Time between two checks", (h, time) => h with { Interval = time });
+        Time("health-start-interval", "Time between two checks during the start period", (h, time) => h with { StartInterval = time });
+        Time("health-start-period", "Time to start in which failures do not count", (h, time) => h with { StartPeriod = time });
+        Time("health-timeout", "Longest time that a check may take", (h, time) => h with { Timeout = time });
         flags.Switch("no-healthcheck", null, "Disable the image's health check", (spec, on) =>
-            on ? spec.Health(_ => new HealthConfig { Test = ["NONE"] }) : spec
-        );
+        {
+            if (on && flags.Set.All.Any(flag => flag.IsSet && flag.Name.StartsWith("health-", StringComparison.Ordinal)))
+            {
+                throw new CommandException("--no-healthcheck conflicts with --health-* options");
+            }
+
+            return spec.Health(h => on ? new HealthConfig { Test = ["NONE"] } : h);
+        });
+
+        void Time(string name, string help, Func<HealthConfig, long, HealthConfig> change) =>
+            flags.Parsed(name, "duration", help, PositiveDuration, (spec, time) => spec.Health(h => change(h, time)));
     }
 }

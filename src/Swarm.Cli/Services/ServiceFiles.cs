@@ -11,13 +11,13 @@ internal static class ServiceFiles
 
     public static SecretReference Secret(string text)
     {
-        var (source, file) = Parse(text, target => target);
+        var (source, file) = Parse(text);
         return new SecretReference { SecretName = source, File = file };
     }
 
     public static ConfigReference Config(string text)
     {
-        var (source, file) = Parse(text, target => "/" + target);
+        var (source, file) = Parse(text);
         return new ConfigReference { ConfigName = source, File = file };
     }
 
@@ -54,32 +54,26 @@ internal static class ServiceFiles
     private static string Find(Dictionary<string, string> ids, string kind, string? name) =>
         ids.GetValueOrDefault(name ?? "") ?? throw new CommandException($"{kind} not found: {name}");
 
-    private static (string Source, FileTarget File) Parse(string text, Func<string, string> defaultTarget)
+    private static (string Source, FileTarget File) Parse(string text)
     {
-        var fields = text.Contains('=', StringComparison.Ordinal) ? Values.Map(text.Split(',')) : new() { ["source"] = text };
-        if (fields.Keys.FirstOrDefault(key => key is not ("source" or "src" or "target" or "uid" or "gid" or "mode")) is { } unknown)
+        var fields = text.Contains('=') ? Csv.Pairs(text) : [("source", text)];
+        var (source, file) = ("", new FileTarget { UID = "0", GID = "0", Mode = DefaultMode });
+        foreach (var (name, given) in fields)
         {
-            throw new FormatException($"invalid field in secret or config request: {unknown}");
-        }
-
-        var source = fields.GetValueOrDefault("source")
-            ?? fields.GetValueOrDefault("src")
-            ?? throw new FormatException("source is required");
-        var mode = fields.GetValueOrDefault("mode", "");
-        if (mode.Any(digit => digit is < '0' or > '7') || mode.Length > 5)
-        {
-            throw new FormatException($"invalid mode specified: {mode}");
-        }
-
-        return (
-            source,
-            new FileTarget
+            var value = given ?? throw new FormatException($"invalid field '{name}' must be a key=value pair");
+            source = name is "source" or "src" ? value : source;
+            file = name switch
             {
-                Name = fields.GetValueOrDefault("target") ?? defaultTarget(source),
-                UID = fields.GetValueOrDefault("uid", "0"),
-                GID = fields.GetValueOrDefault("gid", "0"),
-                Mode = mode.Length > 0 ? Convert.ToUInt32(mode, 8) : DefaultMode,
-            }
-        );
+                "source" or "src" => file,
+                "target" => file with { Name = value },
+                "uid" => file with { UID = value },
+                "gid" => file with { GID = value },
+                "mode" => file with { Mode = Values.Mode(value, $"invalid mode specified: {value}") },
+                _ => throw new FormatException($"invalid field in secret or config request: {name}"),
+            };
+        }
+
+        Checks.Require(source.Length > 0, "source is required");
+        return (source, file.Name is { Length: > 0 } ? file : file with { Name = source });
     }
 }

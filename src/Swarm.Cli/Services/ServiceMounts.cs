@@ -10,6 +10,7 @@ internal static class ServiceMounts
     public static Mount Parse(string text)
     {
         var mount = MountFlags.Parse(text);
+        Checks.Require(mount.ImageOptions is null, "services cannot mount images");
         var (bind, volume, tmpfs) = (mount.BindOptions, mount.VolumeOptions, mount.TmpfsOptions);
         return new Mount
         {

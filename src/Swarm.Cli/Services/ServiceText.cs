@@ -4,124 +4,153 @@ using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Services;
 
-/// <summary>`docker service inspect --pretty`.</summary>
-internal static class ServiceText
+/// <summary>`docker service inspect --pretty`. A line without a value is left out, and so is a section without lines.</summary>
+internal sealed class ServiceText
 {
-    public static string Describe(Service service)
+    private readonly StringBuilder _text = new();
+
+    /// <param name="networks">Names by id.</param>
+    public static string Describe(Service service, ILookup<string, string> networks, TimeProvider time)
     {
-        var text = new StringBuilder();
-        var spec = service.Spec ?? new ServiceSpec();
+        var (page, spec) = (new ServiceText(), service.Spec ?? new ServiceSpec());
         var task = spec.TaskTemplate ?? new TaskSpec();
-        text.Append($"\nID:\t\t{service.ID}\nName:\t\t{spec.Name}\n");
-        AppendMap(text, "Labels:", spec.Labels);
-        text.Append(
-            spec.Mode switch
-            {
-                { Global: not null } => "Service Mode:\tGlobal\n",
-                { GlobalJob: not null } => "Service Mode:\tGlobalJob\n",
-                { ReplicatedJob: { } job } =>
-                    $"Service Mode:\tReplicatedJob\n Max Concurrent:\t{job.MaxConcurrent}\n Total Completions:\t{job.TotalCompletions}\n",
-                var mode => $"Service Mode:\tReplicated\n Replicas:\t{mode?.Replicated?.Replicas ?? 1}\n",
-            }
-        );
-        if (service.UpdateStatus is { State.Length: > 0 } status)
-        {
-            text.Append($"UpdateStatus:\n State:\t\t{status.State}\n Message:\t{status.Message}\n");
-        }
-
-        text.Append("Placement:\n");
-        AppendList(text, " Constraints:\t", task.Placement?.Constraints);
-        AppendUpdate(text, "UpdateConfig:", spec.UpdateConfig);
-        AppendUpdate(text, "RollbackConfig:", spec.RollbackConfig);
-        AppendContainer(text, task.ContainerSpec ?? new ContainerSpec());
-        AppendResources(text, task.Resources);
-        AppendList(text, "Networks: ", task.Networks?.Select(network => network.Target ?? "").ToList());
-        text.Append($"Endpoint Mode:\t{service.Endpoint?.Spec?.Mode ?? spec.EndpointSpec?.Mode}\n");
-        foreach (var port in service.Endpoint?.Ports ?? [])
-        {
-            text.Append(
-                $"Ports:\n PublishedPort = {port.PublishedPort}\n  Protocol = {port.Protocol}\n"
-                    + $"  TargetPort = {port.TargetPort}\n  PublishMode = {port.PublishMode}\n"
-            );
-        }
-
-        return text.ToString();
+        page.Line("ID:\t\t", service.ID);
+        page.Line("Name:\t\t", spec.Name);
+        page.Section("Labels:", Sorted(spec.Labels).Select(label => label.Value is { Length: > 0 } ? $" {label.Key}={label.Value}" : $" {label.Key}"));
+        page.Line("Service Mode:\t", Mode(spec.Mode));
+        page.Status(service.UpdateStatus, time);
+        page.Placement(task.Placement ?? new Placement());
+        page.Rollout("UpdateConfig:", " Update order:      ", spec.UpdateConfig);
+        page.Rollout("RollbackConfig:", " Rollback order:    ", spec.RollbackConfig);
+        page.Container(task.ContainerSpec ?? new ContainerSpec());
+        page.Logging(task.LogDriver);
+        page.Resources(task.Resources?.Reservations, task.Resources?.Limits);
+        page.Line("Networks: ", Words(task.Networks?.Select(network => networks[network.Target ?? ""].FirstOrDefault() ?? network.Target)));
+        page.Line("Endpoint Mode:\t", spec.EndpointSpec?.Mode ?? service.Endpoint?.Spec?.Mode);
+        page.Section("Ports:", service.Endpoint?.Ports?.Select(Port));
+        page.Health(task.ContainerSpec?.Healthcheck);
+        return page._text + "\n";
     }
 
-    private static void AppendUpdate(StringBuilder text, string title, UpdateConfig? config)
+    private static string Mode(ServiceMode? mode) =>
+        mode switch
+        {
+            { Global: not null } => "Global",
+            { GlobalJob: not null } => "GlobalJob",
+            { ReplicatedJob: { } job } => $"ReplicatedJob\n Max Concurrent:\t{job.MaxConcurrent}\n Total Completions:\t{job.TotalCompletions}",
+            _ => $"Replicated\n Replicas:\t{mode?.Replicated?.Replicas ?? 1}",
+        };
+
+    private void Status(UpdateStatus? status, TimeProvider time)
+    {
+        if (status is not { State.Length: > 0 })
+        {
+            return;
+        }
+
+        Line("UpdateStatus:\n State:\t\t", status.State);
+        Line(" Started:\t", status.StartedAt is { } started ? Units.Age(started, time) : null);
+        Line(" Completed:\t", status is { State: "completed", CompletedAt: { } completed } ? Units.Age(completed, time) : null);
+        Line(" Message:\t", status.Message ?? "");
+    }
+
+    private void Placement(Placement placement)
+    {
+        Line("Placement:", "");
+        Line(" Constraints:\t", Bracketed(placement.Constraints));
+        Line(" Preferences:   ", Bracketed(placement.Preferences?.Select(one => "spread=" + one.Spread?.SpreadDescriptor).ToList()));
+        Line(" Max Replicas Per Node:   ", placement.MaxReplicas > 0 ? placement.MaxReplicas : null);
+    }
+
+    private void Rollout(string title, string order, UpdateConfig? config)
     {
         if (config is null)
         {
             return;
         }
 
-        text.Append($"{title}\n Parallelism:\t{config.Parallelism ?? 1}\n");
-        text.Append(config.Delay is > 0 ? $" Delay:\t\t{GoTime(config.Delay)}\n" : "");
-        text.Append(
-            $" On failure:\t{config.FailureAction}\n Monitoring Period: {GoTime(config.Monitor)}\n"
-                + $" Max failure ratio: {config.MaxFailureRatio ?? 0}\n"
-                + $" {(title.StartsWith('U') ? "Update order:     " : "Rollback order:   ")} {config.Order}\n"
-        );
+        Line($"{title}\n Parallelism:\t", config.Parallelism ?? 0);
+        Line(" Delay:\t\t", config.Delay > 0 ? Time(config.Delay) : null);
+        Line(" On failure:\t", config.FailureAction);
+        Line(" Monitoring Period: ", config.Monitor > 0 ? Time(config.Monitor) : null);
+        Line(" Max failure ratio: ", config.MaxFailureRatio ?? 0);
+        Line(order, config.Order);
     }
 
-    private static void AppendContainer(StringBuilder text, ContainerSpec container)
+    private void Container(ContainerSpec container)
     {
-        text.Append($"ContainerSpec:\n Image:\t\t{container.Image}\n");
-        AppendWords(text, " Command:\t", container.Command);
-        AppendWords(text, " Args:\t\t", container.Args);
-        text.Append(container.Init is { } init ? $" Init:\t\t{(init ? "true" : "false")}\n" : "");
-        AppendWords(text, " Env:\t\t", container.Env);
-        text.Append(container.Dir is { Length: > 0 } folder ? $" Dir:\t\t{folder}\n" : "");
-        text.Append(container.User is { Length: > 0 } user ? $" User: {user}\n" : "");
-        foreach (var mount in container.Mounts ?? [])
+        Line("ContainerSpec:\n Image:\t\t", container.Image);
+        Line(" Command:\t", Words(container.Command));
+        Line(" Args:\t\t", Words(container.Args));
+        Line(" Env:\t\t", Words(container.Env));
+        Line(" Dir:\t\t", container.Dir);
+        Line(" Init:\t\t", container.Init?.ToString().ToLowerInvariant());
+        Line(" User: ", container.User);
+        Section("Capabilities:", [Listed(" Add: ", container.CapabilityAdd), Listed(" Drop: ", container.CapabilityDrop)]);
+        Section("SysCtls:", Sorted(container.Sysctls).Select(parameter => $" {parameter.Key}: {parameter.Value}"));
+        Section("Ulimits:", container.Ulimits?.Select(limit => $" {limit.Name}: {limit.Soft}:{limit.Hard}").Order(StringComparer.Ordinal));
+        Section("Mounts:", container.Mounts?.Select(Mount));
+        Section("Configs:", container.Configs?.Select(config => $" Target:\t{config.File?.Name}\n  Source:\t{config.ConfigName}"));
+        Section("Secrets:", container.Secrets?.Select(secret => $" Target:\t{secret.File?.Name}\n  Source:\t{secret.SecretName}"));
+    }
+
+    private void Logging(Driver? driver)
+    {
+        if (driver is not null)
         {
-            text.Append(
-                $" Mounts:\n  Target:\t{mount.Target}\n   Source:\t{mount.Source}\n"
-                    + $"   ReadOnly:\t{(mount.ReadOnly == true ? "true" : "false")}\n   Type:\t{mount.Type}\n"
-            );
-        }
-
-        AppendFiles(text, "Secrets:", container.Secrets?.Select(one => (one.File?.Name, one.SecretName)));
-        AppendFiles(text, "Configs:", container.Configs?.Select(one => (one.File?.Name, one.ConfigName)));
-    }
-
-    private static void AppendResources(StringBuilder text, ResourceRequirements? resources)
-    {
-        text.Append("Resources:\n");
-        AppendAmounts(text, " Reservations:", resources?.Reservations?.NanoCPUs, resources?.Reservations?.MemoryBytes);
-        AppendAmounts(text, " Limits:", resources?.Limits?.NanoCPUs, resources?.Limits?.MemoryBytes);
-    }
-
-    private static void AppendAmounts(StringBuilder text, string title, long? cpus, long? memory)
-    {
-        if (cpus is > 0 || memory is > 0)
-        {
-            text.Append($"{title}\n");
-            text.Append(cpus is > 0 ? $"  CPU:\t\t{Units.Significant(cpus.Value / 1e9, 4)}\n" : "");
-            text.Append(memory is > 0 ? $"  Memory:\t{Units.BinarySize(memory.Value)}\n" : "");
+            Line("Log Driver:", "");
+            Line(" Name:\t\t", driver.Name);
+            Section(" LogOpts:", Sorted(driver.Options).Select(option => $"  {option.Key}:       {option.Value}"));
+            Line("", "");
         }
     }
 
-    private static void AppendFiles(StringBuilder text, string title, IEnumerable<(string? Target, string? Source)>? files)
+    private void Resources(Resources? reserved, Limit? limits)
     {
-        var lines = (files ?? []).Select(file => $" Target:\t{file.Target}\n  Source:\t{file.Source}\n").ToList();
-        text.Append(lines.Count > 0 ? $"{title}\n{string.Concat(lines)}" : "");
+        Line("Resources:", "");
+        Section(" Reservations:", [Cpus(reserved?.NanoCPUs), Memory(reserved?.MemoryBytes)]);
+        Section(" Limits:", [Cpus(limits?.NanoCPUs), Memory(limits?.MemoryBytes), limits?.Pids > 0 ? $"  PIDs:\t\t{limits.Pids}" : null]);
+
+        static string? Cpus(long? billionths) => billionths > 0 ? $"  CPU:\t\t{billionths / 1e9}" : null;
+
+        static string? Memory(long? bytes) => bytes > 0 ? $"  Memory:\t{Units.BinarySize(bytes.Value)}" : null;
     }
 
-    private static void AppendWords(StringBuilder text, string title, IReadOnlyList<string>? words) =>
-        text.Append(words is { Count: > 0 } ? $"{title}{string.Join(' ', words)} \n" : "");
-
-    private static void AppendList(StringBuilder text, string title, IReadOnlyList<string>? items) =>
-        text.Append(items is { Count: > 0 } ? $"{title}[{string.Join(' ', items)}]\n" : "");
-
-    private static void AppendMap(StringBuilder text, string title, IReadOnlyDictionary<string, string?>? map)
+    private void Health(HealthConfig? check)
     {
-        if (map is { Count: > 0 })
+        if (check is not null)
         {
-            var lines = map.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $" {pair.Key}={pair.Value}\n");
-            text.Append($"{title}\n{string.Concat(lines)}");
+            Line(" Healthcheck:\n  Interval = ", Time(check.Interval));
+            Line("  Retries = ", check.Retries ?? 0);
+            Line("  StartPeriod =\t", Time(check.StartPeriod));
+            Section("  Tests:", check.Test?.Select(test => "\t Test = " + test));
+            Line("  Timeout =\t", Time(check.Timeout));
         }
     }
 
-    private static string GoTime(long? nanoseconds) => Units.GoDuration(TimeSpan.FromTicks((nanoseconds ?? 0) / 100));
+    private static string Mount(Mount mount) =>
+        $" Target:\t{mount.Target}\n  Source:\t{mount.Source}\n  ReadOnly:\t{(mount.ReadOnly == true ? "true" : "false")}\n  Type:\t\t{mount.Type}";
+
+    private static string Port(PortConfig port) =>
+        $" PublishedPort = {port.PublishedPort}\n  Protocol = {port.Protocol}\n  TargetPort = {port.TargetPort}\n"
+        + $"  PublishMode = {port.PublishMode}";
+
+    private void Line(string title, object? value) => _text.Append(value is null ? "" : $"\n{title}{value}");
+
+    private void Section(string title, IEnumerable<string?>? lines)
+    {
+        var text = string.Concat(lines?.OfType<string>().Select(line => "\n" + line) ?? []);
+        Line(title, text.Length > 0 ? text : null);
+    }
+
+    private static string? Words(IEnumerable<string?>? words) => string.Concat(words?.Select(word => word + " ") ?? []) is { Length: > 0 } text ? text : null;
+
+    private static string? Bracketed(IReadOnlyList<string>? items) => items is { Count: > 0 } ? $"[{string.Join(' ', items)}]" : null;
+
+    private static string? Listed(string title, IReadOnlyList<string>? items) => items is { Count: > 0 } ? title + string.Join(", ", items) : null;
+
+    private static IEnumerable<KeyValuePair<string, string?>> Sorted(IReadOnlyDictionary<string, string?>? map) =>
+        map?.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToList() ?? [];
+
+    private static string Time(long? nanoseconds) => Units.GoDuration(TimeSpan.FromTicks((nanoseconds ?? 0) / TimeSpan.NanosecondsPerTick));
 }

@@ -7,11 +7,18 @@ namespace Swarm.Cli.Services;
 /// <summary>Parses structured values of service flags.</summary>
 internal static class ServiceValues
 {
-    /// <summary>Adds the CAP_ prefix that services require: NET_ADMIN becomes CAP_NET_ADMIN.</summary>
-    public static string Capability(string text)
+    public static IReadOnlyList<string> Variable(string text)
     {
-        var name = text.ToUpperInvariant();
-        return name == "ALL" || name.StartsWith("CAP_", StringComparison.Ordinal) ? name : "CAP_" + name;
+        Checks.Variable(text);
+        return Containers.VariableFiles.Environment([], [text]);
+    }
+
+    /// <summary>Returns nanoseconds.</summary>
+    public static long PositiveDuration(string text)
+    {
+        var time = Values.Duration(text);
+        Checks.Require(time >= TimeSpan.Zero, "duration cannot be negative");
+        return time.Ticks * TimeSpan.NanosecondsPerTick;
     }
 
     /// <summary>Splits a command at spaces, with quotes as in a shell.</summary>
@@ -49,33 +56,32 @@ internal static class ServiceValues
             }
         }
 
+        Checks.Require(quote == '\0', "EOF found when expecting closing quote");
         return isOpen ? [.. words, word.ToString()] : words;
     }
 
-    /// <summary>Converts NAME:IP to a line of the hosts file. An IPv6 address may be in brackets.</summary>
+    /// <summary>Converts NAME:IP to a line of the hosts file.</summary>
     public static string HostEntry(string text)
     {
-        var separator = text.IndexOfAny([':', '=']);
-        return separator > 0
-            ? $"{text[(separator + 1)..].TrimStart('[').TrimEnd(']')} {text[..separator]}"
-            : throw new FormatException($"bad format for host: \"{text}\"");
+        var (name, address) = Values.Host(text);
+        return $"{address} {name}";
     }
 
-    /// <summary>Converts an entry of the hosts file back to NAME:IP, which --host-rm takes.</summary>
-    public static string HostKey(string entry) => entry.Split(' ', 2) is [var address, var name] ? $"{name}:{address}" : entry;
+    /// <summary>Removes NAME, or NAME:IP, from the lines of a hosts file. A line may have several names.</summary>
+    public static IReadOnlyList<string> WithoutHost(IReadOnlyList<string> lines, string text)
+    {
+        var pair = text.Split(text.Contains('=') ? '=' : ':', 2);
+        var (name, address) = (pair[0], pair.ElementAtOrDefault(1)?.Trim('[', ']'));
+        var rest = lines
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Select(words => words.Where((word, at) => at == 0 || word != name || (address is { Length: > 0 } && address != words[0])));
+        return [.. rest.Where(words => words.Count() > 1).Select(words => string.Join(' ', words))];
+    }
 
     public static Ulimit Limit(string text)
     {
-        var pair = text.Split('=', 2);
-        var values = pair.Length == 2 ? pair[1].Split(':') : [];
-        return values.Length is 1 or 2 && long.TryParse(values[0], out var soft) && long.TryParse(values[^1], out var hard)
-            ? new Ulimit
-            {
-                Name = pair[0],
-                Soft = soft,
-                Hard = hard,
-            }
-            : throw new FormatException($"invalid ulimit argument: {text}");
+        var (name, soft, hard) = Values.Ulimit(text);
+        return new Ulimit { Name = name, Soft = soft, Hard = hard };
     }
 
     public static GenericResource GenericResource(string text)
@@ -100,8 +106,10 @@ internal static class ServiceValues
             ? new PlacementPreference { Spread = new SpreadOver { SpreadDescriptor = by } }
             : throw new FormatException($"unsupported placement preference \"{text}\": use spread=node.labels.KEY");
 
-    public static double Ratio(string text) =>
-        double.TryParse(text, CultureInfo.InvariantCulture, out var ratio)
-            ? ratio
-            : throw new FormatException($"strconv.ParseFloat: parsing \"{text}\": invalid syntax");
+    public static double Ratio(string text)
+    {
+        var isNumber = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && double.IsFinite(ratio);
+        Checks.Require(isNumber, $"strconv.ParseFloat: parsing \"{text}\": invalid syntax");
+        return ratio;
+    }
 }

@@ -14,8 +14,13 @@ internal static class SpecParts
     public static ServiceSpec Container(this ServiceSpec spec, Func<ContainerSpec, ContainerSpec> change) =>
         spec.Task(task => task with { ContainerSpec = change(task.ContainerSpec ?? new ContainerSpec()) });
 
+    /// <summary>Any setting of the health check enables one that was disabled.</summary>
     public static ServiceSpec Health(this ServiceSpec spec, Func<HealthConfig, HealthConfig> change) =>
-        spec.Container(container => container with { Healthcheck = change(container.Healthcheck ?? new HealthConfig()) });
+        spec.Container(container =>
+        {
+            var check = container.Healthcheck ?? new HealthConfig();
+            return container with { Healthcheck = change(check.Test is ["NONE", ..] ? check with { Test = null } : check) };
+        });
 
     public static ServiceSpec Dns(this ServiceSpec spec, Func<DNSConfig, DNSConfig> change) =>
         spec.Container(container => container with { DNSConfig = change(container.DNSConfig ?? new DNSConfig()) });
@@ -46,20 +51,18 @@ internal static class SpecParts
             EndpointSpec = change(spec.EndpointSpec ?? new EndpointSpec()),
         };
 
-    /// <summary>Adds items to a list, and removes those that the new ones replace.</summary>
-    /// <param name="key">Items with the same key replace each other.</param>
+    /// <summary>Adds items to a list. One with the key of an earlier one takes its place, so that repeating an item changes nothing.</summary>
     public static IReadOnlyList<T> Merge<T>(IReadOnlyList<T>? list, IEnumerable<T> added, Func<T, string?> key)
     {
-        var items = added.ToList();
-        var keys = items.Select(key).ToHashSet();
-        return [.. (list ?? []).Where(item => !keys.Contains(key(item))), .. items];
-    }
+        var merged = list?.ToList() ?? [];
+        foreach (var item in added)
+        {
+            var at = merged.FindIndex(known => key(known) == key(item));
+            merged.RemoveAll(known => key(known) == key(item));
+            merged.Insert(at < 0 ? merged.Count : at, item);
+        }
 
-    /// <summary>Returns the list without the items of some keys.</summary>
-    public static IReadOnlyList<T> Without<T>(IReadOnlyList<T>? list, IEnumerable<string> keys, Func<T, string?> key)
-    {
-        var removed = keys.ToHashSet();
-        return [.. (list ?? []).Where(item => key(item) is not { } name || !removed.Contains(name))];
+        return merged;
     }
 
     public static IReadOnlyDictionary<string, string?> Merge(IReadOnlyDictionary<string, string?>? map, IEnumerable<string> pairs)

@@ -36,11 +36,11 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
             }
         }
 
-        isQuiet &= format.Length == 0;
-        await new ListFormat<Row>(
-            Fields(isQuiet),
-            "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}"
-        ).WriteAsync(session, isQuiet ? "{{.ID}}" : format, rows);
+        const string table = "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
+            raw =
+                "id: {{.ID}}\nname: {{.Name}}\nimage: {{.Image}}\nnode: {{.Node}}\ndesired_state: {{.DesiredState}}\n"
+                + "current_state: {{.CurrentState}}\nerror: {{.Error}}\nports: {{.Ports}}\n";
+        await new ListFormat<Row>(Fields(isQuiet), table) { Raw = isQuiet ? "id: {{.ID}}" : raw }.WriteAsync(session, format, rows);
     }
 
     private FieldList<Row> Fields(bool isQuiet) =>

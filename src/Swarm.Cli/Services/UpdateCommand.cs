@@ -9,28 +9,38 @@ internal static class UpdateCommand
     {
         var flags = new FlagSet();
         var service = new ServiceFlags(flags, isUpdate: true);
-        flags.Add(new Flag<bool>("no-resolve-image", null, "", "", false, (_, text) => Values.Boolean(text)) { IsHidden = true });
+        var image = flags.Text("image", null, "Image of the service");
+        var maxConcurrent = flags.Number("max-concurrent", null, "Tasks of a job that run at once", "uint");
         var replicas = flags.Number("replicas", null, "Number of tasks", "uint");
         var rollback = flags.Switch("rollback", null, "Return to the previous specification");
-        var withAuth = flags.Switch("with-registry-auth", null, "Send the credentials of the registry to the nodes");
         var wait = new WaitFlags(flags);
         return new Command("SERVICE", "Change a service", flags, ArgumentCount.Exactly(1), async call =>
         {
             var session = call.Session;
             if (rollback.Value)
             {
+                if (flags.All.Any(flag => flag.IsSet && flag.Name is not ("rollback" or "detach" or "quiet")))
+                {
+                    throw new CommandException("other flags may not be combined with --rollback");
+                }
+
                 return await RollbackAsync(call, wait);
             }
 
             var name = call.Arguments[0];
             var found = await session.Engine.ServiceAsync(name, call.Cancellation);
-            var spec = await ServiceFiles.ResolveAsync(session.Engine, service.Apply(found.Spec!), call.Cancellation);
+            var (spec, credentials) = await service.ApplyAsync(call, found.Spec!, image.IsSet ? image.Value : null);
             if (replicas.Value is { } count)
             {
                 spec = Scale(spec, (ulong)count, name);
             }
 
-            var credentials = withAuth.Value ? session.Configuration.Credentials.For(spec.TaskTemplate!.ContainerSpec!.Image!) : null;
+            if (maxConcurrent.Value is { } most)
+            {
+                var job = spec.Mode?.ReplicatedJob ?? throw new CommandException("max-concurrent can only be used with replicated-job mode");
+                spec = spec with { Mode = spec.Mode with { ReplicatedJob = job with { MaxConcurrent = (ulong)most } } };
+            }
+
             var answer = await session.Engine.UpdateServiceAsync(found.ID, found.Version!.Index, spec, call.Cancellation, credentials);
             foreach (var warning in answer.Warnings ?? [])
             {

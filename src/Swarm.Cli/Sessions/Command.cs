@@ -38,6 +38,23 @@ internal sealed record Invocation(Session Session, string Path, IReadOnlyList<st
             return argument;
         });
 
+    /// <summary>Removes each object. With <paramref name="force"/>, one that does not exist is reported, but is no failure.</summary>
+    /// <param name="remove">Returns the line to print.</param>
+    public Task<int> RemoveEachAsync(bool force, Func<string, Task<string>> remove) =>
+        ForEachAsync(async argument =>
+        {
+            try
+            {
+                return await remove(argument);
+            }
+            catch (EngineClientException e) when (force && e.Status == System.Net.HttpStatusCode.NotFound)
+            {
+                await Session.FlushAsync();
+                await Session.Error.WriteLineAsync(Failures.Describe(e, Session));
+                return null;
+            }
+        });
+
     /// <param name="action">Returns the line to print, or `null` for none.</param>
     public async Task<int> ForEachAsync(Func<string, Task<string?>> action)
     {

@@ -84,5 +84,5 @@ internal static class EngineConnection
     }
 
     private static EngineClient NewClient(EngineEndpoint endpoint, EngineTransport transport) =>
-        new(endpoint, transport) { ApiVersion = GlobalOptions.Variable("DOCKER_API_VERSION") ?? ClientVersion.Api };
+        new(endpoint, transport) { ApiVersion = GlobalOptions.Variable("DOCKER_API_VERSION") ?? ClientVersion.Api, PrefersBlocking = true };
 }

@@ -32,6 +32,9 @@ internal sealed class GlobalOptions
     /// <summary>Whether DOCKER_BUILDKIT asks for the classic builder.</summary>
     public static bool DisablesBuildKit => Variable("DOCKER_BUILDKIT") is "0" or "f" or "F" or "false" or "False" or "FALSE";
 
+    /// <summary>The proxies for registries that the client asks itself.</summary>
+    public static Registry.ProxySettings Proxies => new(ProxyVariable("http_proxy"), ProxyVariable("https_proxy"), ProxyVariable("no_proxy"));
+
     public FlagSet Flags { get; }
 
     /// <summary>The options as they were written, for plugins, which parse them again.</summary>
@@ -80,6 +83,8 @@ internal sealed class GlobalOptions
                 )
             : null;
     }
+
+    private static string ProxyVariable(string name) => Variable(name.ToUpperInvariant()) ?? Variable(name) ?? "";
 
     private static string DefaultFolder() =>
         Variable("DOCKER_CONFIG") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker");

@@ -10,7 +10,9 @@ internal sealed record InstalledPlugin(string Name, string Path, JsonElement Met
 {
     private const string Prefix = "docker-";
 
-    public string Summary => Metadata.Text("ShortDescription");
+    public string Summary => Metadata.GetProperty("ShortDescription").ToString();
+    public string Vendor => Metadata.GetProperty("Vendor").ToString();
+    public string Version => Metadata.GetProperty("Version").ToString();
 
     /// <summary>Asks all plugins for their metadata. Other programs are omitted.</summary>
     public static IReadOnlyList<InstalledPlugin> FindAll(Session session) =>
@@ -38,7 +40,7 @@ internal sealed record InstalledPlugin(string Name, string Path, JsonElement Met
             process.ErrorDataReceived += (_, _) => { };
             process.BeginErrorReadLine();
             var metadata = JsonElement.Parse(process.StandardOutput.ReadToEnd());
-            return metadata.Text("Vendor").Length > 0
+            return metadata.TryGetProperty("Vendor", out _)
                 ? new InstalledPlugin(System.IO.Path.GetFileName(path)[Prefix.Length..], path, metadata)
                 : null;
         }

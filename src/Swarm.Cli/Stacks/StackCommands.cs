@@ -47,19 +47,16 @@ internal static class StackCommands
     public static Command Tasks()
     {
         var flags = new FlagSet();
-        var (filter, show) = (flags.Filter(), new TaskFlags(flags));
+        var show = new TaskFlags(flags);
         return new Command("STACK", "List the tasks of a stack", flags, ArgumentCount.Exactly(1), async call =>
         {
-            var tasks = await call.Session.Engine.TasksAsync(
-                call.Cancellation,
-                [.. StackDeployment.StackFilter(call.Arguments[0]), .. Values.Filters(filter.Value)]
-            );
+            var tasks = await show.FindAsync(call, StackDeployment.StackFilter(call.Arguments[0]));
             if (tasks.Count == 0)
             {
                 throw new CommandException($"nothing found in stack: {call.Arguments[0]}");
             }
 
-            await show.WriteAsync(call.Session, tasks, call.Cancellation);
+            await show.WriteAsync(call, tasks);
             return 0;
         });
     }

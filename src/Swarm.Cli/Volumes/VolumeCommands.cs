@@ -1,6 +1,6 @@
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Engine.Volumes;
 
 namespace Swarm.Cli.Volumes;
 
@@ -11,7 +11,7 @@ internal static class VolumeCommands
     {
         var flags = new FlagSet();
         var driver = flags.Text("driver", 'd', "Driver of the volume", "local");
-        var labels = flags.List("label", null, "Set metadata of the volume");
+        var labels = flags.List("label", null, "Set metadata of the volume", check: Checks.Label);
         var name = flags.Add(new Flag<string>("name", null, "string", "", "", (_, text) => text) { IsHidden = true });
         var options = flags.List("opt", 'o', "Options of the driver", "map");
         return new Command("[VOLUME]", "Create a volume", flags, ArgumentCount.Between(0, 1), async call =>
@@ -21,17 +21,15 @@ internal static class VolumeCommands
                 throw new CommandException("conflicting options: cannot specify a volume-name through both --name and as a positional arg");
             }
 
-            var body = JsonText.Content(
-                new()
-                {
-                    ["Name"] = call.Arguments.FirstOrDefault() ?? name.Value,
-                    ["Driver"] = driver.Value,
-                    ["DriverOpts"] = JsonText.Map(Values.Map(options.Value)),
-                    ["Labels"] = JsonText.Map(Values.Map(labels.Value)),
-                }
-            );
-            var volume = await call.Session.Engine.JsonAsync(HttpMethod.Post, "/volumes/create", call.Cancellation, body);
-            await call.Session.Out.WriteLineAsync(volume.Text("Name"));
+            var request = new VolumeCreateRequest
+            {
+                Name = call.Arguments.FirstOrDefault() ?? name.Value,
+                Driver = driver.Value,
+                DriverOpts = Values.Map(options.Value),
+                Labels = Values.Map(labels.Value),
+            };
+            var volume = await call.Session.Engine.CreateVolumeAsync(request, call.Cancellation);
+            await call.Session.Out.WriteLineAsync(volume.Name);
             return 0;
         });
     }
@@ -39,46 +37,29 @@ internal static class VolumeCommands
     public static Command List()
     {
         var flags = new FlagSet();
-        var filter = flags.Filter();
-        var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
-        var quiet = flags.Switch("quiet", 'q', "Print only the names");
+        var list = new ListFlags(flags, "volumesFormat", key: "Name");
         return new Command("", "List volumes", flags, ArgumentCount.None, async call =>
         {
-            var session = call.Session;
-            var volumes = await session.GetAsync("/volumes" + new QueryString().Filters(Values.Filters(filter.Value)), call.Cancellation);
-            var template =
-                quiet.Value && !format.IsSet ? "{{.Name}}"
-                : format.IsSet ? format.Value
-                : session.Configuration.Text("volumesFormat") ?? "";
-            await new ListFormat<JsonElement>(Fields, "{{.Driver}}\t{{.Name}}").WriteAsync(
-                session,
-                template,
-                volumes.Items("Volumes").OrderBy(volume => volume.Text("Name"), StringComparer.Ordinal)
-            );
+            var volumes = await call.Session.Engine.VolumesAsync(call.Cancellation, list.Filters);
+            await new ListFormat<VolumeView>(Fields, "{{.Driver}}\t{{.Name}}")
+            {
+                Raw = list.IsQuiet ? "name: {{.Name}}" : "name: {{.Name}}\ndriver: {{.Driver}}\n",
+            }.WriteAsync(call.Session, list.Format(call.Session), volumes.OrderBy(volume => volume.Name, NaturalOrder.Instance));
             return 0;
         });
     }
 
-    public static FieldList<JsonElement> Fields { get; } =
+    public static FieldList<VolumeView> Fields { get; } =
         new()
         {
-            { "Name", "VOLUME NAME", volume => volume.Text("Name") },
-            { "Driver", "DRIVER", volume => volume.Text("Driver") },
-            { "Scope", "SCOPE", volume => volume.Text("Scope") },
-            { "Mountpoint", "MOUNTPOINT", volume => volume.Text("Mountpoint") },
-            { "Labels", "LABELS", volume => volume.Labels() },
-            { "Label", "", volume => volume.Label() },
-            {
-                "Links",
-                "LINKS",
-                volume =>
-                    volume.Member("UsageData") is { ValueKind: JsonValueKind.Object } usage ? usage.Number("RefCount").ToString() : "N/A"
-            },
-            {
-                "Size",
-                "SIZE",
-                volume => volume.Member("UsageData") is { ValueKind: JsonValueKind.Object } usage ? Units.Size(usage.Number("Size")) : "N/A"
-            },
+            { "Name", "VOLUME NAME", volume => volume.Name },
+            { "Driver", "DRIVER", volume => volume.Driver },
+            { "Scope", "SCOPE", volume => volume.Scope },
+            { "Mountpoint", "MOUNTPOINT", volume => volume.Mountpoint },
+            { "Labels", "LABELS", volume => Labels.Text(volume.Labels) },
+            { "Label", "", volume => Labels.Function(volume.Labels) },
+            { "Links", "LINKS", volume => volume.UsageData?.RefCount.ToString() ?? "N/A" },
+            { "Size", "SIZE", volume => volume.UsageData is { } usage ? Units.Size(usage.Size) : "N/A" },
             { "Availability", "AVAILABILITY", _ => "N/A" },
             { "Group", "GROUP", _ => "N/A" },
             { "Status", "STATUS", _ => "N/A" },
@@ -90,7 +71,7 @@ internal static class VolumeCommands
         var format = flags.Text("format", 'f', "Format of the output: json or TEMPLATE");
         return new Command("VOLUME [VOLUME...]", "Show everything about one or more volumes", flags, ArgumentCount.AtLeast(1), call =>
             InspectFormat.RunAsync(call, format.Value, volume =>
-                call.Session.Engine.BytesAsync(HttpMethod.Get, $"/volumes/{Requests.Segment(volume)}", call.Cancellation)
+                Inspected.GetAsync<VolumeView>(call, $"/volumes/{ApiPath.Segment(volume)}")
             )
         );
     }
@@ -101,10 +82,7 @@ internal static class VolumeCommands
         var force = flags.Switch("force", 'f', "Do not fail if a volume does not exist");
         return new Command("VOLUME [VOLUME...]", "Remove one or more volumes", flags, ArgumentCount.AtLeast(1), call =>
             call.ForEachAsync(volume =>
-                call.Session.DeleteAsync(
-                    $"/volumes/{Requests.Segment(volume)}{new QueryString().Add("force", force.Value)}",
-                    call.Cancellation
-                )
+                call.Session.Engine.RemoveVolumeAsync(volume, force.Value, call.Cancellation)
             )
         );
     }
@@ -122,10 +100,7 @@ internal static class VolumeCommands
                 all.Value
                     ? "This will remove all local volumes not used by at least one container."
                     : "This will remove anonymous local volumes not used by at least one container.",
-                "/volumes/prune",
-                all.Value ? filter.Value.Append("all=true") : filter.Value,
-                "Deleted Volumes",
-                "VolumesDeleted"
+                () => Prune.VolumesAsync(call, all.Value ? filter.Value.Append("all=true") : filter.Value)
             )
         );
     }

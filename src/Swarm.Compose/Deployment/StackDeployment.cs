@@ -14,8 +14,7 @@ namespace Swarm.Compose.Deployment;
 /// <param name="warn">Receives warnings for the user.</param>
 public sealed class StackDeployment(EngineClient client, Stack stack, DeployOptions options, Action<string> say, Action<string> warn)
 {
-    /// <summary>Images without a known digest, of which the user has been told.</summary>
-    private readonly HashSet<string> _unresolved = new(StringComparer.Ordinal);
+    private readonly ImageDigests _digests = new(client, warn);
 
     /// <returns>The ids of the services.</returns>
     /// <exception cref="EngineClientException">The engine returned an error. Earlier changes are not reverted.</exception>
@@ -229,9 +228,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         };
     }
 
-    /// <summary>
-    /// Adds the image's current digest from its registry, so that all nodes run the same version, as in Docker.
-    /// </summary>
+    /// <summary>Adds the image's current digest, or keeps the service's, as the options say.</summary>
     private async Task<ServiceSpec> WithDigestAsync(ServiceSpec spec, Service? existing, string? auth, CancellationToken cancellation)
     {
         var container = spec.TaskTemplate!.ContainerSpec!;
@@ -240,52 +237,12 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         if (options.ResolveImage == ResolveImage.Never || (options.ResolveImage == ResolveImage.Changed && isSame))
         {
             return isSame && existing?.Spec?.TaskTemplate is { ContainerSpec.Image: { } resolved } template
-                ? With(spec, resolved, template.Placement?.Platforms)
+                ? ImageDigests.With(spec, resolved, template.Placement?.Platforms)
                 : spec;
         }
 
-        if (image.Contains('@', StringComparison.Ordinal))
-        {
-            return spec;
-        }
-
-        try
-        {
-            var remote = await client.RemoteImageAsync(image, auth, cancellation);
-            return With(spec, $"{(HasTag(image) ? image : image + ":latest")}@{remote.Digest}", remote.Platforms);
-        }
-        catch (EngineClientException e)
-        {
-            if (_unresolved.Add(image))
-            {
-                warn(
-                    $"image {image} could not be accessed on a registry to record its digest ({e.Message}). Each node will "
-                        + $"access {image} independently, possibly leading to different nodes running different versions of the image."
-                );
-            }
-
-            return spec;
-        }
+        return await _digests.AddAsync(spec, auth, cancellation);
     }
-
-    private static bool HasTag(string image) => image.LastIndexOf(':') > image.LastIndexOf('/');
-
-    /// <param name="platforms">Platforms of the image, used unless the compose file sets one.</param>
-    private static ServiceSpec With(ServiceSpec spec, string image, IReadOnlyList<Platform>? platforms) =>
-        spec with
-        {
-            TaskTemplate = spec.TaskTemplate! with
-            {
-                ContainerSpec = spec.TaskTemplate.ContainerSpec! with { Image = image },
-                Placement =
-                    spec.TaskTemplate.Placement?.Platforms is not null || platforms is null or []
-                        ? spec.TaskTemplate.Placement
-                        : (spec.TaskTemplate.Placement ?? new Placement()) with
-                        {
-                            Platforms = platforms,
-                        },
-            },
-        };
 
     private async Task RemoveUnusedAsync(HashSet<string> current, CancellationToken cancellation)
     {

@@ -14,6 +14,7 @@ public sealed record SystemVersion
     public string? Os { get; init; }
     public string? Arch { get; init; }
     public string? KernelVersion { get; init; }
+    public bool? Experimental { get; init; }
     public string? BuildTime { get; init; }
 }
 

@@ -49,6 +49,9 @@ public sealed record ImageInspect
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Variant { get; init; }
     public string Os { get; init; } = "";
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? OsVersion { get; init; }
     public long Size { get; init; }
 
     /// <inheritdoc cref="ImageSummary.VirtualSize"/>

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 
 namespace Swarm.Model.Templates;
 
 /// <summary>
-/// The verbs of Go's fmt.Sprintf that apply to template values: v s q d x X o b c f e g t, with flags, width and
+/// The verbs of Go's fmt.Sprintf that apply to template values: v s q d x X o b c f e g t T, with flags, width and
 /// precision.
 /// </summary>
 internal static class GoFormat
@@ -99,6 +100,21 @@ internal static class GoFormat
         var plus = flags.Contains('+', StringComparison.Ordinal);
         switch (verb)
         {
+            case 'T':
+                return TemplateValue.TypeName(value);
+            case 's' or 'q' when value is byte[] bytes:
+                return Format(verb, flags, precision, Encoding.UTF8.GetString(bytes));
+            case 'x' when value is byte[] bytes:
+                return Convert.ToHexStringLower(bytes);
+            case not ('v' or 's' or 'q') when value is TemplateScalar scalar:
+                return Format(verb, flags, precision, scalar.Value);
+            case not 'v' when value is IReadOnlyList<object?> or byte[] or JsonElement { ValueKind: JsonValueKind.Array }:
+                return $"[{string.Join(' ', TemplateValue.Entries(value).Select(item => Format(verb, flags, precision, item.Value)))}]";
+            case not 'v' when value is TemplateMap:
+                var entries = TemplateValue
+                    .Entries(value)
+                    .Select(entry => $"{Format(verb, flags, precision, entry.Key)}:{Format(verb, flags, precision, entry.Value)}");
+                return $"map[{string.Join(' ', entries)}]";
             case 'v' or 's':
                 var text = value is null ? "<nil>" : TemplateValue.Print(value);
                 return precision is { } length && length < text.Length ? text[..length] : text;

@@ -112,6 +112,8 @@ internal static class TemplateFunctions
         {
             case (null, _):
                 throw new FormatException("index of untyped nil");
+            case (TemplateMap map, string name):
+                return TemplateValue.Normalize(map.Find(name, map.Zero));
             case (IReadOnlyDictionary<string, string> map, string name):
                 return map.GetValueOrDefault(name, "");
             case (IReadOnlyDictionary<string, object?> fields, string name):

@@ -201,14 +201,17 @@ internal sealed class TemplateRun(
             arguments.Add(final);
         }
 
-        // Conditions and comparisons accept a missing field. Other functions get its zero value, if it has one.
+        // Conditions and comparisons accept a missing field. Only functions that print see the text of a value with a type of its own.
         var acceptsMissing = first is FunctionOperand { Name: "not" or "eq" or "ne" or "len" or "index" };
+        var prints = first is FunctionOperand { Name: "print" or "printf" or "println" };
         for (var i = 0; i < arguments.Count; i++)
         {
-            if (arguments[i] is TemplateValue.Missing missing && (missing.HasZero || !acceptsMissing))
+            arguments[i] = arguments[i] switch
             {
-                arguments[i] = missing.Value;
-            }
+                TemplateValue.Missing missing when !acceptsMissing => throw new FormatException(missing.Message),
+                TemplateScalar scalar when !prints => scalar.Value,
+                var argument => argument,
+            };
         }
 
         return arguments.Sum(argument => (long)((argument as string)?.Length ?? 0)) <= Template.MaxLength

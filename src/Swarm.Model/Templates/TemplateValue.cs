@@ -9,7 +9,8 @@ public delegate object? TemplateFunction(IReadOnlyList<object?> arguments);
 
 /// <summary>
 /// The values used by templates, with Go's semantics: null, string, bool, long, double, lists, string maps,
-/// <see cref="TemplateFunction"/>, named fields (a dictionary of objects, in which every field exists), and JSON.
+/// <see cref="TemplateFunction"/>, <see cref="TemplateScalar"/>, <see cref="TemplateMap"/>, named fields (a dictionary of objects, in
+/// which every field exists), and JSON.
 /// </summary>
 internal static class TemplateValue
 {
@@ -88,14 +89,9 @@ internal static class TemplateValue
     /// The value of a field missing in a JSON object. It is false in conditions, and an error if its fields are
     /// accessed.
     /// </summary>
-    /// <param name="HasZero">Whether the field exists in the API's types. Otherwise, it cannot be printed.</param>
-    internal sealed record Missing(string Name, bool HasZero = false, object? Zero = null)
+    internal sealed record Missing(string Name)
     {
         internal string Message => $"map has no entry for key \"{Name}\"";
-
-        /// <summary>Returns the value that functions get.</summary>
-        /// <exception cref="FormatException">The field does not exist.</exception>
-        internal object? Value => HasZero ? Zero : throw new FormatException(Message);
     }
 
     /// <summary>
@@ -136,6 +132,8 @@ internal static class TemplateValue
         value switch
         {
             null or Missing or NoValue => false,
+            TemplateScalar scalar => IsTrue(scalar.Value),
+            TemplateMap map => map.Entries.Count > 0,
             string text => text.Length > 0,
             bool truth => truth,
             long number => number != 0,
@@ -158,6 +156,12 @@ internal static class TemplateValue
             case NoValue:
             case not null when ReferenceEquals(of, EmptyMap) || ReferenceEquals(of, TemplateNil.Map):
                 return NoValue.Instance;
+            case TemplateMap map:
+                return Normalize(map.Find(name, NoValue.Instance));
+            case TemplateScalar scalar when name == "String":
+                return scalar.Text;
+            case TemplateScalar scalar when scalar.Method(name) is { } result:
+                return Normalize(result);
             case IReadOnlyDictionary<string, object?> fields:
                 return fields.TryGetValue(name, out var field)
                     ? Normalize(field)
@@ -184,10 +188,7 @@ internal static class TemplateValue
             _ => Normalize(value),
         };
 
-    private static object AbsentField(string name, string parent) =>
-        OmittedFields.TryGetZero(parent, name, out var zero) ? new Missing(name, HasZero: true, zero)
-        : UserMaps.Contains(parent) ? NoValue.Instance
-        : new Missing(name);
+    private static object AbsentField(string name, string parent) => UserMaps.Contains(parent) ? NoValue.Instance : new Missing(name);
 
     /// <summary>
     /// Finds a field regardless of case, because Go's field names often differ from the JSON keys only in case: ID is
@@ -218,6 +219,7 @@ internal static class TemplateValue
         {
             null or Missing or NoValue => [],
             long count => Numbers(count),
+            TemplateMap map => map.Entries.Select(entry => (entry.Key, Normalize(entry.Value))),
             JsonElement { ValueKind: JsonValueKind.Object } json => json.EnumerateObject()
                 .OrderBy(property => property.Name, StringComparer.Ordinal)
                 .Select(property => ((object)property.Name, Normalize(property.Value))),
@@ -254,7 +256,8 @@ internal static class TemplateValue
         Normalize(value) switch
         {
             null => "<nil>",
-            Missing missing => Print(missing.Value),
+            Missing missing => throw new FormatException(missing.Message),
+            TemplateMap map => PrintMap(map.Entries.Select(entry => (Print(entry.Key), Print(entry.Value)))),
             string text => text,
             bool truth => truth ? "true" : "false",
             long number => number.ToString(CultureInfo.InvariantCulture),
@@ -287,8 +290,14 @@ internal static class TemplateValue
             .All(one => one.Name.Length > 0 && char.IsAsciiLetterUpper(one.Name[0]) && one.Name.All(char.IsAsciiLetterOrDigit));
 
     internal static string TypeName(object? value) =>
-        value switch
+        Normalize(value) switch
         {
+            null => "<nil>",
+            TemplateScalar scalar => scalar.TypeName,
+            TemplateMap map => $"map[string]{TypeName(map.Zero)}",
+            IReadOnlyDictionary<string, string> => "map[string]string",
+            byte[] => "[]uint8",
+            IReadOnlyList<object?> list => "[]" + (list.Count > 0 ? TypeName(list[0]) : "string"),
             string => "string",
             bool => "bool",
             long => "int",
