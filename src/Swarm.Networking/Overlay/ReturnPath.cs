@@ -49,6 +49,12 @@ internal static class ReturnPath
         // of the same family.
         Sysctl.Set("net/ipv4/tcp_fwmark_accept", "1");
 
+        // Before Linux 6.7, a packet whose source port was translated keeps the socket that was looked up early, by its former port.
+        if (Environment.OSVersion.Version < new Version(6, 7))
+        {
+            Sysctl.Set("net/ipv4/ip_early_demux", "0");
+        }
+
         // Rules of an earlier version had no zones, and their open connections would be lost if we added some.
         var separates = SetCount.Of(Table, Nodes) is null || SetCount.Of(Table, Separate) is not null;
         Whole(endpoint.LinkName, gatewayAddresses, table, separates).Apply("set up the return path of published ports");

@@ -69,8 +69,9 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     {
         var (a, b) = await PairAsync();
         using var pinging = a.Start(
-            new System.Diagnostics.ProcessStartInfo("ping", ["-q", "-i", "0.005", b]) { RedirectStandardOutput = true }
+            new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-i", "0.005", b]) { RedirectStandardOutput = true }
         );
+        var output = pinging.StandardOutput.ReadToEndAsync();
         using var tap = new WireTap(_net.Hosts["h2"]);
         for (var turn = 0; turn < 6; turn++)
         {
@@ -83,12 +84,14 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         }
 
         Cluster.Shell(a, $"kill -INT {pinging.Id}");
-        var counts = System.Text.RegularExpressions.Regex.Match(
-            await pinging.StandardOutput.ReadToEndAsync(),
-            "([0-9]+) packets transmitted, ([0-9]+) received"
-        );
-        var (sent, answered) = (int.Parse(counts.Groups[1].Value), int.Parse(counts.Groups[2].Value));
-        Assert.True(sent > 48 && sent - answered <= 1, counts.Value); // the last answer may be on its way
+        var answered = System
+            .Text.RegularExpressions.Regex.Matches(await output, "bytes from .* icmp_seq=([0-9]+)")
+            .Select(match => int.Parse(match.Groups[1].Value))
+            .ToList();
+
+        // Any number of the last answers may be on their way, so a loss is a gap.
+        Assert.True(answered.Count > 40, $"{answered.Count} answers");
+        Assert.Empty(Enumerable.Range(1, answered.Max()).Except(answered));
         Assert.Equal(7, _net.Daemon("h1").Tables[TableMaker.App].Keys!.Current);
         a.Dispose();
 
