@@ -20,6 +20,15 @@ public sealed record ComposeOptions
 
     public TextReader Input { get; init; } = TextReader.Null;
 
+    /// <summary>Replaces <see cref="Input"/> by bytes, which are checked like those of a file.</summary>
+    public Stream? InputBytes { get; init; }
+
+    /// <summary>Leaves variables and `$$` as they are written.</summary>
+    public bool SkipsInterpolation { get; init; }
+
+    /// <summary>Reads every `env_file` as if it had `format: raw`, as docker's `stack deploy` does.</summary>
+    public bool HasRawEnvironmentFiles { get; init; }
+
     /// <summary>The base of relative paths in the options.</summary>
     public required string WorkingFolder { get; init; }
 }

@@ -6,6 +6,20 @@ namespace Swarm.Engine;
 /// <summary>Parses durations in Go's format: 1m30s, 1.5h, 300ms.</summary>
 public static partial class GoDuration
 {
+    /// <summary>Parses a duration in a compose, lab or chaos file. Zero needs no unit.</summary>
+    /// <returns>Nanoseconds, or <c>null</c> if the text is not a duration.</returns>
+    public static long? ParseOrNull(string text)
+    {
+        try
+        {
+            return text == "0" ? 0 : Parse(text);
+        }
+        catch (EngineException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Parses a duration to nanoseconds.</summary>
     /// <exception cref="EngineException">400: the text is not a duration.</exception>
     public static long Parse(string text)
@@ -17,7 +31,7 @@ public static partial class GoDuration
         }
 
         decimal total = 0;
-        for (var i = 0; i < match.Groups[1].Captures.Count; i++)
+        for (var i = 0; i < match.Groups[1].Captures.Count && total <= long.MaxValue; i++)
         {
             if (
                 !decimal.TryParse(
@@ -47,6 +61,6 @@ public static partial class GoDuration
         return total <= long.MaxValue ? (long)total : throw EngineException.BadRequest($"time: invalid duration \"{text}\"");
     }
 
-    [GeneratedRegex(@"^((\d{1,15}(?:\.\d{1,9})?)(ns|us|µs|ms|s|m|h))+\z")]
+    [GeneratedRegex(@"^((\d{1,15}(?:\.\d{0,20})?|\.\d{1,20})(ns|us|µs|ms|s|m|h))+\z")]
     private static partial Regex Grammar();
 }

@@ -27,6 +27,6 @@ public static partial class LabName
                 $"invalid {what} name '{name}': use 1 to {length} lower-case letters, digits and dashes, starting with a letter"
             );
 
-    [GeneratedRegex("^[a-z][a-z0-9-]*$")]
+    [GeneratedRegex(@"^[a-z][a-z0-9-]*\z")]
     private static partial Regex Plain();
 }

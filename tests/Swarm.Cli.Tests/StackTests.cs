@@ -42,4 +42,34 @@ public sealed class StackTests
         Assert.Equal((0, "Removing network shop_default\n"), (run.Status, run.Output));
         Assert.Equal(("DELETE", "/v1.51/networks/n"), (engine.Requests[^1].Method, engine.Requests[^1].PathAndQuery));
     }
+
+    [Theory]
+    [InlineData("image: b:${TAG:-1}\n    user: $$a", "    image: b:${TAG:-1}\n    user: $$a\n")]
+    [InlineData("image: b\n    deploy: {replicas: $N}", "      replicas: $N\n")]
+    public async Task Config_can_leave_variables_as_they_are(string keys, string part)
+    {
+        var run = await ClientRun.OfAsync(
+            "docker",
+            ["stack", "config", "-c", "-", "--skip-interpolation"],
+            $"services:\n  w:\n    {keys}\n"
+        );
+        Assert.Equal((0, ""), (run.Status, run.Error));
+        Assert.Contains(part, run.Output);
+    }
+
+    [Theory]
+    [InlineData("docker", "PW=pa$word #1")]
+    [InlineData("swarm", "PW=pa")]
+    public async Task Only_docker_keeps_the_text_of_an_env_file(string program, string variable)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "PW=pa$word #1\n");
+        await using var engine = await FakeEngine.StartAsync(context =>
+            context.Response.WriteAsync(context.Request.Method == "GET" ? "[]" : """{"ID":"a","Id":"a"}""")
+        );
+        string[] words = ["-H", engine.Client.Endpoint.Text, "stack", "deploy", "--resolve-image=never", "-c", "-", "shop"];
+        await ClientRun.OfAsync(program, words, $"services:\n  w:\n    image: b\n    env_file: {file}\n");
+        File.Delete(file);
+        Assert.Contains(engine.Requests, request => request.Body.Contains($"\"Env\":[\"{variable}\"]", StringComparison.Ordinal));
+    }
 }

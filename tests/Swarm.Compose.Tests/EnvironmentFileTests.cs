@@ -58,7 +58,7 @@ public sealed class EnvironmentFileTests
         Assert.Equal(value, EnvironmentFile.Parse(text, ".env", _ => null)["A"]);
 
     [Theory]
-    [InlineData("A=1\nB C=2", ".env:2: invalid variable name 'B C'")]
+    [InlineData("A=1\nB C=2", ".env:2: invalid variable name")]
     [InlineData("A=\"open", ".env:1: unterminated quote")]
     [InlineData("A='x' y", ".env:1: unexpected text after the closing quote")]
     public void Errors_contain_the_line(string text, string message) =>

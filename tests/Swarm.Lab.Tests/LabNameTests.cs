@@ -26,4 +26,7 @@ public sealed class LabNameTests
             .Paths(new string('a', LabName.MaxLabLength), new string('b', LabName.MaxNodeLength));
         Assert.True(paths.Socket.Length < socketPathBytes);
     }
+
+    [Fact]
+    public void Name_that_ends_in_a_line_feed_is_refused() => Assert.Throws<LabException>(() => LabName.Lab("try\n"));
 }

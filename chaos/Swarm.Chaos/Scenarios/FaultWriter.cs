@@ -13,12 +13,16 @@ public static class FaultWriter
     {
         var stream = new YamlStream();
         stream.Load(scenario);
-        var root = (YamlMappingNode)stream.Documents[0].RootNode;
+        var document = stream.Documents.First(document => document.RootNode is YamlMappingNode);
+        var root = (YamlMappingNode)document.RootNode;
         root.Children[new YamlScalarNode("name")] = new YamlScalarNode(name);
         root.Children[new YamlScalarNode("faults")] = new YamlSequenceNode(faults.Select(Write));
         using var text = new StringWriter();
-        stream.Save(text, assignAnchors: false);
-        return text.ToString().Replace("...", "", StringComparison.Ordinal).TrimEnd() + "\n";
+        new YamlStream(document).Save(text, assignAnchors: false);
+
+        // The last line is the marker of the document's end.
+        var written = text.ToString();
+        return written[..(written.LastIndexOf("\n...", StringComparison.Ordinal) + 1)];
     }
 
     internal static YamlMappingNode Write(FaultSpec fault)

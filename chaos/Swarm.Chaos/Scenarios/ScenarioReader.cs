@@ -1,4 +1,5 @@
 using Swarm.Chaos.Faults;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Chaos.Scenarios;
 
@@ -17,8 +18,12 @@ public static class ScenarioReader
     {
         try
         {
-            using var text = File.OpenText(path);
+            using var text = new StringReader(TextFile.Read(path));
             return Read(path, text);
+        }
+        catch (TextFileException e)
+        {
+            throw new ScenarioException(e.Message, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

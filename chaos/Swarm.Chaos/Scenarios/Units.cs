@@ -6,19 +6,22 @@ namespace Swarm.Chaos.Scenarios;
 
 /// <summary>
 /// Parses scenario values such as <c>1.5s</c>, <c>200ms</c>, <c>1s..3s</c>, <c>64MiB</c> and <c>0.25</c>. Each method
-/// returns <c>null</c> for invalid input.
+/// returns <c>null</c> for invalid input. Durations and sizes are written as in compose files.
 /// </summary>
 internal static class Units
 {
-    public const string ADuration = "a duration such as 1.5s or 200ms";
+    public const string ADuration = "a duration such as 200ms, 1.5s or 1m30s";
     public const string ASpan = "a duration or a range, such as 2s or 500ms..2s";
     public const string ASize = "a size such as 64MiB";
     public const string AShare = "a number from 0 to 1 or a percentage such as 5%";
 
+    /// <summary>Keeps sums of durations within the range of timers.</summary>
+    private const long MaxNanoseconds = 1_000_000 * 1_000_000_000L;
+
     public static TimeSpan? Duration(string text) =>
-        text.EndsWith("ms", StringComparison.Ordinal) ? Milliseconds(text[..^2], 1)
-        : text.EndsWith('s') ? Milliseconds(text[..^1], 1000)
-        : null;
+        GoDuration.ParseOrNull(text) is { } nanoseconds and < MaxNanoseconds
+            ? TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick)
+            : null;
 
     public static Span? Span(string text)
     {
@@ -28,8 +31,7 @@ internal static class Units
             : null;
     }
 
-    /// <summary>Parses a size. The unit is required.</summary>
-    public static long? Size(string text) => text.EndsWith('B') && ByteSize.TryParse(text, out var bytes) ? bytes : null;
+    public static long? Size(string text) => ByteSize.TryParse(text, out var bytes) ? bytes : null;
 
     public static double? Share(string text) =>
         text.EndsWith('%')
@@ -39,9 +41,6 @@ internal static class Units
             : Decimal(text) is { } number and <= 1
                 ? number
                 : null;
-
-    private static TimeSpan? Milliseconds(string text, int unit) =>
-        Decimal(text) is { } number and < 1_000_000 ? TimeSpan.FromMilliseconds(number * unit) : null;
 
     /// <summary>Parses a non-negative decimal without an exponent.</summary>
     private static double? Decimal(string text) =>

@@ -82,7 +82,7 @@ internal static partial class PruneUntil
         return seconds <= longest ? TimeSpan.FromSeconds(seconds) : null;
     }
 
-    [GeneratedRegex(@"^([0-9]{1,18}(\.[0-9]{1,18})?(h|ms|m|s|us|µs|ns))+$")]
+    [GeneratedRegex(@"^([0-9]{1,18}(\.[0-9]{1,18})?(h|ms|m|s|us|µs|ns))+\z")]
     private static partial Regex Whole();
 
     [GeneratedRegex(@"([0-9.]+)(h|ms|m|s|us|µs|ns)")]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Cli.Backups;
 
@@ -51,7 +52,7 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
 
         string? Value(string name) =>
             environment(name) is { Length: > 0 } value ? value
-            : environment(name + "_FILE") is { Length: > 0 } path ? File.ReadAllText(path).Trim()
+            : environment(name + "_FILE") is { Length: > 0 } path ? TextFile.Read(path).Trim()
             : null;
 
         string Required(string name) => Value(name) ?? throw new IOException($"S3 needs the environment variable {name} or {name}_FILE");

@@ -14,29 +14,13 @@ internal static class VariableFiles
     /// <inheritdoc cref="Environment"/>
     public static IEnumerable<string> Lines(string file)
     {
-        string[] lines;
         try
         {
-            lines = File.ReadAllLines(file);
+            return Engine.Configuration.VariableFile.Parse(Engine.Configuration.TextFile.Read(file), file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(Failures.OfFile(e));
-        }
-
-        foreach (var line in lines.Select(line => line.TrimStart()).Where(line => line.Length > 0 && line[0] != '#'))
-        {
-            var name = line.Split('=', 2)[0];
-            if (name.Length == 0 || name.Any(char.IsWhiteSpace))
-            {
-                throw new CommandException(
-                    name.Length == 0
-                        ? $"invalid variable: no variable name on line '{line}' of {file}"
-                        : $"invalid variable: '{name}' contains whitespaces"
-                );
-            }
-
-            yield return line;
         }
     }
 

@@ -54,9 +54,18 @@ internal static class DeployCommand
     {
         var flags = new FlagSet();
         var files = new ComposeFlags(flags);
+        var skip = flags.Switch("skip-interpolation", null, "Only merge the files, and leave their variables as they are");
         return new Command("", "Show the compose files merged and with their variables filled in", flags, ArgumentCount.None, async call =>
         {
-            var project = files.Load(call.Session, "stack");
+            var project = files.Load(call.Session, "stack", skip.Value);
+
+            // A value with a variable cannot be checked, and its dollar signs are escaped already.
+            if (skip.Value && YamlText.Of(project.Root) is var text && text.Contains('$', StringComparison.Ordinal))
+            {
+                await call.Session.Out.WriteAsync(text);
+                return 0;
+            }
+
             foreach (var remark in StackConversion.Convert(project).Warnings)
             {
                 await call.Session.Error.WriteLineAsync(remark);
@@ -90,7 +99,7 @@ internal static class DeployCommand
             "Include the services of a profile; * for all"
         );
 
-        public ComposeProject Load(Session session, string stack) =>
+        public ComposeProject Load(Session session, string stack, bool skipsInterpolation = false) =>
             ComposeLoader.Load(
                 new ComposeOptions
                 {
@@ -106,7 +115,9 @@ internal static class DeployCommand
                     EnvironmentFiles = _environment.Value,
                     Profiles = _profiles.Value.ToHashSet(StringComparer.Ordinal),
                     Variables = Environment.GetEnvironmentVariable,
-                    Input = new StreamReader(session.Streams.Input),
+                    InputBytes = session.Streams.Input,
+                    SkipsInterpolation = skipsInterpolation,
+                    HasRawEnvironmentFiles = session.IsDocker,
                     WorkingFolder = Directory.GetCurrentDirectory(),
                 }
             );

@@ -54,7 +54,7 @@ internal static class ContainerConversion
         var labels = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Texts("label_file") ?? [])
         {
-            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables))
+            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables, context.Warn))
             {
                 labels[key] = value ?? "";
             }
@@ -108,15 +108,16 @@ internal static class ContainerConversion
 
     /// <summary>
     /// Merges the variables of the environment files and of the service, which take precedence. A variable without a value
-    /// is taken from the caller's environment, and omitted if it is not set there.
+    /// is taken from the caller's environment. If it is not set there, a file's is omitted, and the service's stays a name
+    /// alone, which unsets the image's variable.
     /// </summary>
     private static IReadOnlyList<string>? Environment(Section service, ConversionContext context)
     {
-        var all = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var all = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Maps("env_file"))
         {
             var path = file.Text("path") ?? throw file.Error("path is missing");
-            var isRaw = file.Word("format", "raw") is not null;
+            var isRaw = file.Word("format", "raw") is not null || context.HasRawEnvironmentFiles;
             if (file.Flag("required") == false && !File.Exists(path))
             {
                 file.End();
@@ -124,26 +125,22 @@ internal static class ContainerConversion
             }
 
             file.End();
-            foreach (var (name, value) in isRaw ? EnvironmentFile.ReadRaw(path) : EnvironmentFile.Read(path, context.Variables))
+            var variables = isRaw ? EnvironmentFile.ReadRaw(path) : EnvironmentFile.ReadForService(path, context.Variables, context.Warn);
+            foreach (var (name, value) in variables)
             {
-                Set(name, value);
+                if ((value ?? context.Variables(name)) is { } known)
+                {
+                    all[name] = known;
+                }
             }
         }
 
         foreach (var (name, value) in service.Pairs("environment") ?? new Dictionary<string, string?>())
         {
-            Set(name, value);
+            all[name] = value ?? context.Variables(name);
         }
 
-        return all.Count == 0 ? null : [.. all.Select(pair => $"{pair.Key}={pair.Value}")];
-
-        void Set(string name, string? value)
-        {
-            if ((value ?? context.Variables(name)) is { } known)
-            {
-                all[name] = known;
-            }
-        }
+        return all.Count == 0 ? null : [.. all.Select(pair => pair.Value is null ? pair.Key : $"{pair.Key}={pair.Value}")];
     }
 
     /// <summary>Reads a command, which is either a list or a line that is split like in a shell.</summary>

@@ -11,6 +11,8 @@ internal sealed class ConversionContext(ComposeProject project)
 
     internal Func<string, string?> Variables => project.Variables;
 
+    internal bool HasRawEnvironmentFiles => project.HasRawEnvironmentFiles;
+
     internal List<string> Remarks { get; } = [.. project.Warnings];
 
     /// <summary>The builds found so far, or <c>null</c> if `build` is ignored.</summary>
@@ -33,6 +35,15 @@ internal sealed class ConversionContext(ComposeProject project)
             : null;
 
     internal IEnumerable<(string Key, Section Section)> All(string kind) => Root.Map(kind)?.Entries() ?? [];
+
+    /// <summary>Adds a warning once, also if several services share its cause.</summary>
+    internal void Warn(string text)
+    {
+        if (!Remarks.Contains(text))
+        {
+            Remarks.Add(text);
+        }
+    }
 
     /// <summary>Returns the name in the cluster: the key with the stack's name as its prefix.</summary>
     internal string Scoped(string key) => $"{Stack}_{key}";

@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Swarm.Engine;
+using Swarm.Engine.Configuration;
 using Swarm.Engine.Images;
 
 namespace Swarm.Compose.Deployment;
@@ -24,7 +25,16 @@ public sealed class DockerCredentials
 
     private readonly JsonElement _config;
 
-    private DockerCredentials(JsonElement config) => _config = config;
+    private readonly Action<string>? _warn;
+
+    private DockerCredentials(JsonElement config, Action<string>? warn = null) => (_config, _warn) = (config, warn);
+
+    /// <summary>
+    /// Returns credentials for which a helper that fails, or is not installed, has no login, as for docker's client. Public images
+    /// then stay available.
+    /// </summary>
+    /// <param name="warn">Is told of the failure.</param>
+    public DockerCredentials ToleratingHelpers(Action<string> warn) => new(_config, warn);
 
     /// <exception cref="IOException">The file exists but cannot be read.</exception>
     /// <exception cref="ComposeException">The file is not valid JSON.</exception>
@@ -40,18 +50,18 @@ public sealed class DockerCredentials
     public static DockerCredentials Load(string folder)
     {
         var file = Path.Combine(folder, "config.json");
-        if (!File.Exists(file))
+        if (!File.Exists(file) || File.ResolveLinkTarget(file, returnFinalTarget: true) is { Exists: false })
         {
             return new DockerCredentials(default);
         }
 
         try
         {
-            return Parse(File.ReadAllBytes(file));
+            return new DockerCredentials(JsonFile.Parse(TextFile.Read(file), file));
         }
-        catch (JsonException e)
+        catch (TextFileException e)
         {
-            throw new ComposeException($"{file}: {e.Message}", e);
+            throw new ComposeException(e.Message, e);
         }
     }
 
@@ -82,8 +92,25 @@ public sealed class DockerCredentials
             throw new ComposeException(e.Message, e);
         }
 
-        var found = Helper(server) is { } helper ? RunHelper(helper, server, helperTimeout) : FindStored(server);
+        var found = Helper(server) is { } helper ? AskHelper(helper, server, helperTimeout) : FindStored(server);
         return found is null ? null : Encode(found, server);
+    }
+
+    /// <summary>Returns the keys under which the file may have a registry's login. Older clients stored complete URLs.</summary>
+    public static IReadOnlyList<string> KeysOf(string server) =>
+        [server, $"https://{server}", $"http://{server}", $"https://{server}/v1/", $"https://{server}/v2/"];
+
+    private Credentials? AskHelper(string helper, string server, TimeSpan timeout)
+    {
+        try
+        {
+            return RunHelper(helper, server, timeout);
+        }
+        catch (ComposeException e) when (_warn is not null)
+        {
+            _warn($"{e.Message}: continuing without a login");
+            return null;
+        }
     }
 
     private string? Helper(string server) =>
@@ -91,8 +118,7 @@ public sealed class DockerCredentials
 
     private Credentials? FindStored(string server)
     {
-        // Older clients stored complete URLs.
-        foreach (var key in new[] { server, $"https://{server}", $"http://{server}", $"https://{server}/v1/", $"https://{server}/v2/" })
+        foreach (var key in KeysOf(server))
         {
             var entry = Property(Property(_config, "auths"), key);
             if (entry.ValueKind != JsonValueKind.Object)

@@ -1,5 +1,6 @@
 using Swarm.Compose.Tree;
 using Swarm.Compose.Variables;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Compose.Loading;
 
@@ -32,7 +33,10 @@ public sealed class ComposeLoader
         );
         var root = Profiles.Filter(LoadProject(files, folder, variables, MaxNesting), ActiveProfiles(variables));
         _remarks.AddRange(_unset.Select(name => $"variable {name} is not set: using an empty string"));
-        return new ComposeProject(_options.StackName, root, folder, variables, _remarks);
+        return new ComposeProject(_options.StackName, root, folder, variables, _remarks)
+        {
+            HasRawEnvironmentFiles = _options.HasRawEnvironmentFiles,
+        };
     }
 
     private ComposeMap LoadProject(IReadOnlyList<string> files, string folder, Func<string, string?> variables, int nesting)
@@ -55,8 +59,13 @@ public sealed class ComposeLoader
         IReadOnlyList<ComposeMap> documents;
         try
         {
-            using var text = file == "-" ? _options.Input : File.OpenText(file);
-            documents = YamlTree.Read(file == "-" ? "stdin" : DisplayPath(file), text);
+            var name = file == "-" ? "stdin" : DisplayPath(file);
+            using var text = Open(file, name);
+            documents = YamlTree.Read(name, text);
+        }
+        catch (TextFileException e)
+        {
+            throw new ComposeException(e.Message, e);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -67,8 +76,23 @@ public sealed class ComposeLoader
             throw new ComposeException($"{file}: {e.Message}", e);
         }
 
+        if (_options.SkipsInterpolation)
+        {
+            return documents;
+        }
+
         var interpolation = new Interpolation(variables, name => _unset.Add(name));
         return documents.Select(document => (ComposeMap)interpolation.Apply(document));
+    }
+
+    private TextReader Open(string file, string name)
+    {
+        if (file != "-")
+        {
+            return new StringReader(TextFile.Read(file, name));
+        }
+
+        return _options.InputBytes is { } bytes ? new StringReader(TextFile.Read(bytes, name)) : _options.Input;
     }
 
     /// <summary>Converts all services to canonical form and resolves `extends`.</summary>
@@ -181,7 +205,7 @@ public sealed class ComposeLoader
         return result;
     }
 
-    private static OrderedDictionary<string, string?> EnvironmentFiles(
+    private OrderedDictionary<string, string?> EnvironmentFiles(
         string folder,
         IReadOnlyList<string> named,
         string namedFrom,
@@ -193,7 +217,9 @@ public sealed class ComposeLoader
             named.Count > 0 ? [.. named.Select(file => ComposePaths.Absolute(namedFrom, file))] : [Path.Combine(folder, ".env")];
         foreach (var file in files.Where(file => named.Count > 0 || File.Exists(file)))
         {
-            foreach (var (name, value) in EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name)))
+            foreach (
+                var (name, value) in EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add)
+            )
             {
                 found[name] = value;
             }

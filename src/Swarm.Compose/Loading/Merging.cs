@@ -26,7 +26,7 @@ internal static class Merging
             }
         }
 
-        return new ComposeMap(entries, later.At);
+        return new ComposeMap(entries, later.At) { KeyAt = later.KeyAt };
     }
 
     /// <summary>Removes values that are marked with `!reset`.</summary>
@@ -70,7 +70,7 @@ internal static class Merging
             }
         }
 
-        return new ComposeList(items, later.At);
+        return new ComposeList(items, later.At) { KeyAt = later.KeyAt };
     }
 
     /// <summary>Returns a function that extracts the key of a list item, or <c>null</c> for items without one.</summary>

@@ -11,4 +11,8 @@ public sealed record ComposeProject(
     string Folder,
     Func<string, string?> Variables,
     IReadOnlyList<string> Warnings
-);
+)
+{
+    /// <summary>Whether every `env_file` is read as if it had `format: raw`.</summary>
+    public bool HasRawEnvironmentFiles { get; init; }
+}

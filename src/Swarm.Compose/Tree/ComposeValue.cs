@@ -5,6 +5,9 @@ public abstract record ComposeValue(Origin At)
 {
     /// <summary>How the value is merged with the value of an earlier file.</summary>
     public MergeTag Tag { get; init; }
+
+    /// <summary>The position of the value's key, if it has one. A block begins on a later line, and an alias anywhere.</summary>
+    public Origin? KeyAt { get; init; }
 }
 
 /// <param name="Text">The text, or empty for null.</param>

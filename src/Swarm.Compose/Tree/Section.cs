@@ -67,22 +67,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         );
 
     /// <summary>Reads a duration. Returns nanoseconds.</summary>
-    internal long? Duration(string key) =>
-        Read<long>(
-            key,
-            text =>
-            {
-                try
-                {
-                    return text == "0" ? 0 : GoDuration.Parse(text);
-                }
-                catch (EngineException)
-                {
-                    return null;
-                }
-            },
-            "a duration such as 10s or 1m30s"
-        );
+    internal long? Duration(string key) => Read(key, GoDuration.ParseOrNull, "a duration such as 10s or 1m30s");
 
     /// <summary>Reads a size. Returns bytes.</summary>
     internal long? Bytes(string key) =>
@@ -181,7 +166,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     {
         if (Value(key) is { } value and not ComposeList { Items.Count: 0 } and not ComposeScalar { Text: "false" })
         {
-            throw Error(value, key, reason);
+            throw KeyError(value, key, reason);
         }
     }
 
@@ -191,7 +176,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     {
         foreach (var (key, value) in map.Entries.Where(entry => !_read.Contains(entry.Key) && !IsExtension(entry.Key)))
         {
-            throw Error(value, key, "unknown key");
+            throw KeyError(value, key, "unknown key");
         }
     }
 
@@ -202,6 +187,9 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     internal static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal);
 
     private ComposeException Error(ComposeValue at, string key, string message) => new($"{at.At}: {PathOf(key)}: {message}");
+
+    private ComposeException KeyError(ComposeValue value, string key, string message) =>
+        new($"{value.KeyAt ?? value.At}: {PathOf(key)}: {message}");
 
     private string PathOf(string key) => path.Length == 0 ? key : $"{path}.{key}";
 

@@ -1,11 +1,11 @@
 using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using YamlDotNet.Core.Events;
 
 namespace Swarm.Compose.Tree;
 
 /// <summary>
-/// Parses YAML and resolves anchors and merge keys (https://yaml.org/type/merge.html). It uses the YAML node model, because
-/// the native binary has no reflection.
+/// Parses the YAML of compose, lab and chaos files, and resolves anchors and merge keys (https://yaml.org/type/merge.html). It
+/// reads the parser's events, so that the limits apply before anything is built.
 /// </summary>
 internal sealed class YamlTree
 {
@@ -15,94 +15,163 @@ internal sealed class YamlTree
     private const int MaxValues = 200_000;
 
     private const int MaxDepth = 64;
+    private const string MergeKey = "<<";
     private readonly string _file;
+    private readonly Parser _parser;
+    private readonly Dictionary<AnchorName, ComposeValue> _anchors = [];
     private int _values;
 
-    private YamlTree(string file) => _file = file;
+    private YamlTree(string file, Parser parser) => (_file, _parser) = (file, parser);
 
-    /// <summary>Returns the documents of a file, each of which must be a map.</summary>
+    /// <summary>Returns the documents of a file, each of which must be a map. Empty ones, as after a last `---`, are left out.</summary>
     /// <exception cref="ComposeException">The file is not valid YAML, or a document is not a map.</exception>
     internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text)
     {
-        var stream = new YamlStream();
+        var scanner = new Scanner(text);
         try
         {
-            stream.Load(text);
+            return new YamlTree(file, new Parser(scanner)).Documents();
         }
-        catch (Exception e) when (e is YamlException or ArgumentException)
+        catch (YamlException e)
         {
-            throw new ComposeException($"{file}:{(e as YamlException)?.Start.Line}: {e.Message}", e);
+            throw new ComposeException($"{file}:{LineOf(e, scanner)}: {e.Message}", e);
         }
-
-        var tree = new YamlTree(file);
-        return
-        [
-            .. stream.Documents.Select(document =>
-                tree.Convert(document.RootNode, 0) as ComposeMap ?? throw new ComposeException($"{file}: the top level must be a mapping")
-            ),
-        ];
+        catch (Exception e) when (e is InvalidOperationException or ArgumentException)
+        {
+            // The scanner fails in this way for some brackets that are not closed.
+            throw new ComposeException($"{file}:{scanner.CurrentPosition.Line}: invalid YAML", e);
+        }
     }
 
-    private ComposeValue Convert(YamlNode node, int depth)
+    /// <summary>Some errors have no position, and those about a tab have that of the value before it.</summary>
+    private static long LineOf(YamlException error, Scanner scanner) =>
+        error.End.Index == 0 || error.Message.Contains(" tab ", StringComparison.Ordinal) ? scanner.CurrentPosition.Line : error.Start.Line;
+
+    private List<ComposeMap> Documents()
+    {
+        var documents = new List<ComposeMap>();
+        _parser.Consume<StreamStart>();
+        while (_parser.TryConsume<DocumentStart>(out _))
+        {
+            _anchors.Clear();
+            var root = Value(0);
+            _parser.Consume<DocumentEnd>();
+            if (root is ComposeMap map)
+            {
+                documents.Add(map);
+            }
+            else if (root is not ComposeScalar { Text: "", IsQuoted: false })
+            {
+                throw Error(root.At, "the top level must be a mapping");
+            }
+        }
+
+        _parser.Consume<StreamEnd>();
+        return documents;
+    }
+
+    private ComposeValue Value(int depth)
+    {
+        if (_parser.TryConsume<AnchorAlias>(out var alias))
+        {
+            // An anchor is known only after the end of its value, so no value contains itself.
+            var anchored = _anchors.GetValueOrDefault(alias.Value) ?? throw Error(At(alias), $"undefined alias '{alias.Value}'");
+            CountAgain(anchored, depth, At(alias));
+            return anchored;
+        }
+
+        var node = _parser.Consume<NodeEvent>();
+        Count(depth, At(node));
+        ComposeValue value = node switch
+        {
+            Scalar scalar => new ComposeScalar(scalar.Value, scalar.Style is not (ScalarStyle.Plain or ScalarStyle.Any), At(node)),
+            SequenceStart => List(At(node), depth),
+            _ => Map(At(node), depth),
+        };
+        value = value with { Tag = TagOf(node) };
+        if (!node.Anchor.IsEmpty)
+        {
+            _anchors[node.Anchor] = value;
+        }
+
+        return value;
+    }
+
+    private ComposeList List(Origin at, int depth)
+    {
+        var items = new List<ComposeValue>();
+        while (!_parser.TryConsume<SequenceEnd>(out _))
+        {
+            items.Add(Value(depth + 1));
+        }
+
+        return new ComposeList(items, at);
+    }
+
+    private ComposeMap Map(Origin at, int depth)
+    {
+        var own = new OrderedDictionary<string, ComposeValue>(StringComparer.Ordinal);
+        while (!_parser.TryConsume<MappingEnd>(out _))
+        {
+            var key = Value(depth + 1);
+            if (key is not ComposeScalar { Text: var name })
+            {
+                throw Error(key.At, "keys must be strings");
+            }
+
+            // Keys do not count as values.
+            _values--;
+            if (!own.TryAdd(name, Value(depth + 1) with { KeyAt = key.At }))
+            {
+                throw Error(key.At, $"duplicate key '{name}'");
+            }
+        }
+
+        if (own.Remove(MergeKey, out var merged))
+        {
+            // Earlier merged maps take precedence over later ones, and the map's own keys over all of them.
+            foreach (var (name, value) in Merged(merged, merged.KeyAt!).SelectMany(map => map.Entries))
+            {
+                own.TryAdd(name, value);
+            }
+        }
+
+        return new ComposeMap(own, at);
+    }
+
+    private static IEnumerable<ComposeMap> Merged(ComposeValue value, Origin at) =>
+        value switch
+        {
+            ComposeMap map => [map],
+            ComposeList list => list.Items.SelectMany(item => Merged(item, at)),
+            _ => throw Error(at, $"'{MergeKey}' requires a mapping"),
+        };
+
+    /// <summary>Counts the value of an alias as if it were written in its place.</summary>
+    private void CountAgain(ComposeValue value, int depth, Origin at)
+    {
+        Count(depth, at);
+        IEnumerable<ComposeValue> children = value switch
+        {
+            ComposeList list => list.Items,
+            ComposeMap map => map.Entries.Values,
+            _ => [],
+        };
+        foreach (var child in children)
+        {
+            CountAgain(child, depth + 1, at);
+        }
+    }
+
+    private void Count(int depth, Origin at)
     {
         if (depth > MaxDepth || ++_values > MaxValues)
         {
-            throw Error(node, "nested too deeply, or too large after resolving aliases");
+            throw Error(at, "nested too deeply, or too large after resolving aliases");
         }
-
-        ComposeValue value = node switch
-        {
-            YamlScalarNode scalar => new ComposeScalar(
-                scalar.Value ?? "",
-                scalar.Style is not (ScalarStyle.Plain or ScalarStyle.Any),
-                At(node)
-            ),
-            YamlSequenceNode list => new ComposeList([.. list.Children.Select(child => Convert(child, depth + 1))], At(node)),
-            YamlMappingNode map => Map(map, depth),
-            _ => throw Error(node, "undefined alias"),
-        };
-        return value with { Tag = TagOf(node) };
     }
 
-    private ComposeMap Map(YamlMappingNode node, int depth)
-    {
-        var own = new OrderedDictionary<string, ComposeValue>(StringComparer.Ordinal);
-        var merged = new List<ComposeMap>();
-        foreach (var (key, value) in node.Children)
-        {
-            if (key is not YamlScalarNode { Value: { } name })
-            {
-                throw Error(key, "keys must be strings");
-            }
-
-            if (name == "<<")
-            {
-                merged.AddRange(Merged(value, depth));
-            }
-            else
-            {
-                own[name] = Convert(value, depth + 1);
-            }
-        }
-
-        // Earlier merged maps take precedence over later ones, and the map's own keys over all of them.
-        foreach (var (name, value) in merged.SelectMany(map => map.Entries))
-        {
-            own.TryAdd(name, value);
-        }
-
-        return new ComposeMap(own, At(node));
-    }
-
-    private IEnumerable<ComposeMap> Merged(YamlNode value, int depth) =>
-        value switch
-        {
-            YamlMappingNode => [(ComposeMap)Convert(value, depth + 1)],
-            YamlSequenceNode list => list.Children.SelectMany(child => Merged(child, depth + 1)),
-            _ => throw Error(value, "'<<' requires a mapping"),
-        };
-
-    private static MergeTag TagOf(YamlNode node) =>
+    private static MergeTag TagOf(NodeEvent node) =>
         node.Tag.IsEmpty || node.Tag.IsNonSpecific
             ? MergeTag.None
             : node.Tag.Value switch
@@ -112,7 +181,7 @@ internal sealed class YamlTree
                 _ => MergeTag.None,
             };
 
-    private Origin At(YamlNode node) => new(_file, node.Start.Line);
+    private Origin At(ParsingEvent node) => new(_file, node.Start.Line);
 
-    private ComposeException Error(YamlNode node, string message) => new($"{At(node)}: {message}");
+    private static ComposeException Error(Origin at, string message) => new($"{at}: {message}");
 }

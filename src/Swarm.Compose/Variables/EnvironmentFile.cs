@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Compose.Variables;
 
@@ -10,52 +11,84 @@ namespace Swarm.Compose.Variables;
 internal sealed class EnvironmentFile
 {
     /// <summary>Size limit of an environment file.</summary>
-    private const long MaxBytes = 1 << 20;
+    private const int MaxBytes = 1 << 20;
 
     private const string Export = "export";
 
     private readonly string _text;
     private readonly string _file;
-    private readonly Func<string, string?> _lookUp;
     private readonly OrderedDictionary<string, string?> _found = new(StringComparer.Ordinal);
     private readonly Interpolation _interpolation;
+
+    /// <summary>The variables whose value is not the text after the sign.</summary>
+    private readonly List<string> _changed = [];
     private int _at;
     private int _line = 1;
 
-    private EnvironmentFile(string text, string file, Func<string, string?> lookUp)
+    /// <summary>The line on which the current variable begins.</summary>
+    private int _start;
+
+    private EnvironmentFile(string text, string file, Func<string, string?> lookUp, Action<string>? warn)
     {
-        (_text, _file, _lookUp) = (text, file, lookUp);
-        _interpolation = new Interpolation(name => _lookUp(name) ?? _found.GetValueOrDefault(name), _ => { });
+        (_text, _file) = (text, file);
+        _interpolation = new Interpolation(
+            name => lookUp(name) ?? _found.GetValueOrDefault(name),
+            name => warn?.Invoke($"{file}:{_start}: variable {name} is not set: using an empty string. Single quotes keep a dollar sign")
+        );
     }
 
     /// <summary>Parses a file. A name without `=` has the value <c>null</c>, which means that it is inherited.</summary>
     /// <param name="lookUp">Variables that values can refer to, in addition to those of the file itself.</param>
+    /// <param name="warn">Is told of variables that values refer to and that are not set.</param>
     /// <exception cref="ComposeException">The file is malformed or cannot be read.</exception>
-    internal static OrderedDictionary<string, string?> Read(string file, Func<string, string?> lookUp) =>
-        Parse(Load(file).ReplaceLineEndings("\n"), file, lookUp);
+    internal static OrderedDictionary<string, string?> Read(string file, Func<string, string?> lookUp, Action<string> warn) =>
+        Parse(Load(file), file, lookUp, warn);
 
-    /// <summary>Parses a file with `format: raw`: everything after the first `=` is the value, including quotes.</summary>
+    /// <summary>Parses a file as docker's client does: everything after the first `=` is the value, including quotes.</summary>
+    /// <exception cref="ComposeException">The file is malformed or cannot be read.</exception>
     internal static OrderedDictionary<string, string?> ReadRaw(string file)
     {
         var found = new OrderedDictionary<string, string?>(StringComparer.Ordinal);
-        foreach (
-            var line in Load(file)
-                .ReplaceLineEndings("\n")
-                .Split('\n')
-                .Where(line => line.Trim().Length > 0 && !line.TrimStart().StartsWith('#'))
-        )
+        try
         {
-            var sign = line.IndexOf('=', StringComparison.Ordinal);
-            found[(sign < 0 ? line : line[..sign]).Trim()] = sign < 0 ? null : line[(sign + 1)..];
+            foreach (var parts in VariableFile.Parse(Load(file), file).Select(line => line.Split('=', 2)))
+            {
+                found[parts[0]] = parts.ElementAtOrDefault(1);
+            }
+        }
+        catch (TextFileException e)
+        {
+            throw new ComposeException(e.Message, e);
         }
 
         return found;
     }
 
-    internal static OrderedDictionary<string, string?> Parse(string text, string file, Func<string, string?> lookUp)
+    internal static OrderedDictionary<string, string?> Parse(
+        string text,
+        string file,
+        Func<string, string?> lookUp,
+        Action<string>? warn = null
+    )
     {
-        var reader = new EnvironmentFile(text, file, lookUp);
+        var reader = new EnvironmentFile(text, file, lookUp, warn);
         reader.ReadAll();
+        return reader._found;
+    }
+
+    /// <summary>Parses the `env_file` of a service, and warns of values that docker's `stack deploy` would read otherwise.</summary>
+    /// <inheritdoc cref="Read"/>
+    internal static OrderedDictionary<string, string?> ReadForService(string file, Func<string, string?> lookUp, Action<string> warn)
+    {
+        var reader = new EnvironmentFile(Load(file), file, lookUp, warn);
+        reader.ReadAll();
+        if (reader._changed.Count > 0)
+        {
+            warn(
+                $"{file}: quotes, comments or variables were resolved in {string.Join(", ", reader._changed)}. 'format: raw' keeps the text"
+            );
+        }
+
         return reader._found;
     }
 
@@ -63,13 +96,11 @@ internal sealed class EnvironmentFile
     {
         try
         {
-            return new FileInfo(file).Length <= MaxBytes
-                ? File.ReadAllText(file)
-                : throw new ComposeException($"{file}: larger than {MaxBytes >> 20} MiB");
+            return TextFile.Read(file, maxBytes: MaxBytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ComposeException($"{file}: {e.Message}", e);
+            throw new ComposeException(e is TextFileException ? e.Message : $"{file}: {e.Message}", e);
         }
     }
 
@@ -90,6 +121,7 @@ internal sealed class EnvironmentFile
 
     private void ReadOne(string line)
     {
+        _start = _line;
         var sign = line.IndexOf('=', StringComparison.Ordinal);
         if (line.IndexOf(": ", StringComparison.Ordinal) is >= 0 and var colon && (sign < 0 || colon < sign))
         {
@@ -104,7 +136,8 @@ internal sealed class EnvironmentFile
 
         if (name.Length == 0 || name.Any(c => char.IsWhiteSpace(c) || c is '"' or '\'' or '$'))
         {
-            throw Error($"invalid variable name '{name}'");
+            // The line may be the second one of a secret without quotes.
+            throw Error("invalid variable name");
         }
 
         if (sign < 0)
@@ -124,16 +157,20 @@ internal sealed class EnvironmentFile
         {
             '\'' => Quoted('\''),
             '"' => Interpolated(Quoted('"')),
-            _ => Interpolated(Unquoted()),
+            _ => Interpolated(Unquoted(line[(sign + 1)..])),
         };
+        if (_found[name] != line[(sign + 1)..])
+        {
+            _changed.Add(name);
+        }
     }
 
-    private string Unquoted()
+    /// <param name="text">The rest of the line after the sign.</param>
+    private string Unquoted(string text)
     {
-        var line = Peek();
         NextLine();
-        var comment = line.IndexOf(" #", StringComparison.Ordinal);
-        return (comment < 0 ? line : line[..comment]).Trim();
+        var comment = text.Replace('\t', ' ').IndexOf(" #", StringComparison.Ordinal);
+        return (comment < 0 ? text : text[..comment]).Trim();
     }
 
     private string Quoted(char quote)
@@ -167,7 +204,7 @@ internal sealed class EnvironmentFile
         var rest = Peek().Trim();
         if (rest.Length > 0 && !rest.StartsWith('#'))
         {
-            throw Error("unexpected text after the closing quote");
+            throw new ComposeException($"{_file}:{_line}: unexpected text after the closing quote");
         }
 
         NextLine();
@@ -251,5 +288,5 @@ internal sealed class EnvironmentFile
         _line++;
     }
 
-    private ComposeException Error(string message) => new($"{_file}:{_line}: {message}");
+    private ComposeException Error(string message) => new($"{_file}:{_start}: {message}");
 }

@@ -204,6 +204,6 @@ internal static partial class ContainerNames
             : throw EngineException.BadRequest($"Invalid container name ({given}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed");
     }
 
-    [GeneratedRegex("^[a-zA-Z0-9][a-zA-Z0-9_.-]+$")]
+    [GeneratedRegex(@"^[a-zA-Z0-9][a-zA-Z0-9_.-]+\z")]
     private static partial Regex Pattern();
 }

@@ -152,6 +152,6 @@ internal static partial class HostConfigSupport
 
     private static void Require(bool valid, string message) => ResourceChecks.Require(valid, message);
 
-    [GeneratedRegex("^[rwm]{1,3}$")]
+    [GeneratedRegex(@"^[rwm]{1,3}\z")]
     private static partial Regex PermissionsPattern();
 }

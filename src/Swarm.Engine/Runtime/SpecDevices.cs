@@ -147,6 +147,6 @@ internal static partial class SpecDevices
         new(true, "c", 136, null, Everything),
     ];
 
-    [GeneratedRegex(@"^([acb]) ([0-9]{1,9}|\*):([0-9]{1,9}|\*) ([rwm]{1,3})$")]
+    [GeneratedRegex(@"^([acb]) ([0-9]{1,9}|\*):([0-9]{1,9}|\*) ([rwm]{1,3})\z")]
     private static partial Regex RulePattern();
 }

@@ -221,6 +221,6 @@ public sealed partial class VolumeStore
         ""
     );
 
-    [GeneratedRegex(@"^[a-zA-Z0-9][a-zA-Z0-9_.-]+$")]
+    [GeneratedRegex(@"^[a-zA-Z0-9][a-zA-Z0-9_.-]+\z")]
     private static partial Regex NamePattern();
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Engine;
 
 namespace Swarm.Lab.Network;
 
@@ -84,13 +85,8 @@ public readonly record struct LinkQuality
     /// <exception cref="LabException">The text is malformed.</exception>
     public static TimeSpan ParseTime(string text)
     {
-        var (unit, digits) =
-            text.EndsWith("ms", StringComparison.Ordinal) ? (0.001, text[..^2])
-            : text.EndsWith('s') ? (1, text[..^1])
-            : (0, text);
-        return (unit > 0 || text == "0") && TryParse(digits, out var number) && number * unit < TimeSpan.MaxValue.TotalSeconds
-            ? TimeSpan.FromSeconds(number * unit)
-            : throw new LabException($"invalid time '{text}': use 40ms or 0.5s");
+        var nanoseconds = GoDuration.ParseOrNull(text) ?? throw new LabException($"invalid time '{text}': use 40ms or 0.5s");
+        return TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
     }
 
     /// <summary>Parses a rate such as `20mbit`, `500kbit` or `1gbit`, as tc(8) writes them.</summary>

@@ -43,7 +43,7 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
         Unsupported.Check(spec);
     }
 
-    [GeneratedRegex("^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*$", RegexOptions.NonBacktracking)]
+    [GeneratedRegex(@"^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*\z", RegexOptions.NonBacktracking)]
     private static partial Regex Name();
 
     private static void CheckSize(ServiceSpec spec)

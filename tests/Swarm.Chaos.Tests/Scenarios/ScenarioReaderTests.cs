@@ -57,8 +57,8 @@ public sealed class ScenarioReaderTests
     [InlineData("story: All at once.\n", "", "storm.yaml:1: 'story' is missing")]
     [InlineData("managers: 3", "managers: none", "storm.yaml:3: 'managers' must be a number from 1 to 9, not 'none'")]
     [InlineData("managers: 3", "managers: 0", "storm.yaml:3: 'managers' must be a number from 1 to 9, not '0'")]
-    [InlineData("64MiB", "64", "storm.yaml:3: 'disk' must be a size such as 64MiB, not '64'")]
-    [InlineData("9.5s", "9.5", "storm.yaml:4: 'duration' must be a duration such as 1.5s or 200ms, not '9.5'")]
+    [InlineData("64MiB", "64x", "storm.yaml:3: 'disk' must be a size such as 64MiB, not '64x'")]
+    [InlineData("9.5s", "9.5", "storm.yaml:4: 'duration' must be a duration such as 200ms, 1.5s or 1m30s, not '9.5'")]
     [InlineData("500ms..2s", "2s..1s", "storm.yaml:9: 'every' must be a duration or a range")]
     [InlineData("chance: 0.5", "chance: 1.5", "storm.yaml:9: 'chance' must be a number from 0 to 1")]
     [InlineData("kind: kill", "kind: hurt", "storm.yaml:9: unknown fault 'hurt': use one of kill, ")]
@@ -67,6 +67,7 @@ public sealed class ScenarioReaderTests
     [InlineData("name: storm", "name: calm", "storm.yaml:1: name 'calm' does not match the file name")]
     [InlineData("500ms..2s, for: 1s", "0s, for: 0s", "storm.yaml:9: 'every' must be greater than 0s")]
     [InlineData("name: storm", "name: storm\nname: storm", "storm.yaml:2: ")]
+    [InlineData("duration: 9.5s", "duration: \"9.5s\"\n\tconverge: 1s", "storm.yaml:5: ")]
     [InlineData("cluster: {", "cluster: [", "storm.yaml:3: ")]
     public void Invalid_scenario_is_refused_with_its_line(string good, string bad, string message)
     {
@@ -110,4 +111,36 @@ public sealed class ScenarioReaderTests
     }
 
     internal static Scenario Read(string text) => ScenarioReader.Read("storm.yaml", new StringReader(text));
+
+    [Fact]
+    public void Durations_and_sizes_are_written_as_in_compose_files()
+    {
+        var scenario = Read(Good.Replace("9.5s", "1m30s", StringComparison.Ordinal).Replace("64MiB", "512m", StringComparison.Ordinal));
+        Assert.Equal((TimeSpan.FromSeconds(90), 512L << 20), (scenario.Duration, scenario.Cluster.DiskBytes));
+    }
+
+    [Fact]
+    public void Merge_keys_and_a_last_separator_are_accepted()
+    {
+        var text = "x-fault: &fault { kind: pause, target: leader, every: 1s, for: 1s }\n" + Good + "\n  - { <<: *fault, for: 2s }\n---\n";
+        var merged = Read(text).Faults[1];
+        Assert.Equal(("pause", TimeSpan.FromSeconds(2)), (merged.Kind, merged.For.Low));
+    }
+
+    [Fact]
+    public void Copy_with_other_faults_keeps_the_story()
+    {
+        var text = Good.Replace("All at once.", "Wait...", StringComparison.Ordinal) + "\n---\n";
+        Assert.Equal("Wait...", Read(FaultWriter.Replace(new StringReader(text), "storm", Read(text).Faults)).Story);
+    }
+
+    [Fact]
+    public void File_that_is_not_UTF8_is_refused_with_its_line()
+    {
+        var path = Path.GetTempFileName();
+        File.WriteAllText(path, Good.Replace("All at once", "Böe", StringComparison.Ordinal), System.Text.Encoding.Latin1);
+        var refusal = Assert.Throws<ScenarioException>(() => ScenarioReader.Load(path));
+        File.Delete(path);
+        Assert.StartsWith($"{path}:2: invalid UTF-8", refusal.Message, StringComparison.Ordinal);
+    }
 }

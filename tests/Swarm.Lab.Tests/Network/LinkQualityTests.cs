@@ -8,6 +8,8 @@ public sealed class LinkQualityTests
     [InlineData("40ms", 40)]
     [InlineData("0.5ms", 0.5)]
     [InlineData("1.5s", 1500)]
+    [InlineData(".5s", 500)]
+    [InlineData("1s500us", 1000.5)]
     [InlineData("0", 0)]
     public void Time_is_parsed_with_its_unit(string text, double milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), LinkQuality.ParseTime(text));
@@ -16,7 +18,6 @@ public sealed class LinkQualityTests
     [InlineData("40")]
     [InlineData("-1ms")]
     [InlineData("ms")]
-    [InlineData("1h")]
     [InlineData("")]
     [InlineData("99999999999999999999s")]
     public void Invalid_time_is_rejected(string text) =>

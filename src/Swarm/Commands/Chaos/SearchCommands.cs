@@ -4,6 +4,7 @@ using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Commands.Chaos;
 
@@ -55,7 +56,7 @@ internal static class SearchCommands
 
         if (runs < 1)
         {
-            throw new CommandException("--runs must be at least 1", isUsage: true);
+            throw new CommandException("--runs must be at least 1", Cli.UsageError);
         }
 
         var name = scenario.Name + "-found";
@@ -70,7 +71,7 @@ internal static class SearchCommands
             return Verdict.Held;
         }
 
-        using (var text = File.OpenText(path))
+        using (var text = new StringReader(TextFile.Read(path)))
         {
             await File.WriteAllTextAsync(result, FaultWriter.Replace(text, name, found.Scenario.Faults), cancellation);
         }

@@ -1,5 +1,5 @@
-using System.Text;
 using System.Text.Json;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Commands;
 
@@ -37,20 +37,13 @@ internal sealed class ConfigurationFile
     {
         try
         {
-            using var stream = File.OpenRead(path);
-            if (stream.Length > MaximumSize)
-            {
-                throw new FlagException($"larger than {MaximumSize} bytes");
-            }
-
-            using var reader = new StreamReader(
-                stream,
-                new UTF8Encoding(false, throwOnInvalidBytes: true),
-                detectEncodingFromByteOrderMarks: true
-            );
-            return Parse(reader.ReadToEnd(), commandLine);
+            return Parse(TextFile.Read(path, maxBytes: MaximumSize), commandLine);
         }
-        catch (Exception e) when (e is FlagException or JsonException or DecoderFallbackException)
+        catch (TextFileException e)
+        {
+            throw new FlagException($"unable to configure the Docker daemon with file {path}: {e.Detail}");
+        }
+        catch (FlagException e)
         {
             throw new FlagException($"unable to configure the Docker daemon with file {path}: {e.Message}");
         }
@@ -70,20 +63,13 @@ internal sealed class ConfigurationFile
     internal static ConfigurationFile Parse(string text, FlagValues commandLine)
     {
         var file = new ConfigurationFile();
-        if (text.AsSpan().Trim().IsEmpty)
+        var root = JsonFile.Parse(text, "daemon.json");
+        if (root.ValueKind != JsonValueKind.Object)
         {
-            return file;
+            throw new FlagException($"json: cannot unmarshal {GoName(root)} into Go value of type map[string]interface {{}}");
         }
 
-        using var document = JsonDocument.Parse(text);
-        if (document.RootElement.ValueKind != JsonValueKind.Object)
-        {
-            throw new FlagException(
-                $"json: cannot unmarshal {GoName(document.RootElement)} into Go value of type map[string]interface {{}}"
-            );
-        }
-
-        var settings = Flatten(document.RootElement).ToList();
+        var settings = Flatten(root).ToList();
         CheckKeys(settings);
         CheckConflicts(settings, commandLine);
         foreach (var (key, value) in settings)

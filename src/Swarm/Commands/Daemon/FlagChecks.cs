@@ -113,6 +113,6 @@ internal static partial class FlagChecks
         : text == "iptables" ? "unsupported firewall-backend iptables: use nftables"
         : "invalid firewall-backend: allowed values are \"iptables\" and \"nftables\"";
 
-    [GeneratedRegex(@"^([A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)([.][A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*[.]?$")]
+    [GeneratedRegex(@"^([A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)([.][A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*[.]?\z")]
     private static partial Regex DomainPattern();
 }

@@ -6,6 +6,7 @@ using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
+using Swarm.Engine.Configuration;
 using Swarm.Lab;
 using Swarm.Lab.Demo;
 using Swarm.Lab.Images;
@@ -54,7 +55,7 @@ internal static class LabFileCommands
     /// <exception cref="ComposeException">The file is invalid.</exception>
     public static LabFile Read(string path)
     {
-        using var text = File.OpenText(path);
+        using var text = new StringReader(TextFile.Read(path));
         return LabFile.Read(path, text);
     }
 

@@ -42,7 +42,7 @@ internal static class LabOutsideCommands
                 };
                 using var client = new RegistryClient(options, context.Cli.Time);
                 var cache = new BlobCache(parsed.GetRequiredValue(folder), MaxCacheBytes, context.Cli.Time);
-                var server = new ImageServer(client, cache, MachineRegistries.Login, context.Progress);
+                var server = new ImageServer(client, cache, image => MachineRegistries.Login(image, context.Progress), context.Progress);
                 await using var listening = await server.StartAsync(parsed.GetRequiredValue(socket), cancellation);
                 Readiness.Report();
                 await Task.Delay(Timeout.InfiniteTimeSpan, context.Cli.Time, cancellation);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Swarm.Compose.Deployment;
+using Swarm.Engine.Configuration;
 using Swarm.Engine.Images;
 using Swarm.Registry;
 
@@ -33,11 +34,11 @@ internal static class MachineRegistries
         {
             try
             {
-                values = Settings(File.ReadAllText(path)).Over(values);
+                values = Settings(JsonFile.Parse(TextFile.Read(path), path)).Over(values);
             }
-            catch (Exception e) when (e is FlagException or JsonException or IOException or UnauthorizedAccessException)
+            catch (Exception e) when (e is FlagException or IOException or UnauthorizedAccessException)
             {
-                warn($"{path} is ignored: {e.Message}");
+                warn($"{path} is ignored: {(e as TextFileException)?.Detail ?? e.Message}");
             }
         }
 
@@ -45,20 +46,20 @@ internal static class MachineRegistries
     }
 
     /// <summary>Returns the user's login for a repository, or null. It is read each time, so a new one applies at once.</summary>
-    /// <exception cref="Swarm.Compose.ComposeException">The client's configuration is invalid, or its credential helper failed.</exception>
-    public static RegistryCredentials? Login(ImageReference repository) =>
-        RegistryAuth.Parse(DockerCredentials.Load().For(repository.Name, HelperTimeout));
+    /// <param name="warn">Is told of a credential helper that failed. Public images need none.</param>
+    /// <exception cref="Swarm.Compose.ComposeException">The client's configuration is invalid.</exception>
+    public static RegistryCredentials? Login(ImageReference repository, Action<string> warn) =>
+        RegistryAuth.Parse(DockerCredentials.Load().ToleratingHelpers(warn).For(repository.Name, HelperTimeout));
 
     /// <summary>Reads only the keys about registries, because the others may be those of a newer Docker.</summary>
-    private static FlagValues Settings(string text)
+    private static FlagValues Settings(JsonElement root)
     {
-        using var document = JsonDocument.Parse(string.IsNullOrWhiteSpace(text) ? "{}" : text);
-        if (document.RootElement.ValueKind != JsonValueKind.Object)
+        if (root.ValueKind != JsonValueKind.Object)
         {
             throw new FlagException("not a JSON object");
         }
 
-        var wanted = document.RootElement.EnumerateObject().Where(property => Keys.Contains(property.Name));
+        var wanted = root.EnumerateObject().Where(property => Keys.Contains(property.Name));
         return ConfigurationFile.Parse($"{{{string.Join(',', wanted)}}}", new FlagValues()).Values;
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Swarm.Api.Wire;
 using Swarm.Commands.Text;
 using Swarm.Engine;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Commands.Registry;
 
@@ -65,7 +66,7 @@ internal static class RegistryUserCommands
         {
             var isGiven = parsed.GetValue(fromInput);
             var password = isGiven
-                ? (await Console.In.ReadToEndAsync(cancellation)).TrimEnd('\r', '\n')
+                ? TextFile.Read(Swarm.Cli.Sessions.StandardStreams.OfProcess().Input, "stdin").TrimEnd('\r', '\n')
                 : RandomNumberGenerator.GetString(Letters, GeneratedLength);
             var lifetime = parsed.GetValue(expires) is { } text ? GoDuration.Parse(text) / 1_000_000_000 : 0;
             await client.SetRegistryUserAsync(
