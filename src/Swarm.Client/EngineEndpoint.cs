@@ -15,7 +15,7 @@ public sealed record EngineEndpoint
 
     private EngineEndpoint(string text) => Text = text;
 
-    /// <summary>The address as the user wrote it.</summary>
+    /// <summary>The address as the user wrote it, without a password.</summary>
     public string Text { get; }
 
     /// <summary>Path of the unix socket, or <c>null</c> for TCP and SSH.</summary>
@@ -42,10 +42,15 @@ public sealed record EngineEndpoint
         var isTcp = text.StartsWith("tcp://", StringComparison.Ordinal) || text.StartsWith("http://", StringComparison.Ordinal);
         if (isTcp && Uri.TryCreate("http://" + text[(text.IndexOf("//", StringComparison.Ordinal) + 2)..], UriKind.Absolute, out var uri))
         {
+            if (uri.PathAndQuery != "/")
+            {
+                throw Invalid(text, "a path after the port is not supported");
+            }
+
             var named = text.AsSpan()
                 .TrimEnd('/')
                 .EndsWith(":" + uri.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
-            return new EngineEndpoint(text)
+            return new EngineEndpoint(AddressText.WithoutPassword(text))
             {
                 Host = uri.Host,
                 Port =
@@ -61,23 +66,67 @@ public sealed record EngineEndpoint
             && ssh.Host.Length > 0
         )
         {
-            return new EngineEndpoint(text) { Host = ssh.Host, Ssh = ssh };
+            if (ssh.UserInfo.Contains(':', StringComparison.Ordinal))
+            {
+                throw Invalid(text, "ssh takes no password in the address: use a key");
+            }
+
+            return new EngineEndpoint(text) { Host = HostAsWritten(text, ssh), Ssh = ssh };
         }
 
-        throw new FormatException(
+        throw Invalid(
+            text,
             text.StartsWith("npipe:", StringComparison.Ordinal)
-                ? $"invalid host '{text}': named pipes exist on Windows only"
-                : $"invalid host '{text}': use unix:///path/to/socket, tcp://host:port or ssh://user@host"
+                ? "named pipes exist on Windows only"
+                : "use unix:///path/to/socket, tcp://host:port or ssh://user@host"
         );
     }
 
+    /// <summary>
+    /// Completes the short forms that -H and DOCKER_HOST allow: host:port, :port, tcp://:port, unix:// and a relative socket. Other
+    /// texts are only trimmed.
+    /// </summary>
+    /// <param name="defaultSocket">The address that unix:// and an empty text stand for.</param>
+    /// <param name="isTls">Selects the default port if the text has none.</param>
+    public static string Complete(string text, string defaultSocket, bool isTls)
+    {
+        text = text.Trim();
+        return text.Split("://", 2) switch
+        {
+            [""] or ["unix", ""] => defaultSocket,
+            ["unix", [not '/', ..] relative] => "unix://" + Path.GetFullPath(relative),
+            ["tcp", var address] when address is "" or [':', ..] or [.., ':'] => Tcp(address),
+            [var address] when address.AsSpan().IndexOfAny('/', '@') < 0 => Tcp(address),
+            _ => text,
+        };
+
+        string Tcp(string address)
+        {
+            // IPv6 addresses are in brackets.
+            var colon = address.EndsWith(']') ? -1 : address.LastIndexOf(':');
+            var (host, port) = colon < 0 ? (address, "") : (address[..colon], address[(colon + 1)..]);
+            var usual = (isTls ? DefaultTlsPort : DefaultPort).ToString(CultureInfo.InvariantCulture);
+            return $"tcp://{(host.Length > 0 ? host : "localhost")}:{(port.Length > 0 ? port : usual)}";
+        }
+    }
+
     /// <summary>Returns the address from the -H option, DOCKER_HOST or <see cref="Default"/>, in this order.</summary>
-    public static EngineEndpoint Resolve(string? option) =>
-        Parse(
-            !string.IsNullOrEmpty(option) ? option
-            : Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 } host ? host
-            : Default
-        );
+    public static EngineEndpoint Resolve(string? option)
+    {
+        var text = string.IsNullOrEmpty(option) ? Environment.GetEnvironmentVariable("DOCKER_HOST") : option;
+        return Parse(Complete(text ?? "", Default, isTls: false));
+    }
 
     public override string ToString() => Text;
+
+    /// <summary>Uri puts names in lower case, but the aliases in ssh's configuration are case-sensitive.</summary>
+    private static string HostAsWritten(string text, Uri address)
+    {
+        var authority = text["ssh://".Length..].Split('/')[0];
+        var host = authority[(authority.LastIndexOf('@') + 1)..];
+        return host.StartsWith(address.Host, StringComparison.OrdinalIgnoreCase) ? host[..address.Host.Length] : address.Host;
+    }
+
+    private static FormatException Invalid(string text, string reason) =>
+        new($"invalid host '{AddressText.WithoutPassword(text)}': {reason}");
 }

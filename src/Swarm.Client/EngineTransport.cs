@@ -25,7 +25,7 @@ public abstract class EngineTransport
 
     /// <summary>Returns the default transport for an endpoint.</summary>
     public static EngineTransport For(EngineEndpoint endpoint) =>
-        endpoint.Ssh is { } ssh ? new SshTransport(ssh)
+        endpoint.Ssh is { } ssh ? new SshTransport(ssh, endpoint.Host)
         : endpoint.SocketPath is { } path ? new UnixTransport(path)
         : new TcpTransport(endpoint.Host, endpoint.Port);
 

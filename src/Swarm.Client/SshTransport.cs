@@ -8,11 +8,13 @@ namespace Swarm.Api.Client;
 /// <param name="arguments">Arguments of ssh, ending with the remote command.</param>
 internal sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransport
 {
-    /// <summary>A server with our package has no program named docker.</summary>
-    private const string DockerOrSwarm = """sh -c 'command -v docker >/dev/null && exec docker "$@"; exec swarm "$@"' sh""";
+    /// <summary>A server with our package has no docker, or a link of that name, which would default to docker's socket.</summary>
+    private const string DockerOrSwarm =
+        """sh -c 'd=$(command -v docker) && ! [ "$d" -ef "$(command -v swarm)" ] && exec docker "$@"; exec swarm "$@"' sh""";
 
-    public SshTransport(Uri address)
-        : this(Arguments(address)) { }
+    /// <param name="host">The address's host in the user's spelling.</param>
+    public SshTransport(Uri address, string host)
+        : this(Arguments(address, host)) { }
 
     public override ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
@@ -38,7 +40,7 @@ internal sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTran
         return ValueTask.CompletedTask;
     }
 
-    private static List<string> Arguments(Uri address)
+    private static List<string> Arguments(Uri address, string host)
     {
         List<string> arguments = ["-o", "ConnectTimeout=30", "-T"];
         if (address.UserInfo.Length > 0)
@@ -51,7 +53,7 @@ internal sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTran
             arguments.AddRange(["-p", address.Port.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
         }
 
-        arguments.AddRange(["--", address.Host, DockerOrSwarm]);
+        arguments.AddRange(["--", host.Trim('[', ']'), DockerOrSwarm]);
         if (address.AbsolutePath.Length > 1)
         {
             arguments.AddRange(["--host", "unix://" + address.AbsolutePath]);
