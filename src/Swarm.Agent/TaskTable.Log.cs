@@ -10,6 +10,9 @@ internal sealed partial class TaskTable
     [LoggerMessage(5013, LogLevel.Warning, "Rejecting new assignments because they cannot be stored: {Reason}")]
     private partial void LogNotStored(string reason);
 
+    [LoggerMessage(5014, LogLevel.Warning, "Leaving the swarm although these tasks could not be removed: {TaskIds}")]
+    private partial void LogNotRemoved(string taskIds);
+
     [LoggerMessage(5012, LogLevel.Warning, "Removing task {TaskId}, which is unknown to the managers")]
     private partial void LogUnknown(string taskId);
 }

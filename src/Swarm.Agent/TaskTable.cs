@@ -8,17 +8,28 @@ namespace Swarm.Agent;
 /// <summary>Manages the node's tasks and their workers. Only the session's loop applies assignments.</summary>
 internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logger)
 {
+    /// <summary>Time that a leaving node waits for its tasks beyond their grace periods.</summary>
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Docker's grace period for a container that names none.</summary>
+    private static readonly TimeSpan DefaultGracePeriod = TimeSpan.FromSeconds(10);
+
+    /// <summary>A longer grace period is not awaited by a leaving node.</summary>
+    private static readonly TimeSpan MaxGracePeriod = TimeSpan.FromHours(1);
+
     private readonly Lock _lock = new();
     private readonly Lock _applying = new();
     private readonly Dictionary<string, TaskWorker> _workers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task> _runs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, RecoveredTask> _found = new(StringComparer.Ordinal);
     private readonly ILogger _logger = logger;
+    private CancellationToken _daemonStopping;
     private bool _leaving;
 
     /// <summary>Resumes the tasks found in the journal and on the node, before any manager responds.</summary>
     internal async Task AdoptAsync(CancellationToken daemonStopping)
     {
+        _daemonStopping = daemonStopping;
         foreach (var found in await context.Executor.ListAsync(daemonStopping))
         {
             _found[found.TaskId] = found;
@@ -45,19 +56,31 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         }
     }
 
-    /// <summary>Stops and removes all tasks, and accepts no others, because the node leaves the cluster.</summary>
-    internal async Task RemoveAllAsync(CancellationToken daemonStopping)
+    /// <summary>
+    /// Stops and removes all tasks, and accepts no others, because the node leaves the cluster. It gives up on a container that the
+    /// kernel does not release, whose worker would retry for ever.
+    /// </summary>
+    internal async Task RemoveAllAsync(CancellationToken cancellation)
     {
+        TimeSpan grace;
         lock (_applying)
         {
             _leaving = true;
+            grace = Known().Select(id => Find(id)?.Task.Spec.Container.StopGracePeriod ?? DefaultGracePeriod).Append(TimeSpan.Zero).Max();
             foreach (var id in Known())
             {
-                Forget(id, daemonStopping);
+                Forget(id, _daemonStopping);
             }
         }
 
-        await DrainAsync();
+        try
+        {
+            await DrainAsync().WaitAsync((grace < MaxGracePeriod ? grace : MaxGracePeriod) + RemovalTimeout, context.Time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            LogNotRemoved(string.Join(", ", Known()));
+        }
     }
 
     private void ApplyLocked(Assignments assignments, CancellationToken daemonStopping)

@@ -19,6 +19,12 @@ public interface INodeLifecycle
     /// <summary>Checks the tags of services, or <c>null</c> if this node is not a manager.</summary>
     ImageFollower? Follower => null;
 
+    /// <summary>The port of this manager's registry; <c>null</c> if the node serves none.</summary>
+    ServedPort? RegistryPort => null;
+
+    /// <summary>The port of this manager's web page; <c>null</c> if the node serves none.</summary>
+    ServedPort? UiPort => null;
+
     /// <summary>Creates a cluster with this node as its first manager. Returns the node id.</summary>
     /// <exception cref="Swarm.Engine.EngineException">503: the node is already part of a swarm. 400: an address is invalid.
     /// The messages are Docker's.</exception>

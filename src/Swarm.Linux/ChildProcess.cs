@@ -133,6 +133,54 @@ public static unsafe partial class ChildProcess
         return pid > 0 ? (pid, new WaitStatus(status)) : null;
     }
 
+    /// <summary>Kills and reaps all children, including those that a subreaper inherits meanwhile.</summary>
+    /// <param name="milliseconds">How long to wait for each. One that the kernel holds for longer is left behind, with the rest.</param>
+    public static void EndAll(int milliseconds)
+    {
+        const int killSignal = 9;
+        int status;
+        while (true)
+        {
+            var reaped = waitpid(-1, &status, WaitNoHang);
+            if (reaped > 0)
+            {
+                continue;
+            }
+
+            if (reaped < 0 || FindChild() is not { } child)
+            {
+                return;
+            }
+
+            var descriptor = OpenPidfd(child);
+            Signal(child, killSignal);
+            var hasEnded = descriptor >= 0 && FileDescriptors.WaitUntilReadable(descriptor, milliseconds);
+            FileDescriptors.Close(descriptor);
+            if (!hasEnded)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Returns a child, which may have exited, without reaping it: waitid(2) with WNOWAIT fails for other processes.</summary>
+    private static int? FindChild()
+    {
+        const int byPid = 1,
+            exitedNoWait = 0x4 | 0x1000000 | WaitNoHang,
+            signalInfoSize = 128;
+        var info = stackalloc byte[signalInfoSize];
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+        {
+            if (int.TryParse(Path.GetFileName(folder.AsSpan()), out var pid) && waitid(byPid, pid, info, exitedNoWait) == 0)
+            {
+                return pid;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>
     /// Sends a signal. Returns false if the process does not exist. Signal 0 only checks for existence.
     /// </summary>
@@ -213,6 +261,9 @@ public static unsafe partial class ChildProcess
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int waitpid(int pid, int* status, int options);
+
+    [LibraryImport("libc")]
+    private static partial int waitid(int kind, int id, byte* info, int options);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int kill(int pid, int signal);

@@ -84,6 +84,20 @@ public static partial class FileDescriptors
         _ = poll(&descriptor, 1, -1);
     }
 
+    /// <summary>Returns whether the descriptor became readable within the time (poll(2)).</summary>
+    public static unsafe bool WaitUntilReadable(int fd, int milliseconds)
+    {
+        const ulong readable = 0x1UL << 32;
+        var descriptor = (uint)fd | readable;
+        int ready;
+        do
+        {
+            ready = poll(&descriptor, 1, milliseconds);
+        } while (ready < 0 && Marshal.GetLastPInvokeError() == LinuxError.Interrupted);
+
+        return ready > 0;
+    }
+
     public static void Close(int fd) => _ = close(fd);
 
     /// <summary>
@@ -104,6 +118,16 @@ public static partial class FileDescriptors
         {
             throw LinuxError.Last("fcntl");
         }
+    }
+
+    /// <summary>
+    /// Returns whether this process got the descriptor from its parent. If the parent closed a standard stream, the runtime reuses
+    /// the number for a file of its own, such as /dev/urandom. That file has close-on-exec, which no inherited one can have.
+    /// </summary>
+    public static bool IsInherited(int fd)
+    {
+        const int getDescriptorFlags = 1;
+        return fcntl(fd, getDescriptorFlags, 0) == 0;
     }
 
     /// <summary>Makes <paramref name="target"/> a duplicate of <paramref name="source"/>: dup2(2).</summary>

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Swarm.Api;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Ui;
@@ -33,6 +34,9 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     /// <summary>The address on which the page is served. The default is all addresses.</summary>
     public IPAddress Address { get; init; } = Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
 
+    /// <summary>Is told whether the page is served.</summary>
+    public ServedPort Port { get; init; } = new();
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
@@ -49,6 +53,11 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
             }
             finally
             {
+                if (server is not null)
+                {
+                    Port.Report(0);
+                }
+
                 // Open pages and shells would never finish by themselves.
                 await (server?.StopAsync(new CancellationToken(canceled: true)) ?? Task.CompletedTask);
             }
@@ -77,6 +86,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         {
             certificate.Options();
             await server.StartAsync(cancellation);
+            Port.Report(settings.Port);
             LogStarted(settings.Port);
             _failure = "";
             return server;
@@ -84,6 +94,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         catch (Exception e) when (e is IOException or SocketException or CryptographicException)
         {
             await server.DisposeAsync();
+            Port.Report(settings.Port, e.Message);
             if (e.Message != _failure)
             {
                 LogNotStarted(settings.Port, _failure = e.Message);

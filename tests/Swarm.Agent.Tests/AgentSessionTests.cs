@@ -189,4 +189,19 @@ public sealed class AgentSessionTests : IAsyncLifetime
         );
         Assert.Equal(["t"], _node.Containers.Running);
     }
+
+    [Fact]
+    public async Task Leaving_ends_although_a_container_cannot_be_stopped()
+    {
+        _node.Manager.Assign(
+            AgentNode.Assigned("stuck", container: new ContainerSpec { Image = "busybox", StopGracePeriod = TimeSpan.Zero })
+        );
+        _node.Start();
+        await _node.ReachesAsync("stuck", TaskState.Running);
+        _node.Containers.FailingStops = int.MaxValue;
+        var leaving = _node.Agent.RemoveAllAsync(CancellationToken.None);
+        await _node.UntilAsync("the node has left", () => leaving.IsCompleted);
+        await leaving;
+        Assert.Equal(["stuck"], _node.Containers.Running);
+    }
 }

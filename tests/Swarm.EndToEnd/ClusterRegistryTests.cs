@@ -61,6 +61,21 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
         await lab.RunningAsync("m1", "pushed", 4);
     }
 
+    [Fact]
+    public async Task Enable_returns_when_the_registry_listens_and_fails_if_it_cannot()
+    {
+        const int clusterPort = 2377;
+        using var client = lab.Lab.Connect("m1");
+        var refusal = await Assert.ThrowsAsync<Api.Client.EngineClientException>(() =>
+            client.EnableRegistryAsync(new RegistrySpec { Port = clusterPort }, LabFixture.Soon())
+        );
+        Assert.Contains($"does not listen on port {clusterPort}", refusal.Message);
+
+        await client.EnableRegistryAsync(new RegistrySpec { Port = 5055 }, LabFixture.Soon());
+        var listening = await File.ReadAllTextAsync($"/proc/{lab.Lab.Record.Node("m1").Daemon!.Pid}/net/tcp6");
+        Assert.Matches($@":{5055:X4} 0+:0000 0A ", listening);
+    }
+
     private async Task<string> AddressAsync(string node)
     {
         using var client = lab.Lab.Connect("m1");

@@ -24,7 +24,9 @@ internal static class ClusterRegistryEndpoints
         routes.MapPost("/registry/enable", async context =>
         {
             var spec = await context.ReadJsonAsync(SwarmJson.Default.RegistrySpec) ?? new RegistrySpec();
-            await access.Registry.EnableAsync(Read(spec), context.RequestAborted);
+            var settings = Read(spec);
+            await access.Registry.EnableAsync(settings, context.RequestAborted);
+            await access.WaitForRegistryAsync(settings.Port, context.RequestAborted);
             await context.SendEmptyAsync();
         });
         routes.MapPost("/registry/disable", async context =>

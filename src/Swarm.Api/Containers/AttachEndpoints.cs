@@ -29,7 +29,7 @@ internal static class AttachEndpoints
         await context.HijackAsync(
             raw ? Hijack.RawStream : Hijack.MultiplexedStream,
             (client, closed) => RunAsync(context, engine, container, session, raw, attachedAt, client, closed),
-            separateHead: context.QueryBool("logs") ? time : null
+            separateHead: time
         );
     }
 

@@ -13,10 +13,14 @@ namespace Swarm.Api.Exec;
 /// <summary>/containers/{id}/exec and /exec.</summary>
 public static class ExecEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs)
+    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs) =>
+        Map(routes, engine, execs, time: null);
+
+    /// <param name="time">Limits the wait for a client to read the response's head. Without it, output follows the head at once.</param>
+    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs, TimeProvider? time)
     {
         routes.MapPost("/containers/{id}/exec", context => CreateAsync(context, engine, execs));
-        routes.MapPost("/exec/{id}/start", context => StartAsync(context, execs));
+        routes.MapPost("/exec/{id}/start", context => StartAsync(context, execs, time));
         routes.MapPost("/exec/{id}/resize", context => ResizeAsync(context, execs));
         routes.MapGet("/exec/{id}/json", context =>
             context.WriteJsonAsync(execs.Inspect(execs.Get(context.RouteString("id"))), EngineJson.Default.ExecInspect)
@@ -31,7 +35,7 @@ public static class ExecEndpoints
         await context.WriteJsonAsync(new ExecCreated(exec.Id), EngineJson.Default.ExecCreated, StatusCodes.Status201Created);
     }
 
-    private static async Task StartAsync(HttpContext context, ExecEngine execs)
+    private static async Task StartAsync(HttpContext context, ExecEngine execs, TimeProvider? time)
     {
         var request = await context.ReadJsonAsync(EngineJson.Default.ExecStartRequest) ?? new ExecStartRequest();
         var exec = execs.Get(context.RouteString("id"));
@@ -43,11 +47,11 @@ public static class ExecEndpoints
             return;
         }
 
-        // The response headers are sent before the process starts, because some clients (docker-py) lose output that
-        // arrives together with them.
         execs.CheckStart(exec);
-        await context.HijackAsync(request.Tty ? Hijack.RawStream : Hijack.MultiplexedStream, (client, closed) =>
-            RunAsync(execs, exec, request, client, closed, context.ClientHungUp())
+        await context.HijackAsync(
+            request.Tty ? Hijack.RawStream : Hijack.MultiplexedStream,
+            (client, closed) => RunAsync(execs, exec, request, client, closed, context.ClientHungUp()),
+            separateHead: time
         );
     }
 

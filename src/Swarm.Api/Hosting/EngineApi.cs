@@ -16,7 +16,7 @@ public sealed record EngineApi(ContainerEngine Engine, ExecEngine Execs, TimePro
         ContainerStreamEndpoints.Map(routes, Engine);
         AttachEndpoints.Map(routes, Engine, Time);
         ContainerFileEndpoints.Map(routes, Engine);
-        ExecEndpoints.Map(routes, Engine, Execs);
+        ExecEndpoints.Map(routes, Engine, Execs, Time);
         VolumeEndpoints.Map(routes, Engine);
         EventEndpoints.Map(routes, Engine.Events, Time);
     }

@@ -23,7 +23,8 @@ public static class Hijack
     /// <summary>Older clients only know the raw type, and so do requests without an upgrade.</summary>
     private static readonly ApiVersion FirstWithMultiplexedType = new(1, 42);
 
-    private static readonly TimeSpan HeadTimeout = TimeSpan.FromMilliseconds(100),
+    /// <summary>A client on a busy machine may not run for seconds. Only one that does not read at all waits this long.</summary>
+    private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(5),
         HeadPoll = TimeSpan.FromMilliseconds(1);
 
     /// <summary>
@@ -32,7 +33,7 @@ public static class Hijack
     /// read returns 0 once the client has closed its sending half; a write to a disconnected client throws <see cref="IOException"/>.
     /// </summary>
     /// <param name="separateHead">
-    /// Set this if the session writes immediately: it then starts when the client has read the response headers, or after
+    /// Set this to delay the session's first write until the client has read the response headers, at most for
     /// <see cref="HeadTimeout"/>. Some clients (docker-py) lose output that arrives together with the headers. </param>
     public static async Task HijackAsync(
         this HttpContext context,
@@ -49,7 +50,8 @@ public static class Hijack
         {
             if (separateHead is not null && connection.PlainSocket is { } socket)
             {
-                await SendHeadAsync(socket, Head(context, contentType), separateHead);
+                await SendHeadAsync(socket, Head(context, contentType));
+                stream.BeforeWrite = cancellation => WaitUntilReadAsync(socket, separateHead, cancellation);
             }
             else
             {
@@ -84,7 +86,7 @@ public static class Hijack
     }
 
     /// <exception cref="IOException">The client has disconnected.</exception>
-    private static async Task SendHeadAsync(Socket socket, byte[] head, TimeProvider time)
+    private static async Task SendHeadAsync(Socket socket, byte[] head)
     {
         try
         {
@@ -92,17 +94,20 @@ public static class Hijack
             {
                 sent += await socket.SendAsync(head.AsMemory(sent));
             }
-
-            // The kernel does not signal that the peer has read everything, so this polls.
-            var start = time.GetTimestamp();
-            while (LocalSocket.Unread((int)socket.Handle) > 0 && time.GetElapsedTime(start) < HeadTimeout)
-            {
-                await Task.Delay(HeadPoll, time);
-            }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             throw new IOException("the client closed the connection", e);
+        }
+    }
+
+    /// <summary>The kernel does not signal that the peer has read everything, so this polls.</summary>
+    private static async Task WaitUntilReadAsync(Socket socket, TimeProvider time, CancellationToken cancellation)
+    {
+        var start = time.GetTimestamp();
+        while (!socket.SafeHandle.IsClosed && LocalSocket.Unread((int)socket.Handle) > 0 && time.GetElapsedTime(start) < HeadTimeout)
+        {
+            await Task.Delay(HeadPoll, time, cancellation);
         }
     }
 

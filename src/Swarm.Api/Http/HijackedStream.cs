@@ -12,6 +12,9 @@ internal sealed class HijackedStream(IDuplexPipe transport) : ConnectionStream
     /// <summary>Cancelled when a write finds that the client has disconnected.</summary>
     internal CancellationToken Closed => _closed.Token;
 
+    /// <summary>Is awaited once, before the next write.</summary>
+    internal Func<CancellationToken, Task>? BeforeWrite { get; set; }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         var read = await transport.Input.ReadAsync(cancellationToken);
@@ -26,6 +29,12 @@ internal sealed class HijackedStream(IDuplexPipe transport) : ConnectionStream
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (BeforeWrite is { } wait)
+        {
+            BeforeWrite = null;
+            await wait(cancellationToken);
+        }
+
         var flushed = await transport.Output.WriteAsync(buffer, cancellationToken);
         if (flushed.IsCompleted)
         {

@@ -73,6 +73,16 @@ public sealed class ManagerAccess(
 
     public ClusterControl Cluster => new(Store, newToken, roots);
 
+    internal TimeProvider Time => time;
+
+    /// <inheritdoc cref="ServedPort.WaitAsync"/>
+    internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>
+        node.RegistryPort?.WaitAsync("the registry", port, time, cancellation) ?? Task.CompletedTask;
+
+    /// <inheritdoc cref="ServedPort.WaitAsync"/>
+    internal Task WaitForUiAsync(int port, CancellationToken cancellation) =>
+        node.UiPort?.WaitAsync("the web page", port, time, cancellation) ?? Task.CompletedTask;
+
     /// <summary>Returns why a node in this state has no store.</summary>
     public static string NoManagerText(NodeSwarmState state) =>
         state switch

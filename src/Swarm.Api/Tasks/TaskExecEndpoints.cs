@@ -30,7 +30,7 @@ public static class TaskExecEndpoints
     {
         var execs = new ConcurrentDictionary<string, TaskExec>(StringComparer.Ordinal);
         routes.MapPost("/tasks/{id}/exec", context => CreateAsync(context, access, execs));
-        routes.MapPost("/tasks/exec/{id}/start", context => StartAsync(context, Get(context, execs)));
+        routes.MapPost("/tasks/exec/{id}/start", context => StartAsync(context, Get(context, execs), access.Time));
         routes.MapPost("/tasks/exec/{id}/resize", async context =>
         {
             var (rows, columns) = (ContainerEndpoints.Size(context, "h"), ContainerEndpoints.Size(context, "w"));
@@ -63,7 +63,7 @@ public static class TaskExecEndpoints
         await context.WriteJsonAsync(new ExecCreated(exec.Id), EngineJson.Default.ExecCreated, StatusCodes.Status201Created);
     }
 
-    private static async Task StartAsync(HttpContext context, TaskExec exec)
+    private static async Task StartAsync(HttpContext context, TaskExec exec, TimeProvider time)
     {
         var request = await context.ReadJsonAsync(EngineJson.Default.ExecStartRequest) ?? new ExecStartRequest();
         if (request.Detach)
@@ -76,8 +76,10 @@ public static class TaskExecEndpoints
             throw ExecEngine.AlreadyStarted(exec.Id, exec.IsEnded);
         }
 
-        await context.HijackAsync(exec.Command.Tty ? Hijack.RawStream : Hijack.MultiplexedStream, (client, closed) =>
-            RunAsync(exec, client, closed)
+        await context.HijackAsync(
+            exec.Command.Tty ? Hijack.RawStream : Hijack.MultiplexedStream,
+            (client, closed) => RunAsync(exec, client, closed),
+            separateHead: time
         );
     }
 

@@ -17,6 +17,7 @@ internal static class UiEndpoints
             var spec = await context.ReadJsonAsync(SwarmJson.Default.UiSpec) ?? new UiSpec();
             var store = access.Store;
             var ui = await new UiControl(store).EnableAsync(spec.Port, spec.Names is null ? null : [.. spec.Names], context.RequestAborted);
+            await access.WaitForUiAsync(ui.Port, context.RequestAborted);
             var managers = store
                 .View.Nodes.Where(node => node is { Manager: not null, Status.Address.Length: > 0 })
                 .OrderByDescending(node => node.Id == access.NodeId)

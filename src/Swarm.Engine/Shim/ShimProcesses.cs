@@ -8,6 +8,9 @@ namespace Swarm.Engine.Shim;
 /// </summary>
 internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
 {
+    /// <summary>Time that a killed process may take to end.</summary>
+    private const int LeftoverMilliseconds = 5000;
+
     private int _runtimePid,
         _deletePid;
 
@@ -81,8 +84,15 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
         }
     }
 
-    /// <summary>Removes the empty cgroups that older versions of crun leave after a failed start.</summary>
-    public void DeleteFailed() => runtime.TryDelete();
+    /// <summary>
+    /// Ends the processes that the runtime left after a failed start, and removes the empty cgroups that older versions of crun leave.
+    /// </summary>
+    public void DeleteFailed()
+    {
+        // The machine's process 1 would inherit them. If it collects no children, the container's PID namespace could never end.
+        ChildProcess.EndAll(LeftoverMilliseconds);
+        runtime.TryDelete();
+    }
 
     private void Watch(int pid)
     {

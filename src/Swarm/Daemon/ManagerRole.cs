@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Api;
 using Swarm.Manager;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Dispatch;
@@ -49,6 +50,10 @@ internal sealed class ManagerRole : IAsyncDisposable
     internal required NodeCertificateAuthority Authority { get; init; }
 
     internal required ImageFollower Follower { get; init; }
+
+    internal ServedPort? RegistryPort { get; private init; }
+
+    internal ServedPort? UiPort { get; private init; }
 
     /// <param name="outdated">Called with the reason when this manager was removed or left behind and must give up its role.</param>
     /// <exception cref="UntrustedLogException">The log is damaged, missing, or not the one that this node wrote.</exception>
@@ -137,14 +142,15 @@ internal sealed class ManagerRole : IAsyncDisposable
         loops.Run("cluster events", new ClusterEvents(store, parts.Tasks.Events).RunAsync);
         var images = new ClusterImages(store, nodes, parts.Time);
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
-        StartServiceLoops(parts, store, nodes, follower, loops);
+        var (uiPort, registryPort) = (new ServedPort(), new ServedPort());
+        StartServiceLoops(parts, store, nodes, follower, uiPort, loops);
         var registry = parts.Tasks.Images?.Registry;
         if (registry is not null)
         {
             var peers = new RegistryPeers(channels);
             var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>());
             var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>());
-            loops.Run("registry", new RegistryService(member, nodeId, registry, parts.Time, parts.Loggers).RunAsync);
+            loops.Run("registry", new RegistryService(member, nodeId, registry, registryPort, parts.Time, parts.Loggers).RunAsync);
             loops.Run("registry copies", token => WhileLeadingAsync(store, replication.RunAsync, token));
             loops.Run("registry garbage", token => WhileLeadingAsync(store, new RegistryGarbage(store, parts.Time).RunAsync, token));
         }
@@ -159,6 +165,8 @@ internal sealed class ManagerRole : IAsyncDisposable
         {
             Authority = authority,
             Follower = follower,
+            RegistryPort = registry is null ? null : registryPort,
+            UiPort = uiPort,
             Services = new RpcServices
             {
                 Dispatcher = dispatcher,
@@ -258,6 +266,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         ReplicatedStore store,
         NodeWorkClient nodes,
         ImageFollower follower,
+        ServedPort uiPort,
         BackgroundLoops loops
     )
     {
@@ -276,7 +285,10 @@ internal sealed class ManagerRole : IAsyncDisposable
             new NodeTaskAccess(store, nodes, parts.Time),
             parts.Time,
             parts.Loggers.CreateLogger<UiServer>()
-        );
+        )
+        {
+            Port = uiPort,
+        };
         loops.Run("web page", page.RunAsync);
     }
 

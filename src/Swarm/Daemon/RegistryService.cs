@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Swarm.Api;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Registry;
 using Swarm.Manager.Requests;
@@ -18,11 +19,12 @@ internal sealed partial class RegistryService(
     RegistryMember member,
     string nodeId,
     RegistryStorage storage,
+    ServedPort served,
     TimeProvider time,
     ILoggerFactory loggers
 )
 {
-    /// <summary>Time between checks of the settings, and between attempts to open the port.</summary>
+    /// <summary>Time between attempts to open the port.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>Time between deletions of abandoned uploads and unneeded files.</summary>
@@ -45,7 +47,8 @@ internal sealed partial class RegistryService(
         {
             while (true)
             {
-                await FollowAsync(store.View.Cluster?.Registry, cancellation);
+                var settings = store.View.Cluster?.Registry;
+                await FollowAsync(settings, cancellation);
                 if (time.GetElapsedTime(swept) > SweepInterval)
                 {
                     swept = time.GetTimestamp();
@@ -55,13 +58,34 @@ internal sealed partial class RegistryService(
                     await VerifyAsync(cancellation);
                 }
 
-                await Task.Delay(Interval, time, cancellation);
+                await WaitForChangeAsync(settings, cancellation);
             }
         }
         finally
         {
             storage.Member = null;
             await StopAsync();
+        }
+    }
+
+    /// <summary>Waits for <see cref="Interval"/>, or less if the settings change, so that all managers open the port together.</summary>
+    private async Task WaitForChangeAsync(ClusterRegistry? settings, CancellationToken cancellation)
+    {
+        using var watch = member.Store.Watch();
+        if (!ReferenceEquals(watch.Start.Cluster?.Registry, settings))
+        {
+            return;
+        }
+
+        using var interval = new CancellationTokenSource(Interval, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(interval.Token, cancellation);
+        try
+        {
+            await watch.WaitForAsync(commit => commit.Changes.Any(change => change.Object is Cluster), linked.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // The interval has passed.
         }
     }
 
@@ -109,10 +133,12 @@ internal sealed partial class RegistryService(
                 cancellation
             );
             (_port, _failure) = (port, "");
+            served.Report(port);
             LogStarted(port);
         }
-        catch (Exception e) when (e is IOException or CryptographicException)
+        catch (Exception e) when (e is IOException or SocketException or CryptographicException)
         {
+            served.Report(port, e.Message);
             if (e.Message != _failure)
             {
                 LogNotStarted(port, e.Message);
@@ -127,6 +153,7 @@ internal sealed partial class RegistryService(
         if (_application is { } application)
         {
             _application = null;
+            served.Report(0);
             await application.DisposeAsync();
         }
     }

@@ -51,7 +51,7 @@ internal sealed partial class SwarmMembership
 
         // From here on, the node is no longer a member, whatever happens. The next start cleans up the rest.
         NodeRecord.Delete(directory);
-        await member.RemoveTasksAsync(cancellation);
+        await member.RemoveTasksAsync(CancellationToken.None);
         _member = null;
         await member.DisposeAsync();
         DeleteClusterData();
@@ -102,7 +102,14 @@ internal sealed partial class SwarmMembership
     {
         foreach (var task in await tasks.Executor.ListAsync(cancellation))
         {
-            await tasks.Executor.RemoveAsync(task.TaskId, cancellation);
+            try
+            {
+                await tasks.Executor.RemoveAsync(task.TaskId, cancellation);
+            }
+            catch (EngineException failure)
+            {
+                LogTaskStays(task.TaskId, failure.Message); // the next start retries it
+            }
         }
 
         DeleteClusterData();
@@ -125,6 +132,9 @@ internal sealed partial class SwarmMembership
 
     [LoggerMessage(122, LogLevel.Information, "Node {NodeId} left the swarm")]
     private partial void LogLeft(string nodeId);
+
+    [LoggerMessage(139, LogLevel.Warning, "Could not remove task {TaskId} of the former swarm: {Reason}")]
+    private partial void LogTaskStays(string taskId, string reason);
 
     [LoggerMessage(129, LogLevel.Warning, "Could not remove the networks of the former swarm: {Reason}")]
     private partial void LogNetworksStay(string reason);

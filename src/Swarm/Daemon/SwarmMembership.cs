@@ -61,6 +61,10 @@ internal sealed partial class SwarmMembership(
 
     public Manager.Updates.ImageFollower? Follower => _member?.Manager?.Follower;
 
+    public ServedPort? RegistryPort => _member?.Manager?.RegistryPort;
+
+    public ServedPort? UiPort => _member?.Manager?.UiPort;
+
     public NodeTaskAccess? Tasks =>
         _member is { Manager.Store: { } store } member
             ? new NodeTaskAccess(store, member.Work, time, tasks.Images is { } images ? images.Find : null)

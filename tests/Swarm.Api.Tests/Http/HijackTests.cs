@@ -108,6 +108,38 @@ public sealed class HijackTests
         await ended.Task.WaitAsync(TestHost.Deadline);
     }
 
+    [Fact]
+    public async Task Output_waits_for_a_slow_client_to_read_the_head()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var writing = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var host = await TestHost.StartAsync(routes => routes.MapPost("/early", context => context.HijackAsync(
+                    Hijack.RawStream,
+                    (stream, cancellation) =>
+                    {
+                        var write = stream.WriteAsync("output"u8.ToArray(), cancellation).AsTask();
+                        time.Advance(TimeSpan.FromSeconds(2));
+                        writing.SetResult(write);
+                        return write;
+                    },
+                    separateHead: time
+                )));
+        using var socket = await host.ConnectAsync();
+        await SendAsync(socket, $"POST /early HTTP/1.1\r\nHost: d\r\n{Upgrade}\r\n");
+        var write = await writing.Task.WaitAsync(TestHost.Deadline);
+        Assert.False(write.IsCompleted);
+
+        var buffer = new byte[4096];
+        Assert.EndsWith("\r\n\r\n", Encoding.ASCII.GetString(buffer, 0, await socket.ReceiveAsync(buffer)));
+        while (!write.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            await Task.Yield();
+        }
+
+        Assert.Equal("output", await ReadToEndAsync(socket));
+    }
+
     private static async Task Echo(HttpContext context)
     {
         var body = await new StreamReader(context.Request.Body).ReadToEndAsync();

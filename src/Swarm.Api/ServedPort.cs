@@ -1,0 +1,44 @@
+using Swarm.Engine;
+
+namespace Swarm.Api;
+
+/// <summary>
+/// Tells the API whether a server of this manager listens: the registry, or the web page. The server's loop follows the cluster's
+/// settings, so it opens its port a moment after the request that changed them.
+/// </summary>
+public sealed class ServedPort
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>A failure may be from before the request. The loops try again every second.</summary>
+    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
+
+    private volatile Attempt _last = new(0, null);
+
+    /// <param name="port">0 if the server has stopped.</param>
+    /// <param name="failure">Why the port could not be opened; <c>null</c> if it is open.</param>
+    public void Report(int port, string? failure = null) => _last = new Attempt(port, failure);
+
+    /// <param name="server">The subject of the error's message.</param>
+    /// <exception cref="EngineException">409: the server does not listen.</exception>
+    public async Task WaitAsync(string server, int port, TimeProvider time, CancellationToken cancellation)
+    {
+        var start = time.GetTimestamp();
+        while (_last is var last && last != new Attempt(port, null))
+        {
+            var failure = last.Port == port ? last.Failure : null;
+            if (time.GetElapsedTime(start) > (failure is null ? StartTimeout : RetryTime))
+            {
+                throw EngineException.Conflict(
+                    $"{server} is enabled, but this manager does not listen on port {port} and keeps trying: {failure ?? "see its log"}"
+                );
+            }
+
+            await Task.Delay(Interval, time, cancellation);
+        }
+    }
+
+    private sealed record Attempt(int Port, string? Failure);
+}
