@@ -1,8 +1,9 @@
 using System.Text;
+using Swarm.Model;
 
 namespace Swarm.Cli.Output;
 
-/// <summary>Aligns lines whose cells are separated by tabs, in the widths of docker's tables.</summary>
+/// <summary>Aligns the tables of all commands, whose cells are separated by tabs, in the widths of docker's tables.</summary>
 internal static class TabWriter
 {
     private const int LeastWidth = 10,
@@ -22,7 +23,7 @@ internal static class TabWriter
                     widths.Add(LeastWidth);
                 }
 
-                widths[i] = Math.Max(widths[i], Width(row[i]) + Padding);
+                widths[i] = Math.Max(widths[i], TerminalText.Width(row[i]) + Padding);
             }
         }
 
@@ -31,7 +32,7 @@ internal static class TabWriter
         {
             for (var i = 0; i < row.Length - 1; i++)
             {
-                output.Append(row[i]).Append(' ', widths[i] - Width(row[i]));
+                output.Append(row[i]).Append(' ', widths[i] - TerminalText.Width(row[i]));
             }
 
             output.Append(row[^1]).Append('\n');
@@ -39,6 +40,4 @@ internal static class TabWriter
 
         return output.ToString();
     }
-
-    private static int Width(string cell) => cell.EnumerateRunes().Count();
 }

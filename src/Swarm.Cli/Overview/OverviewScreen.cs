@@ -1,5 +1,6 @@
 using System.Text;
 using Swarm.Api.Wire;
+using Swarm.Model;
 
 namespace Swarm.Cli.Overview;
 
@@ -55,7 +56,7 @@ internal sealed class OverviewScreen
         _left = Math.Clamp(_left, 0, Math.Max(0, lines.Select(line => line.Text.Length).DefaultIfEmpty().Max() - columns));
         var screen = new StringBuilder();
         var title =
-            Problem is not null ? OverviewText.Printable($"Reconnecting: {Problem}")
+            Problem is not null ? TerminalText.Printable($"Reconnecting: {Problem}")
             : Cluster is not null ? OverviewText.Summary(Cluster)
             : "";
         Row(1, "1", title);

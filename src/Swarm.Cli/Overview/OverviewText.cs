@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Model;
 using static System.FormattableString;
 
 namespace Swarm.Cli.Overview;
@@ -43,9 +44,6 @@ internal static class OverviewText
                 Sorted(cluster.Tasks, order, task => (task.Cpus, task.Memory, task.Restarts)).Select(Cells)
             ),
         ];
-
-    /// <summary>Replaces control characters, since hostnames and errors come from other machines.</summary>
-    internal static string Printable(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
 
     private static string[] Cells(NodeOverview node) =>
         [
@@ -100,11 +98,15 @@ internal static class OverviewText
     private static IEnumerable<OverviewLine> Table(string[] headings, IEnumerable<string[]> cells)
     {
         var rows = cells.Prepend(headings).ToList();
-        var widths = headings.Select((_, column) => rows.Max(row => row[column].Length) + 2).ToList();
+        var widths = headings.Select((_, column) => rows.Max(row => TerminalText.Width(row[column])) + 2).ToList();
         return rows.Select(
             (row, index) =>
                 new OverviewLine(
-                    Printable(string.Concat(row.Select((cell, column) => cell.PadRight(widths[column])))).TrimEnd(),
+                    TerminalText
+                        .Printable(
+                            string.Concat(row.Select((cell, column) => cell + new string(' ', widths[column] - TerminalText.Width(cell))))
+                        )
+                        .TrimEnd(),
                     index == 0
                 )
         );

@@ -194,7 +194,11 @@ internal sealed class DispatcherTerm
             node =>
                 node with
                 {
-                    Description = request.Description,
+                    // A worker chooses its host name, and many commands print it.
+                    Description = request.Description with
+                    {
+                        Hostname = TerminalText.Printable(request.Description.Hostname),
+                    },
                     Status = new NodeStatus
                     {
                         State = NodeState.Ready,

@@ -56,5 +56,6 @@ internal static class StatusRules
                 or TaskState.Failed
                 or TaskState.Rejected;
 
-    private static string Cut(string text) => text.Length <= MaxText ? text : text[..MaxText];
+    /// <summary>Many commands print these texts, and an image or a worker chooses parts of them.</summary>
+    private static string Cut(string text) => TerminalText.Printable(text.Length <= MaxText ? text : text[..MaxText]);
 }

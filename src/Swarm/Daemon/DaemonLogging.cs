@@ -12,18 +12,8 @@ internal static class DaemonLogging
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(LogLevel.Trace).AddFilter(levels.Allows);
-            if (options.JsonLogs)
-            {
-                logging.Services.AddSingleton<ConsoleFormatter>(new JsonLogLines(time));
-                logging.AddConsole(console => console.FormatterName = JsonLogLines.FormatterName);
-                return;
-            }
-
-            logging.AddSimpleConsole(console =>
-            {
-                console.SingleLine = true;
-                console.UseUtcTimestamp = true;
-                console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
-            });
+            ConsoleFormatter formatter = options.JsonLogs ? new JsonLogLines(time) : new TextLogLines(time);
+            logging.Services.AddSingleton(formatter);
+            logging.AddConsole(console => console.FormatterName = formatter.Name);
         });
 }

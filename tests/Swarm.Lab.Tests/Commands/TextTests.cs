@@ -41,4 +41,16 @@ public sealed class TextTests
         table.Write(output);
         Assert.Equal("A               B\na longer cell\n…               x\n", output.ToString());
     }
+
+    [Fact]
+    public void Wide_characters_take_two_columns_and_control_characters_become_spaces()
+    {
+        var output = new StringWriter { NewLine = "\n" };
+        var table = new TextTable("A", "B");
+        table.Add("日本語🐳", "x");
+        table.Add("e\u0301", "y");
+        table.Add("a\n\e[2J\t", "z");
+        table.Write(output);
+        Assert.Equal("A          B\n日本語🐳   x\ne\u0301          y\na  [2J     z\n", output.ToString());
+    }
 }

@@ -45,6 +45,38 @@ public sealed class SessionTests
         await leading;
     }
 
+    [Fact]
+    public async Task Host_name_is_stored_without_control_characters()
+    {
+        using var end = new CancellationTokenSource();
+        var store = new MemoryStore(new FakeTimeProvider());
+        await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
+        var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
+        var leading = dispatcher.LeadAsync(end.Token);
+        var request = Request with { Description = new NodeDescription { Hostname = "a\n\e]0;M" } };
+        await using (var session = dispatcher.SessionAsync(Caller, request, end.Token).GetAsyncEnumerator(end.Token))
+        {
+            Assert.True(await session.MoveNextAsync());
+            Assert.Equal("a  ]0;M", store.View.Nodes.Find("n1")!.Description.Hostname);
+        }
+
+        await end.CancelAsync();
+        await leading;
+    }
+
+    [Fact]
+    public void Error_of_a_task_is_stored_without_control_characters()
+    {
+        var task = new SwarmTask
+        {
+            Id = "t",
+            NodeId = "n1",
+            Status = new() { State = TaskState.Assigned },
+        };
+        var failed = StatusRules.Apply(task, "n1", new() { State = TaskState.Failed, Error = "a\e[2J" });
+        Assert.Equal("a [2J", failed!.Status.Error);
+    }
+
     /// <summary>The store of a deposed leader that does not know about its successor yet.</summary>
     private sealed class DeposedStore(MemoryStore inner) : IObjectStore
     {
