@@ -42,10 +42,64 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
         using var session = new Session(program, streams, options, time) { RefuseEndpoint = RefuseEndpoint };
         try
         {
+            var status = await RunAsync(session, words, cancellation);
+            await session.FlushAsync();
+            return status;
+        }
+        catch (Exception e)
+        {
+            await ReportAsync(session, e, cancellation);
+            return e is OperationCanceledException && !cancellation.IsCancellationRequested ? 1 : Failures.StatusOf(e);
+        }
+    }
+
+    /// <summary>Prints the pending output, and then the failure.</summary>
+    private static async Task ReportAsync(Session session, Exception failure, CancellationToken cancellation)
+    {
+        var isInterrupted = failure is OperationCanceledException && cancellation.IsCancellationRequested;
+        List<string> lines =
+        [
+            isInterrupted ? "" : Failures.Describe(failure, session) ?? Failures.Internal(failure, session.Options.IsDebug),
+        ];
+        try
+        {
+            await session.FlushAsync();
+        }
+        catch (IOException unwritten)
+        {
+            lines.Add(unwritten.Message);
+        }
+
+        try
+        {
+            foreach (var line in lines.Where(line => line.Length > 0).Distinct())
+            {
+                await session.Error.WriteLineAsync(line);
+            }
+        }
+        catch (IOException)
+        {
+            // The standard error cannot be written either, so only the exit status reports the failure.
+        }
+    }
+
+    private async Task<int> RunAsync(Session session, IReadOnlyList<string> words, CancellationToken cancellation)
+    {
+        var options = session.Options;
+        try
+        {
             var rest = options.Parse(words);
-            return rest.Count > 0 && !_tree.Has(rest[0]) && _ownCommands.Value.FirstOrDefault(command => command.Name == rest[0]) is { } own
-                ? await own.Run(rest, Connect)
-                : await DispatchAsync(session, rest, cancellation);
+            if (rest is ["help", var topic, ..] && FindOwn(topic) is not null)
+            {
+                rest = [.. rest.Skip(1), "--help"];
+            }
+
+            if (rest.Count > 0 && FindOwn(rest[0]) is { } own)
+            {
+                return await own.Run(rest, Connect);
+            }
+
+            return await DispatchAsync(session, rest, cancellation);
         }
         catch (HelpException)
         {
@@ -55,20 +109,6 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
         catch (UsageException e)
         {
             return await RefuseAsync(session, e.Message, $"{program} [OPTIONS] COMMAND [ARG...]", program, WrongFlag);
-        }
-        catch (Exception e) when (Failures.Describe(e, session) is { } message)
-        {
-            await session.FlushAsync();
-            if (message.Length > 0)
-            {
-                await session.Error.WriteLineAsync(message);
-            }
-
-            return Failures.StatusOf(e);
-        }
-        finally
-        {
-            await session.FlushAsync();
         }
 
         // An address after the command's name counts as if it came before it.
@@ -82,6 +122,8 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             return EngineConnection.Open(session);
         }
     }
+
+    private OwnCommand? FindOwn(string name) => _tree.Has(name) ? null : _ownCommands.Value.FirstOrDefault(command => command.Name == name);
 
     private async Task<int> DispatchAsync(Session session, IReadOnlyList<string> words, CancellationToken cancellation)
     {
@@ -118,6 +160,11 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
                 return 0;
             case CompletionScripts.Hidden:
                 return await CompleteAsync(session, [.. words.Skip(1)], cancellation);
+        }
+
+        if (words[0] == Help.Bake)
+        {
+            words = [Help.BakePlugin, .. words];
         }
 
         var group = _tree.Group(words[0]);
@@ -173,7 +220,14 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
     {
         const string noFiles = ":4",
             files = ":0";
-        var found = await new Candidates(session, _tree, _ownCommands.Value).FindAsync(words, cancellation);
+        var candidates = new Candidates(session, _tree, _ownCommands.Value);
+        var finding =
+            words.Count > 1 && FindOwn(words[0])?.Manual is { } manual
+                ? OwnCandidates.FindAsync(manual(), [.. words.Skip(1)], candidates, cancellation)
+                : candidates.FindAsync(words, cancellation);
+
+        // Others choose the names of objects. A line feed in one would begin another candidate.
+        var found = (await finding).Where(candidate => !candidate.Text.Any(char.IsControl)).ToList();
         foreach (var (text, description) in found)
         {
             await session.Out.WriteLineAsync(description.Length > 0 ? $"{text}\t{description}" : text);
@@ -268,7 +322,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
 
     private static async Task<int> RefuseAsync(Session session, string message, string usage, string path, int status, string verb = "Run")
     {
-        await session.Error.WriteLineAsync($"{message}\n\nUsage:  {usage}\n\n{verb} '{path} --help' for more information");
+        await session.Error.WriteLineAsync(HelpLayout.Refusal(message, usage, path, verb));
         return status;
     }
 }

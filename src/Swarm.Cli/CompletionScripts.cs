@@ -12,8 +12,13 @@ internal static class CompletionScripts
         {
             "bash" => $$"""
                 _{{program}}_complete() {
-                    local IFS=$'\n'
-                    COMPREPLY=($({{program}} __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null | sed '/^:[0-9]*$/d; s/\t.*//'))
+                    local names name
+                    mapfile -t names < <({{program}} __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null | sed '/^:[0-9]*$/d; s/\t.*//')
+                    COMPREPLY=()
+                    for name in "${names[@]}"; do
+                        printf -v name %q "$name"
+                        COMPREPLY+=("$name")
+                    done
                     [ ${#COMPREPLY[@]} -gt 0 ] || compopt -o default
                 }
                 complete -F _{{program}}_complete {{program}}

@@ -1,65 +1,71 @@
 namespace Swarm.Cli;
 
-/// <summary>Writes the help of commands in the layout of docker's client.</summary>
+/// <summary>Writes the help of the program and of docker's commands.</summary>
 internal sealed class Help(TextWriter output, string program, int columns, CommandTree tree)
 {
-    /// <summary>The narrowest column for descriptions; on a smaller terminal they overflow.</summary>
-    private const int LeastWidth = 24;
+    /// <summary>`bake` is short for `buildx bake`.</summary>
+    public const string Bake = "bake",
+        BakePlugin = "buildx";
 
-    /// <summary>Columns that stay free at the right edge.</summary>
-    private const int Margin = 2;
+    private readonly HelpLayout _layout = new(output, columns);
 
     /// <param name="plugins">Marked by an asterisk, as in docker's client.</param>
     public void WriteRoot(GlobalOptions options, IReadOnlyList<OwnCommand> ownCommands, IReadOnlyList<InstalledPlugin> plugins)
     {
-        output.WriteLine($"Usage:  {program} [OPTIONS] COMMAND\n\nRuns containers, on this machine or on a cluster\n");
-        WriteCommands("Common Commands", tree.Shortcuts.Where(one => one.IsCommon).Select(Describe).Concat(tree.Single.Select(Describe)));
-        WriteCommands(
+        var valid = plugins.Where(plugin => ErrorOf(plugin) is null).ToList();
+        (string, string)[] bake = valid.Exists(plugin => plugin.Name == BakePlugin) ? [(Bake, "Build from a file")] : [];
+        _layout.WriteHead($"{program} [OPTIONS] COMMAND", "Runs containers, on this machine or on a cluster");
+        _layout.WriteCommands(
+            "Common Commands",
+            tree.Shortcuts.Where(shortcut => shortcut.IsCommon).Select(Describe).Concat(bake).Concat(tree.Single.Select(Describe))
+        );
+        _layout.WriteCommands("Lab Commands", ownCommands.Where(command => command.IsOfLab).Select(Describe));
+        _layout.WriteCommands(
             "Management Commands",
-            tree.Groups.Where(group => !group.IsOfSwarm && plugins.All(plugin => plugin.Name != group.Name))
+            tree.Groups.Where(group => !group.IsOfSwarm && valid.All(plugin => plugin.Name != group.Name))
                 .Select(Describe)
-                .Concat(plugins.Select(plugin => (plugin.Name + "*", plugin.Summary)))
+                .Concat(valid.Select(plugin => (plugin.Name + "*", plugin.Summary)))
                 .Order()
         );
-        WriteCommands("Swarm Commands", tree.Groups.Where(group => group.IsOfSwarm).Select(Describe).Order());
-        WriteCommands("Commands", tree.Shortcuts.Where(one => !one.IsCommon).Select(Describe).Order());
-        if (ownCommands.Count > 0)
-        {
-            WriteCommands("Lab and Cluster Commands", ownCommands.Select(command => (command.Name, command.Summary)));
-        }
-
-        output.WriteLine("Global Options:");
-        WriteFlags(options.Flags);
-        output.WriteLine($"\nRun '{program} COMMAND --help' for more information on a command.");
+        _layout.WriteCommands("Swarm Commands", tree.Groups.Where(group => group.IsOfSwarm).Select(Describe).Order());
+        _layout.WriteCommands("Cluster Commands", ownCommands.Where(command => !command.IsOfLab).Select(Describe).Order());
+        _layout.WriteCommands("Commands", tree.Shortcuts.Where(shortcut => !shortcut.IsCommon).Select(Describe).Order());
+        _layout.WriteCommands("Invalid Plugins", plugins.Except(valid).Select(plugin => (plugin.Name, ErrorOf(plugin)!)));
+        _layout.WriteOptions("Global Options", Options(options.Flags));
+        _layout.WriteFoot(program);
     }
 
     public void WriteGroup(CommandGroup group)
     {
-        output.WriteLine($"Usage:  {program} {group.Name} COMMAND\n\n{group.Summary}\n");
-        WriteCommands("Commands", group.Commands.Select(Describe).Order());
-        output.WriteLine($"Run '{program} {group.Name} COMMAND --help' for more information on a command.");
+        var commands = group.Commands.Select(Describe).Order().Select(entry => new CommandManual(entry.Item1, entry.Item2, "", [], []));
+        _layout.Write($"{program} {group.Name}", new CommandManual(group.Name, group.Summary, "COMMAND", [], [.. commands]));
     }
 
-    public void WriteCommand(FoundCommand found)
-    {
-        output.WriteLine($"Usage:  {Usage(found)}\n\n{found.Command.Description}");
-        if (found.Aliases.Count > 1)
-        {
-            output.WriteLine($"\nAliases:\n  {string.Join(", ", found.Aliases)}");
-        }
+    public void WriteCommand(FoundCommand found) =>
+        _layout.Write(
+            found.Path,
+            new CommandManual(found.Path, found.Command.Description, Arguments(found), Options(found.Command.Flags), [])
+            {
+                Aliases = found.Aliases,
+            }
+        );
 
-        if (found.Command.Flags.All.Any(flag => !flag.IsHidden))
-        {
-            output.WriteLine("\nOptions:");
-            WriteFlags(found.Command.Flags);
-        }
-    }
+    public static string Usage(FoundCommand found) => $"{found.Path} {Arguments(found)}".TrimEnd();
 
-    public static string Usage(FoundCommand found)
-    {
-        var options = found.Command.Flags.All.Any(flag => !flag.IsHidden) ? " [OPTIONS]" : "";
-        return $"{found.Path}{options} {found.Command.Usage}".TrimEnd();
-    }
+    /// <summary>Returns the flags that are not hidden, with their descriptions.</summary>
+    public static IReadOnlyList<(string Name, string Text)> Options(FlagSet flags) =>
+        [.. flags.All.Where(flag => !flag.IsHidden).Select(flag => (flag.IsSwitch ? flag.Names : $"{flag.Names} {flag.Type}", Text(flag)))];
+
+    private static string Text(Flag flag) => flag.Default is { } value ? $"{flag.Help} (default {value})" : flag.Help;
+
+    private static string Arguments(FoundCommand found) =>
+        (found.Command.Flags.All.Any(flag => !flag.IsHidden) ? "[OPTIONS] " : "") + found.Command.Usage;
+
+    /// <summary>A plugin never replaces a command, except the group that stands in for it.</summary>
+    private string? ErrorOf(InstalledPlugin plugin) =>
+        tree.Has(plugin.Name) && tree.Group(plugin.Name)?.Plugin != plugin.Name
+            ? $"plugin \"{plugin.Name}\" duplicates builtin command"
+            : plugin.Error;
 
     private (string, string) Describe(Shortcut shortcut) => (shortcut.Name, tree.Find([shortcut.Name])!.Command.Summary);
 
@@ -67,48 +73,5 @@ internal sealed class Help(TextWriter output, string program, int columns, Comma
 
     private static (string, string) Describe(CommandEntry entry) => (entry.Name, entry.Create().Summary);
 
-    private void WriteCommands(string title, IEnumerable<(string Name, string Summary)> commands)
-    {
-        output.WriteLine(title + ":");
-        foreach (var (name, summary) in commands)
-        {
-            output.WriteLine($"  {name, -11} {summary}");
-        }
-
-        output.WriteLine();
-    }
-
-    private void WriteFlags(FlagSet flags)
-    {
-        var rows = flags.All.Where(flag => !flag.IsHidden).Select(flag => (Name: Name(flag), Help: Text(flag))).ToList();
-        var indent = rows.Max(row => row.Name.Length) + 3;
-        foreach (var (name, help) in rows)
-        {
-            var lines = Wrap(help, Math.Max(columns - indent - Margin, LeastWidth));
-            output.WriteLine(name.PadRight(indent) + string.Join("\n" + new string(' ', indent), lines));
-        }
-    }
-
-    public static string Name(Flag flag) =>
-        (flag.Shorthand is { } letter ? $"  -{letter}, --{flag.Name}" : $"      --{flag.Name}") + (flag.IsSwitch ? "" : " " + flag.Type);
-
-    public static string Text(Flag flag) => flag.Default is { } value ? $"{flag.Help} (default {value})" : flag.Help;
-
-    private static List<string> Wrap(string text, int width)
-    {
-        var lines = new List<string> { "" };
-        foreach (var word in text.Split(' '))
-        {
-            if (lines[^1].Length > 0 && lines[^1].Length + 1 + word.Length > width)
-            {
-                lines.Add(word);
-            }
-            else
-            {
-                lines[^1] += lines[^1].Length > 0 ? " " + word : word;
-            }
-        }
-
-        return lines;
-    }
+    private static (string, string) Describe(OwnCommand command) => (command.Name, command.Summary);
 }

@@ -42,7 +42,13 @@ internal sealed class ManualPages(string program, CommandTree tree, GlobalOption
         var path = $"{parent} {command.Name}";
         var page = Begin(path.Replace(' ', '-'), command.Summary, $"{path} {command.Arguments}");
         AddCommands(page, command.Commands.Select(one => (one.Name, one.Summary)));
+        AddList(page, "ARGUMENTS", command.Parameters);
         AddList(page, "OPTIONS", command.Options);
+        if (command.Examples.Count > 0)
+        {
+            page.Append(".SH EXAMPLES\n.nf\n").Append(Escape(string.Join('\n', command.Examples))).Append("\n.fi\n");
+        }
+
         Save(folder, path.Replace(' ', '-'), page.ToString());
         foreach (var one in command.Commands)
         {
@@ -99,8 +105,7 @@ internal sealed class ManualPages(string program, CommandTree tree, GlobalOption
     private static void AddCommands(StringBuilder page, IEnumerable<(string Name, string Summary)> commands) =>
         AddList(page, "COMMANDS", [.. commands.Order()]);
 
-    private static void AddFlags(StringBuilder page, Flags.FlagSet flags) =>
-        AddList(page, "OPTIONS", [.. flags.All.Where(flag => !flag.IsHidden).Select(flag => (Help.Name(flag).Trim(), Help.Text(flag)))]);
+    private static void AddFlags(StringBuilder page, Flags.FlagSet flags) => AddList(page, "OPTIONS", Help.Options(flags));
 
     private static void AddList(StringBuilder page, string title, IReadOnlyList<(string Name, string Text)> entries)
     {

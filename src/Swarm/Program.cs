@@ -1,5 +1,6 @@
 using Swarm;
 using Swarm.Cli;
+using Swarm.Cli.Sessions;
 using Swarm.Commands;
 using Swarm.Daemon;
 using Swarm.Engine.Shim;
@@ -10,6 +11,7 @@ if (args is ["shim"])
     return ShimProgram.Run();
 }
 
+StandardStreams.DiscardClosedConsole();
 return InvocationName.Read() switch
 {
     "dockerd" => await SwarmCommandLine.InvokeDockerdAsync(args, NodeDaemon.RunAsync),

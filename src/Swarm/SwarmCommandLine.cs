@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Api.Client;
+using Swarm.Cli.Sessions;
 using Swarm.Commands;
 using Swarm.Commands.Backups;
 using Swarm.Commands.Chaos;
@@ -12,7 +13,9 @@ using Swarm.Commands.Text;
 using Swarm.Commands.Ui;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
+using Command = System.CommandLine.Command;
 using CommandLine = Swarm.Cli.CommandLine;
+using HelpLayout = Swarm.Cli.HelpLayout;
 using OwnCommand = Swarm.Cli.OwnCommand;
 
 namespace Swarm;
@@ -55,6 +58,7 @@ public static class SwarmCommandLine
                     )
                     {
                         Manual = () => Manuals.Of(command),
+                        IsOfLab = command.Name is "lab" or "chaos",
                     }),
             ];
 
@@ -72,39 +76,62 @@ public static class SwarmCommandLine
         {
             arguments = PassThroughArguments.Separate(args, root, passThrough);
         }
-        catch (CommandException e)
+        catch (UnknownFlagException e)
         {
-            await cli.Error.WriteLineAsync(e.Message);
-            return Commands.Cli.UsageError;
+            return await RefuseAsync(cli, e.Command, e.Message, Commands.Cli.UsageError);
         }
 
         var parsed = root.Parse(arguments, configuration);
-        if (parsed.Errors.Count > 0 && parsed.Action is not System.CommandLine.Help.HelpAction)
+        var command = parsed.CommandResult.Command;
+        var path = PassThroughArguments.CommandLineOf(command);
+        var isGroup = command.Subcommands.Count > 0;
+        if (parsed.Action is System.CommandLine.Help.HelpAction || (isGroup && parsed.UnmatchedTokens.Count == 0))
         {
-            var path = string.Join(' ', PassThroughArguments.PathOf(parsed.CommandResult.Command).Prepend("swarm"));
-            return parsed.CommandResult.Command.Subcommands.Count > 0
-                ? await MissingSubcommandAsync(cli, root, arguments, parsed.UnmatchedTokens, path)
-                : await SettingAsync(await UsageErrorAsync(cli, Message(parsed), path, Commands.Cli.UsageError));
+            new HelpLayout(cli.Out, StandardStreams.ColumnsOfProcess).Write(path, Manuals.Of(command));
+            return 0;
+        }
+
+        if (isGroup)
+        {
+            var word = parsed.UnmatchedTokens[0];
+            var near = Swarm.Cli.Flags.Suggestions.Nearest(
+                word,
+                command.Subcommands.Where(inner => !inner.Hidden).Select(inner => inner.Name)
+            );
+            var message = $"swarm: unknown command: {path} {word}{(near is null ? "" : $" (did you mean {near}?)")}";
+            return await RefuseAsync(cli, command, message, Commands.Cli.UnknownCommand);
+        }
+
+        if (parsed.Errors.Count > 0)
+        {
+            return await RefuseAsync(cli, command, "swarm: " + Message(parsed), Commands.Cli.UsageError);
         }
 
         var invocation = new InvocationConfiguration
         {
+            // The caller reports unexpected exceptions, as for docker's commands.
+            EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = CleanUpTime,
             Output = cli.Out,
             Error = cli.Error,
         };
-        return await SettingAsync(await parsed.InvokeAsync(invocation));
-
-        async Task<int> SettingAsync(int status)
+        int? status = null;
+        try
         {
-            if (status != 0 && LabContext.PrintsSetting(parsed.CommandResult.Command))
+            status = await parsed.InvokeAsync(invocation);
+            return status.Value;
+        }
+        finally
+        {
+            if (status != 0)
             {
-                await cli.Out.WriteLineAsync(LabContext.SettingAfterFailure);
+                await PrintFailedSettingAsync(cli, command);
             }
-
-            return status;
         }
     }
+
+    private static Task PrintFailedSettingAsync(Commands.Cli cli, Command command) =>
+        LabContext.PrintsSetting(command) ? cli.Out.WriteLineAsync(LabContext.SettingAfterFailure) : Task.CompletedTask;
 
     /// <summary>Returns the first error of a command line. If an argument is missing, names it.</summary>
     private static string Message(ParseResult parsed)
@@ -139,34 +166,16 @@ public static class SwarmCommandLine
         Func<DaemonOptions, CancellationToken, Task<int>> runDaemon
     )
     {
-        var version = Swarm.Cli.Sessions.ProgramVersion.Current.Text;
+        var version = ProgramVersion.Current.Text;
         using var stop = new StopSignals();
         return await DaemonCommand.RunAsync(cli, defaults, arguments, version, options => runDaemon(options, stop.Token));
     }
 
-    /// <summary>
-    /// Handles a command group without a valid subcommand as docker does: prints the group's help, or names the unknown
-    /// command.
-    /// </summary>
-    private static async Task<int> MissingSubcommandAsync(
-        Commands.Cli cli,
-        RootCommand root,
-        string[] arguments,
-        IReadOnlyList<string> unmatched,
-        string path
-    )
+    private static async Task<int> RefuseAsync(Commands.Cli cli, Command command, string message, int status)
     {
-        if (unmatched is [var first, ..])
-        {
-            return await UsageErrorAsync(cli, $"unknown command: {path} {first}", path, Commands.Cli.UnknownCommand);
-        }
-
-        return await root.Parse([.. arguments, "--help"]).InvokeAsync(new InvocationConfiguration { Output = cli.Out, Error = cli.Error });
-    }
-
-    private static async Task<int> UsageErrorAsync(Commands.Cli cli, string message, string path, int status)
-    {
-        await cli.Error.WriteLineAsync($"swarm: {message}\n\nRun '{path} --help' for more information");
+        var path = PassThroughArguments.CommandLineOf(command);
+        await cli.Error.WriteLineAsync(HelpLayout.Refusal(message, HelpLayout.Usage(path, Manuals.Of(command)), path));
+        await PrintFailedSettingAsync(cli, command);
         return status;
     }
 

@@ -13,9 +13,8 @@ public sealed class PluginTests : IDisposable
         File.WriteAllText(Path.Combine(_folder.FullName, "config.json"), $$"""{"cliPluginsExtraDirs":["{{extra}}"]}""");
         Write(
             Path.Combine(extra, "docker-hello"),
-            "echo '{\"Vendor\":\"Example\",\"Version\":\"v2\",\"ShortDescription\":\"Says hello\"}'"
+            "echo '{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"Example\",\"Version\":\"v2\",\"ShortDescription\":\"Says hello\"}'"
         );
-        Write(Path.Combine(_folder.CreateSubdirectory("cli-plugins").FullName, "docker-broken"), "echo nothing");
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
@@ -23,9 +22,11 @@ public sealed class PluginTests : IDisposable
     [Fact]
     public async Task Help_lists_plugins_that_describe_themselves()
     {
+        Write(PluginPath("broken"), "echo nothing");
         var help = (await RunAsync("--help")).Output;
         Assert.Matches("\n  hello\\* +Says hello\n", help);
-        Assert.DoesNotContain("broken", help, StringComparison.Ordinal);
+        Assert.Matches("\nInvalid Plugins:\n  broken +invalid metadata", help);
+        Assert.DoesNotContain("broken*", help, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -41,6 +42,44 @@ public sealed class PluginTests : IDisposable
             StringComparison.Ordinal
         );
     }
+
+    [Theory]
+    [InlineData("link", "no such file or directory")]
+    [InlineData("mode", "permission denied")]
+    [InlineData("exit 3", "failed to fetch metadata: exit status 3")]
+    [InlineData("echo {}", "plugin SchemaVersion \"\" is not valid, must be 0.1.0")]
+    [InlineData("""echo '{"SchemaVersion":"0.1.0"}'""", "plugin metadata does not define a vendor")]
+    public async Task Broken_plugin_counts_as_absent(string fault, string reason)
+    {
+        var path = PluginPath("broken");
+        switch (fault)
+        {
+            case "link":
+                File.CreateSymbolicLink(path, "nothing");
+                break;
+            case "mode":
+                File.WriteAllText(path, "");
+                break;
+            default:
+                Write(path, fault);
+                break;
+        }
+
+        var run = await RunAsync("broken");
+        Assert.Equal(1, run.Status);
+        Assert.Contains($"{reason}\ndocker: unknown command: docker broken", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Bake_is_run_by_buildx()
+    {
+        var words = Path.Combine(_folder.FullName, "words");
+        Write(PluginPath("buildx"), $$"""[ $# = 1 ] && echo '{"SchemaVersion":"0.1.0","Vendor":"V"}' || echo "$@" >{{words}}""");
+        Assert.Equal(0, (await RunAsync("bake", "--print")).Status);
+        Assert.EndsWith(" buildx bake --print\n", File.ReadAllText(words), StringComparison.Ordinal);
+    }
+
+    private string PluginPath(string name) => Path.Combine(_folder.CreateSubdirectory("cli-plugins").FullName, "docker-" + name);
 
     private static void Write(string path, string command)
     {

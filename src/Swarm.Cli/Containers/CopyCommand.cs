@@ -4,6 +4,7 @@ using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
 using Swarm.Engine.Archives;
+using Swarm.Engine.Containers;
 
 namespace Swarm.Cli.Containers;
 
@@ -56,11 +57,18 @@ internal static class CopyCommand
     )
     {
         var session = call.Session;
+        if (target.Length == 0)
+        {
+            throw new CommandException("destination can not be empty");
+        }
+
         if (target != "-" && File.Exists(target))
         {
             target = Linux.OutputFile.Resolve(target);
         }
 
+        // The copy of a link's target has the link's name. A relative path starts at the container's root.
+        var named = path.StartsWith('/') ? path : "/" + path;
         if (followsLink && await StatAsync(call, container, path) is { IsLink: true } link)
         {
             path = link.Target;
@@ -77,7 +85,7 @@ internal static class CopyCommand
         var source = StatOf(response) ?? throw new CommandException("the engine did not describe the source");
         var destination = CopyDestination.Choose(
             source.IsFolder,
-            path,
+            named,
             target,
             Directory.Exists(target) ? new PathInfo(IsFolder: true)
                 : File.Exists(target) ? new PathInfo(IsFolder: false)
@@ -131,8 +139,13 @@ internal static class CopyCommand
             return null;
         }
 
-        var file = new FileInfo(source);
-        if (followsLink && file.ResolveLinkTarget(returnFinalTarget: true) is { } final)
+        if (source.Length == 0)
+        {
+            throw new CommandException("source can not be empty");
+        }
+
+        var (file, named) = (new FileInfo(source), source);
+        if (followsLink && file.LinkTarget is not null && file.ResolveLinkTarget(returnFinalTarget: true) is { } final)
         {
             source = final.FullName;
         }
@@ -143,7 +156,7 @@ internal static class CopyCommand
             throw new CommandException($"lstat {Path.GetFullPath(source)}: no such file or directory");
         }
 
-        var destination = CopyDestination.Choose(isFolder, source, path, target is null ? null : new PathInfo(target.IsFolder));
+        var destination = CopyDestination.Choose(isFolder, named, path, target is null ? null : new PathInfo(target.IsFolder));
         var content = new ArchiveContent(output => TreeArchiver.WriteAs(source, destination.Name, output));
         await PutAsync(call, container, query.Add("path", destination.Folder), content);
         return content.Written;
@@ -180,8 +193,8 @@ internal static class CopyCommand
             return null;
         }
 
-        var stat = JsonSerializer.Deserialize(Convert.FromBase64String(values.First()), ClientJson.Of<Engine.Files.PathStat>())!;
-        return new Stat((stat.Mode & GoDirectory) != 0, (stat.Mode & GoLink) != 0, stat.LinkTarget);
+        var stat = JsonSerializer.Deserialize(Convert.FromBase64String(values.First()), EngineJson.Default.PathStat);
+        return stat is null ? null : new Stat((stat.Mode & GoDirectory) != 0, (stat.Mode & GoLink) != 0, stat.LinkTarget);
     }
 
     private sealed record Stat(bool IsFolder, bool IsLink, string Target);

@@ -14,7 +14,7 @@ internal sealed record CopyDestination(string Folder, string Name)
     {
         if (existing is { IsFolder: true })
         {
-            var takesContent = isFolder && (source.EndsWith("/.", StringComparison.Ordinal) || source is "." or "/");
+            var takesContent = isFolder && (source.EndsWith("/.", StringComparison.Ordinal) || source == "." || NameOf(source) == "");
             return new CopyDestination(target, takesContent ? "." : NameOf(source));
         }
 

@@ -41,10 +41,10 @@ internal static class TarNames
         }
     }
 
+    /// <summary>In the archive of /, the first name is empty: /bin/sh. Names stay bytes, because they need not be UTF-8.</summary>
     private static byte[] Rename(byte[] name, string top)
     {
-        var relative = Encoding.UTF8.GetString(name).TrimStart('/');
-        var slash = relative.IndexOf('/');
-        return Encoding.UTF8.GetBytes(slash < 0 ? top : top + relative[slash..]);
+        var slash = Array.IndexOf(name, (byte)'/');
+        return [.. Encoding.UTF8.GetBytes(top), .. name.AsSpan(slash < 0 ? name.Length : slash)];
     }
 }

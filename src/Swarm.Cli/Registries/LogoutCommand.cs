@@ -1,3 +1,5 @@
+using Swarm.Compose.Deployment;
+
 namespace Swarm.Cli.Registries;
 
 internal static class LogoutCommand
@@ -10,7 +12,11 @@ internal static class LogoutCommand
                 await CredentialHelper.RunAsync(helper, "erase", server, call.Cancellation);
             }
 
-            session.Configuration.SetCredentials(server, null);
+            foreach (var key in DockerCredentials.KeysOf(server))
+            {
+                session.Configuration.SetCredentials(key, null);
+            }
+
             await session.Out.WriteLineAsync($"Removing login credentials for {server}");
             return 0;
         });

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Swarm.Compose;
 using Swarm.Compose.Deployment;
+using Swarm.Engine.Configuration;
 using Swarm.Engine.Images;
 using Swarm.Linux;
 
@@ -24,7 +25,9 @@ internal sealed class ClientConfiguration
 
     private readonly JsonObject _root;
 
-    private ClientConfiguration(string folder, JsonObject root) => (Folder, _root) = (folder, root);
+    private readonly Action<string> _warn;
+
+    private ClientConfiguration(string folder, JsonObject root, Action<string> warn) => (Folder, _root, _warn) = (folder, root, warn);
 
     public string Folder { get; }
     public string FilePath => Path.Combine(Folder, "config.json");
@@ -33,28 +36,33 @@ internal sealed class ClientConfiguration
 
     /// <summary>Folders with plugins, besides the usual ones.</summary>
     public IEnumerable<string> PluginFolders =>
-        (_root["cliPluginsExtraDirs"] as JsonArray)?.OfType<JsonValue>().Select(folder => folder.ToString()) ?? [];
+        Typed<JsonArray>(_root["cliPluginsExtraDirs"], "cliPluginsExtraDirs", "a list")
+            ?.Select(folder => Text(folder, "an entry of cliPluginsExtraDirs"))
+            .OfType<string>()
+        ?? [];
 
     /// <summary>Credentials that `docker login` has stored, here or with a helper program.</summary>
-    public DockerCredentials Credentials => DockerCredentials.Load(Folder);
+    public DockerCredentials Credentials => DockerCredentials.Load(Folder).ToleratingHelpers(_warn);
 
-    /// <exception cref="CommandException">The file exists and is not JSON.</exception>
-    public static ClientConfiguration Load(string folder)
+    /// <param name="warn">Is told of settings that are ignored because they have the wrong type, and of helpers that fail.</param>
+    /// <exception cref="TextFileException">The file exists and is not JSON.</exception>
+    public static ClientConfiguration Load(string folder, Action<string> warn)
     {
         var file = Path.Combine(folder, "config.json");
-        try
+
+        // A link whose target is missing counts as no file.
+        var exists = File.Exists(file) && (File.ResolveLinkTarget(file, returnFinalTarget: true)?.Exists ?? true);
+        var root = ToNode(JsonFile.Parse(exists ? TextFile.Read(file) : "", file));
+        if (root is not (null or JsonObject))
         {
-            return new ClientConfiguration(folder, File.Exists(file) ? JsonNode.Parse(File.ReadAllBytes(file)) as JsonObject ?? [] : []);
+            warn($"{file}: ignoring the content, which must be an object");
         }
-        catch (JsonException e)
-        {
-            throw new CommandException($"{file} is not valid JSON: {e.Message}");
-        }
+
+        return new ClientConfiguration(folder, root as JsonObject ?? [], warn);
     }
 
     /// <summary>Returns a string setting, such as psFormat, or `null`.</summary>
-    public string? Text(string name) =>
-        _root[name] is JsonValue value && value.TryGetValue<string>(out var text) && text.Length > 0 ? text : null;
+    public string? Text(string name) => Text(_root[name], name);
 
     /// <summary>
     /// Returns the proxy settings that new containers and builds get, for the engine or by default, by their names in
@@ -62,8 +70,8 @@ internal sealed class ClientConfiguration
     /// </summary>
     public IEnumerable<KeyValuePair<string, string>> ProxyVariables(string engine)
     {
-        var proxies = _root["proxies"] as JsonObject;
-        if ((proxies?[engine] ?? proxies?["default"]) is not JsonObject settings)
+        var proxies = Section("proxies");
+        if (Typed<JsonObject>(proxies?[engine] ?? proxies?["default"], "an entry of proxies", "an object") is not { } settings)
         {
             yield break;
         }
@@ -79,7 +87,7 @@ internal sealed class ClientConfiguration
             }
         )
         {
-            if (settings[name]?.GetValue<string>() is { Length: > 0 } value)
+            if (Text(settings[name], name) is { } value)
             {
                 yield return KeyValuePair.Create(variable, value);
                 yield return KeyValuePair.Create(variable.ToLowerInvariant(), value);
@@ -91,7 +99,7 @@ internal sealed class ClientConfiguration
     /// Returns the credentials of all registries in the format of the header X-Registry-Config, or `null` if there are
     /// none.
     /// </summary>
-    /// <exception cref="ComposeException">A credential helper failed.</exception>
+    /// <exception cref="ComposeException">A registry's name is invalid.</exception>
     public string? AllCredentials()
     {
         var credentials = Credentials;
@@ -107,7 +115,7 @@ internal sealed class ClientConfiguration
 
         return all.Count > 0 ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes(all.ToJsonString())) : null;
 
-        IEnumerable<string> KeysOf(string name) => (_root[name] as JsonObject)?.Select(entry => entry.Key) ?? [];
+        IEnumerable<string> KeysOf(string name) => Section(name)?.Select(entry => entry.Key) ?? [];
     }
 
     public void SetCurrentContext(string? name)
@@ -125,7 +133,7 @@ internal sealed class ClientConfiguration
     }
 
     /// <summary>Returns the credential helper of a registry, or `null` if its credentials are in config.json.</summary>
-    public string? HelperFor(string server) => (_root["credHelpers"] as JsonObject)?[server]?.GetValue<string>() ?? Text("credsStore");
+    public string? HelperFor(string server) => Text(Section("credHelpers")?[server], "an entry of credHelpers") ?? Text("credsStore");
 
     /// <param name="credentials">The new credentials, or `null` to remove them.</param>
     public void SetCredentials(string server, JsonObject? credentials)
@@ -145,11 +153,59 @@ internal sealed class ClientConfiguration
             known[server] = credentials;
         }
 
-        _root["auths"] ??= known;
+        if (known.Parent is null)
+        {
+            _root["auths"] = known;
+        }
+
         Save();
     }
 
-    /// <summary>Replaces the file atomically, readable only by its owner.</summary>
+    /// <summary>Of two equal keys the last one counts, as for docker's client. JsonNode's own parser refuses them.</summary>
+    private static JsonNode? ToNode(JsonElement value)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.Object:
+                var members = new JsonObject();
+                foreach (var member in value.EnumerateObject())
+                {
+                    members[member.Name] = ToNode(member.Value);
+                }
+
+                return members;
+            case JsonValueKind.Array:
+                return new JsonArray([.. value.EnumerateArray().Select(ToNode)]);
+            default:
+                return JsonValue.Create(value);
+        }
+    }
+
+    private JsonObject? Section(string name) => Typed<JsonObject>(_root[name], name, "an object");
+
+    private T? Typed<T>(JsonNode? value, string name, string type)
+        where T : JsonNode
+    {
+        if (value is not (null or T))
+        {
+            _warn($"{FilePath}: ignoring {name}, which must be {type}");
+        }
+
+        return value as T;
+    }
+
+    private string? Text(JsonNode? value, string name)
+    {
+        if (value is null || value.GetValueKind() == JsonValueKind.String)
+        {
+            return value?.GetValue<string>() is { Length: > 0 } text ? text : null;
+        }
+
+        _warn($"{FilePath}: ignoring {name}, which must be a string");
+        return null;
+    }
+
+    /// <summary>Replaces the file atomically, readable only by its owner. A link to it stays.</summary>
     private void Save()
     {
         Directory.CreateDirectory(Folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -159,6 +215,6 @@ internal sealed class ClientConfiguration
             _root.WriteTo(writer);
         }
 
-        DurableFile.Write(FilePath, content.ToArray());
+        DurableFile.Write(OutputFile.Resolve(FilePath), content.ToArray());
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Compose;
 using Swarm.Engine;
@@ -27,8 +28,16 @@ internal static class Failures
             TemplateException template => "template parsing error: " + template.Message,
             IOException or UnauthorizedAccessException => OfFile(error),
             CommandException or ComposeException or EngineException or FormatException => error.Message,
+            JsonException => $"the engine's answer is not the JSON that this client expects: {error.Message}",
+            HttpRequestException or InvalidDataException => error.Message,
             _ => null,
         };
+
+    /// <summary>Describes an exception that <see cref="Describe"/> does not know, which is a fault of this program.</summary>
+    public static string Internal(Exception error, bool withStack) =>
+        withStack
+            ? $"internal error: {error}"
+            : $"internal error: {error.GetType().Name}: {error.Message.ReplaceLineEndings(" ")} (--debug prints the stack trace)";
 
     public static int StatusOf(Exception error) =>
         error switch

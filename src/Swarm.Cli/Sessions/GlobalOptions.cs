@@ -6,6 +6,7 @@ internal sealed class GlobalOptions
     private readonly Flag<string> _configuration;
     private readonly Flag<string> _context;
     private readonly Flag<IReadOnlyList<string>> _hosts;
+    private readonly Flag<bool> _debug;
     private readonly Flag<bool> _tls;
     private readonly Flag<bool> _verifiesTls;
     private readonly Flag<string> _authority;
@@ -18,7 +19,7 @@ internal sealed class GlobalOptions
         Flags = new FlagSet { StopsAtFirstArgument = true };
         _configuration = Flags.Text("config", null, "Folder of the client's configuration files", DefaultFolder());
         _context = Flags.Text("context", 'c', "Context that names the engine (overrides DOCKER_HOST and the current context)");
-        Flags.Switch("debug", 'D', "Accepted for compatibility");
+        _debug = Flags.Switch("debug", 'D', "Print the stack trace of an internal error");
         _hosts = Flags.List("host", 'H', "Address of the engine: unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST");
         Flags.Text("log-level", 'l', "Accepted for compatibility", "info");
         _tls = Flags.Switch("tls", null, "Use TLS; implied by --tlsverify");
@@ -42,6 +43,7 @@ internal sealed class GlobalOptions
     public string ConfigurationFolder => _configuration.Value;
     public string? Context => _context.IsSet ? _context.Value : null;
     public string? Host => _hosts.Value.LastOrDefault();
+    public bool IsDebug => _debug.Value;
     public bool ShowsVersion => _version.Value;
 
     public bool VerifiesTls => _verifiesTls.IsSet ? _verifiesTls.Value : Variable("DOCKER_TLS_VERIFY") is not null;

@@ -43,7 +43,7 @@ internal sealed class OutputStream(int descriptor) : Stream
                     Environment.Exit(ClosedPipe);
                     break;
                 default:
-                    throw LinuxError.Of("write", -written);
+                    throw LinuxError.Of(descriptor == 1 ? "write /dev/stdout" : "write /dev/stderr", -written);
             }
         }
     }

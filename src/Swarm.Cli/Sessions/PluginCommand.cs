@@ -1,16 +1,12 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
-using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
 
 /// <summary>Runs a CLI plugin of docker's client, such as docker-compose.</summary>
 internal sealed class PluginCommand(Session session, string path)
 {
-    private const int Interrupt = 2,
-        Terminate = 15;
-
     /// <summary>Number of signals after which a running plugin is killed.</summary>
     private const int MaxSignals = 3;
 
@@ -27,16 +23,17 @@ internal sealed class PluginCommand(Session session, string path)
     public static IEnumerable<string> Folders(Session session) =>
         [.. session.Configuration.PluginFolders, Path.Combine(session.Options.ConfigurationFolder, "cli-plugins"), .. SystemFolders];
 
-    /// <summary>Returns `null` if the plugin is not installed.</summary>
+    /// <summary>Returns `null` if the plugin is not installed. A broken one counts as absent, after a warning.</summary>
     public static PluginCommand? Find(Session session, string name)
     {
-        if (name.Length == 0 || !name.All(char.IsAsciiLetterOrDigit))
+        var plugin = InstalledPlugin.Find(session, name);
+        if (plugin?.Error is { } error)
         {
+            session.Warn($"Plugin \"{plugin.Path}\" is not valid: {error}");
             return null;
         }
 
-        var path = Folders(session).Select(folder => Path.Combine(folder, "docker-" + name)).FirstOrDefault(File.Exists);
-        return path is null ? null : new PluginCommand(session, path);
+        return plugin is null ? null : new PluginCommand(session, plugin.Path);
     }
 
     /// <param name="words">The command line, starting with the plugin's name.</param>
@@ -50,26 +47,34 @@ internal sealed class PluginCommand(Session session, string path)
             start.Environment["DOCKER_HOST"] = EngineConnection.DefaultHost(session);
         }
 
-        var signals = Channel.CreateUnbounded<int>();
-        using var interrupt = Catch(PosixSignal.SIGINT, Interrupt);
-        using var terminate = Catch(PosixSignal.SIGTERM, Terminate);
+        await using var socket = new PluginSocket();
+        start.Environment[PluginSocket.Variable] = socket.Address;
+        var signals = Channel.CreateBounded<PosixSignal>(MaxSignals);
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Catch);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Catch);
         using var process = Process.Start(start)!;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var forwarding = ForwardAsync(process, signals.Reader, ended.Token);
+        var stopping = StopOnSignalsAsync(process, socket, signals.Reader, ended.Token);
         await process.WaitForExitAsync(cancellation);
         await ended.CancelAsync();
-        return await forwarding ? process.ExitCode : 1;
+        var isKilled = await stopping;
+        return isKilled ? 1 : process.ExitCode;
 
-        PosixSignalRegistration Catch(PosixSignal signal, int number) => PosixSignalRegistration.Create(signal, caught =>
-            {
-                caught.Cancel = true;
-                signals.Writer.TryWrite(number);
-            });
+        void Catch(PosixSignalContext caught)
+        {
+            caught.Cancel = true;
+            signals.Writer.TryWrite(caught.Signal);
+        }
     }
 
-    /// <summary>Passes signals on until the plugin exits. Kills a plugin that ignores them.</summary>
-    /// <returns>Whether the plugin was not killed.</returns>
-    private async Task<bool> ForwardAsync(Process process, ChannelReader<int> signals, CancellationToken ended)
+    /// <summary>Tells the plugin to stop at the first signal, and kills it if more follow before it exits.</summary>
+    /// <returns>Whether the plugin was killed.</returns>
+    private async Task<bool> StopOnSignalsAsync(
+        Process process,
+        PluginSocket socket,
+        ChannelReader<PosixSignal> signals,
+        CancellationToken ended
+    )
     {
         var count = 0;
         try
@@ -77,19 +82,18 @@ internal sealed class PluginCommand(Session session, string path)
             await foreach (var signal in signals.ReadAllAsync(ended))
             {
                 // The terminal sends SIGINT to both processes.
-                if (signal == Interrupt && session.Streams.IsTerminal)
+                if (signal == PosixSignal.SIGINT && session.Streams.IsTerminal)
                 {
                     continue;
                 }
 
+                await socket.CloseAsync();
                 if (++count == MaxSignals)
                 {
                     await session.Error.WriteLineAsync($"got {count} SIGTERM/SIGINTs, forcefully exiting");
                     process.Kill();
-                    return false;
+                    return true;
                 }
-
-                ChildProcess.Signal(process.Id, signal);
             }
         }
         catch (OperationCanceledException)
@@ -97,6 +101,6 @@ internal sealed class PluginCommand(Session session, string path)
             // The plugin has exited.
         }
 
-        return true;
+        return false;
     }
 }

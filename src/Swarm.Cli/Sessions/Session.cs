@@ -9,7 +9,7 @@ namespace Swarm.Cli.Sessions;
 /// <param name="program">The name by which the program was invoked: docker or swarm. Help and messages show it.</param>
 internal sealed class Session(string program, StandardStreams streams, GlobalOptions options, TimeProvider time) : IDisposable
 {
-    private readonly Lazy<ClientConfiguration> _configuration = new(() => ClientConfiguration.Load(options.ConfigurationFolder));
+    private readonly HashSet<string> _warnings = [];
     private EngineClient? _engine;
 
     public string Program { get; } = program;
@@ -28,12 +28,24 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
     public TextWriter Error { get; } =
         new StreamWriter(streams.Error, new UTF8Encoding(false), 1024, leaveOpen: true) { NewLine = "\n", AutoFlush = true };
 
-    public ClientConfiguration Configuration => _configuration.Value;
+    public ClientConfiguration Configuration => field ??= ClientConfiguration.Load(Options.ConfigurationFolder, Warn);
 
     /// <exception cref="CommandException">The options, the environment or the context name no engine.</exception>
     public EngineClient Engine => _engine ??= EngineConnection.Open(this);
 
     public Task FlushAsync() => Out.FlushAsync();
+
+    /// <summary>Prints a warning, unless it was printed before. Any thread may call this.</summary>
+    public void Warn(string text)
+    {
+        lock (_warnings)
+        {
+            if (_warnings.Add(text))
+            {
+                Error.WriteLine("WARNING: " + text);
+            }
+        }
+    }
 
     /// <summary>Asks a question and returns whether the answer was yes.</summary>
     /// <exception cref="CommandException">As <see cref="AskAsync"/>.</exception>

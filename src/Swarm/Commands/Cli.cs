@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Swarm.Api.Client;
 using Swarm.Compose;
 using Swarm.Engine;
@@ -75,20 +74,21 @@ internal sealed class Cli(TextWriter output, TextWriter error, TimeProvider time
                     await Error.WriteLineAsync("Error response from daemon: " + e.Message);
                     return Failure;
                 }
-                catch (Exception e)
-                    when (e
-                            is EngineUnreachableException
-                                or LabException
-                                or FormatException
-                                or EngineException
-                                or ComposeException
-                                or CommandException
-                                or Swarm.Cli.Flags.CommandException
-                                or IOException
-                    )
+                catch (CommandException e)
                 {
                     await Error.WriteLineAsync(e.Message);
-                    return e is FormatException or EngineException or CommandException { IsUsage: true } ? UsageError : Failure;
+                    return e.Status;
+                }
+                catch (Exception e)
+                    when (e is EngineUnreachableException or LabException or FormatException or EngineException or ComposeException)
+                {
+                    await Error.WriteLineAsync(e.Message);
+                    return e is FormatException or EngineException ? UsageError : Failure;
+                }
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+                {
+                    await Error.WriteLineAsync(Swarm.Cli.Sessions.Failures.OfFile(e));
+                    return Failure;
                 }
                 catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
                 {
@@ -126,21 +126,4 @@ internal sealed class Cli(TextWriter output, TextWriter error, TimeProvider time
 
         return failed ? Failure : 0;
     }
-
-    public static string ShortId(string id) => id.StartsWith("sha256:", StringComparison.Ordinal) ? Cut(id[7..]) : Cut(id);
-
-    private static string Cut(string id) => id.Length > 12 ? id[..12] : id;
-
-    public static string Truncate(string text, int length)
-    {
-        var runes = text.EnumerateRunes().ToList();
-        return runes.Count <= length ? text : new StringBuilder().AppendJoin("", runes.Take(length - 1)).Append('…').ToString();
-    }
-}
-
-/// <summary>A command failed for a reason other than an engine's error response.</summary>
-/// <param name="isUsage">The command line is invalid.</param>
-internal sealed class CommandException(string message, bool isUsage = false) : Exception(message)
-{
-    public bool IsUsage { get; } = isUsage;
 }

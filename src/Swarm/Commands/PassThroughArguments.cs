@@ -10,7 +10,7 @@ namespace Swarm.Commands;
 internal static class PassThroughArguments
 {
     /// <param name="passThrough">Commands whose arguments end with another command line.</param>
-    /// <exception cref="CommandException">A flag is unknown.</exception>
+    /// <exception cref="UnknownFlagException">A flag is unknown.</exception>
     public static string[] Separate(string[] args, Command root, IReadOnlySet<Command> passThrough)
     {
         var command = root;
@@ -69,13 +69,16 @@ internal static class PassThroughArguments
             }
         }
 
-        return option is null
-            ? throw new CommandException(
-                $"unknown flag: {name}\n\nRun '{string.Join(' ', PathOf(command).Prepend("swarm"))} --help' for more information",
-                isUsage: true
-            )
-            : !argument.Contains('=', StringComparison.Ordinal) && option.Arity.MinimumNumberOfValues > 0;
+        if (option is null)
+        {
+            throw new UnknownFlagException(name, command);
+        }
+
+        return !argument.Contains('=', StringComparison.Ordinal) && option.Arity.MinimumNumberOfValues > 0;
     }
+
+    /// <summary>Returns the words that select a command, such as swarm lab up.</summary>
+    internal static string CommandLineOf(Command command) => string.Join(' ', PathOf(command).Prepend("swarm"));
 
     private static Option? Find(string name, List<Option> options) =>
         options.FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
@@ -91,4 +94,10 @@ internal static class PassThroughArguments
 
         return names;
     }
+}
+
+/// <summary>A command line has a flag that its command lacks.</summary>
+internal sealed class UnknownFlagException(string flag, Command command) : Exception($"unknown flag: {flag}")
+{
+    public Command Command { get; } = command;
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Compose.Deployment;
+using Swarm.Engine.Configuration;
 using Swarm.Engine.Images;
 using Swarm.Linux;
 
@@ -13,6 +15,7 @@ internal sealed class BackupArguments(Cli cli)
     private const string S3 = "s3://";
     private const string Registry = "registry://";
     private const int StandardInput = 0;
+    private const int MaxOldPassphraseBytes = 64 << 20;
 
     public Argument<string> Location { get; } =
         new("LOCATION") { Description = "FILE, FOLDER/, s3://BUCKET[/PREFIX] or registry://HOST/REPOSITORY" };
@@ -39,6 +42,12 @@ internal sealed class BackupArguments(Cli cli)
     public (BackupLocation Location, string? File) Open(ParseResult parsed)
     {
         var text = parsed.GetRequiredValue(Location);
+        var shown = AddressText.WithoutPassword(text);
+        if (text.Split("://", 2) is [_, var rest] && rest.Split('/')[0].Contains('@', StringComparison.Ordinal))
+        {
+            throw new CommandException($"invalid location \"{shown}\": it must not contain a user or a password", Cli.UsageError);
+        }
+
         if (
             text.StartsWith(S3, StringComparison.Ordinal)
             && text[S3.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries) is [var name, .. var path]
@@ -50,14 +59,20 @@ internal sealed class BackupArguments(Cli cli)
 
         if (text.StartsWith(Registry, StringComparison.Ordinal))
         {
-            return ImageReference.Parse(text[Registry.Length..]) is { Tag: null, HasDigest: false } repository
-                ? (new RegistryLocation(repository, DockerCredentials.Load().For(repository.Name), cli.Time), null)
-                : throw new CommandException($"{text} has a tag or digest: name only the repository", isUsage: true);
+            if (
+                text.Contains('@', StringComparison.Ordinal)
+                || ImageReference.Parse(text[Registry.Length..]) is not { Tag: null } repository
+            )
+            {
+                throw new CommandException($"{shown} has a tag or digest: name only the repository", Cli.UsageError);
+            }
+
+            return (new RegistryLocation(repository, DockerCredentials.Load().For(repository.Name), cli.Time), null);
         }
 
         if (text is "" or "-" || text.Contains("://", StringComparison.Ordinal))
         {
-            throw new CommandException($"invalid location \"{text}\": expected {Location.Description}", isUsage: true);
+            throw new CommandException($"invalid location \"{shown}\": expected {Location.Description}", Cli.UsageError);
         }
 
         var full = Path.GetFullPath(text);
@@ -68,7 +83,7 @@ internal sealed class BackupArguments(Cli cli)
 
         // A backup replaces its file by renaming another, which would remove a device.
         return Path.GetDirectoryName(full) is "/dev" or "/dev/fd"
-            ? throw new CommandException($"{text} is not a regular file", isUsage: true)
+            ? throw new CommandException($"{text} is not a regular file", Cli.UsageError)
             : (new FolderLocation(Path.GetDirectoryName(full)!), Path.GetFileName(full));
     }
 
@@ -76,7 +91,7 @@ internal sealed class BackupArguments(Cli cli)
     public async Task<string> PassphraseAsync(ParseResult parsed, bool isNew, CancellationToken cancellation)
     {
         var passphrase = parsed.GetValue(PassphraseFile) is { } path
-            ? (await File.ReadAllTextAsync(path, cancellation)).TrimEnd('\r', '\n')
+            ? ReadPassphrase(path, isNew).TrimEnd('\r', '\n')
             : Environment.GetEnvironmentVariable(Variable);
         if (passphrase is null)
         {
@@ -87,7 +102,27 @@ internal sealed class BackupArguments(Cli cli)
             }
         }
 
+        // The runtime puts this character in the place of invalid bytes in a variable or an answer.
+        if (isNew && passphrase.Contains('\uFFFD', StringComparison.Ordinal))
+        {
+            throw new CommandException("the passphrase is not valid UTF-8");
+        }
+
         return passphrase.Length > 0 ? passphrase : throw new CommandException("the passphrase is empty");
+    }
+
+    private string ReadPassphrase(string path, bool isNew)
+    {
+        try
+        {
+            return TextFile.Read(path);
+        }
+        catch (TextFileException e) when (!isNew && new FileInfo(path) is { Exists: true, Length: > 0 and < MaxOldPassphraseBytes })
+        {
+            // Earlier versions made backups with such a file, and replaced its invalid bytes. These backups must stay readable.
+            cli.Error.WriteLine($"WARNING: {e.Message}. Trying it as earlier versions read it");
+            return File.ReadAllText(path);
+        }
     }
 
     private async Task<string> AskAsync(string question, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
+using Swarm.Cli.Output;
 using Swarm.Commands.Text;
 
 namespace Swarm.Commands.Backups;
@@ -51,7 +52,7 @@ internal sealed class BackupCommand(Cli cli)
             : null;
         if (mistake is not null)
         {
-            throw new CommandException(mistake, isUsage: true);
+            throw new CommandException(mistake, Cli.UsageError);
         }
 
         if (parsed.GetValue(_list))
@@ -100,7 +101,7 @@ internal sealed class BackupCommand(Cli cli)
     private static async Task<Source> StateAsync(EngineClient client, CancellationToken cancellation)
     {
         var cluster = await client.JsonAsync(HttpMethod.Get, "/swarm", cancellation);
-        return new Source(null, Cli.ShortId(cluster.GetProperty("ID").GetString()!), null, async output =>
+        return new Source(null, Units.ShortId(cluster.GetProperty("ID").GetString()!), null, async output =>
             await output.WriteAsync(await client.SaveStateAsync(cancellation), cancellation)
         );
     }
@@ -111,7 +112,7 @@ internal sealed class BackupCommand(Cli cli)
         var volume = await client.JsonAsync(HttpMethod.Get, path, cancellation);
         if (!volume.TryGetProperty("Name", out var found) || found.GetString() != name)
         {
-            throw new CommandException($"invalid volume name \"{name}\"", isUsage: true);
+            throw new CommandException($"invalid volume name \"{name}\"", Cli.UsageError);
         }
 
         var labels = volume.GetProperty("Labels") is { ValueKind: JsonValueKind.Object } all

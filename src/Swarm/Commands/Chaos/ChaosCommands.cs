@@ -115,6 +115,6 @@ internal static class ChaosCommands
             && from <= to
             && to - from < 10_000
             ? [.. Enumerable.Range(0, (int)(to - from) + 1).Select(i => from + i)]
-            : throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", isUsage: true);
+            : throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", Cli.UsageError);
     }
 }

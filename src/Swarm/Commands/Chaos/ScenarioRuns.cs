@@ -139,20 +139,20 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         {
             if (settings.IsLive)
             {
-                throw new CommandException($"{path} runs in a lab, so there is nothing to allow: omit --yes-break-it", isUsage: true);
+                throw new CommandException($"{path} runs in a lab, so there is nothing to allow: omit --yes-break-it", Cli.UsageError);
             }
         }
         else if (!settings.IsLive)
         {
-            throw new CommandException($"{path} breaks containers in use: add --yes-break-it if you want that", isUsage: true);
+            throw new CommandException($"{path} breaks containers in use: add --yes-break-it if you want that", Cli.UsageError);
         }
         else if (settings.Hosts.Count == 0)
         {
-            throw new CommandException("name the engines whose containers are broken: --host, once for each node", isUsage: true);
+            throw new CommandException("name the engines whose containers are broken: --host, once for each node", Cli.UsageError);
         }
         else if (settings.AtOnce < 1)
         {
-            throw new CommandException("--at-once must be at least 1", isUsage: true);
+            throw new CommandException("--at-once must be at least 1", Cli.UsageError);
         }
     }
 

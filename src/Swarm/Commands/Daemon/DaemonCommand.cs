@@ -1,16 +1,16 @@
 using System.CommandLine;
-using System.Text;
+using Swarm.Cli;
 
 namespace Swarm.Commands;
 
 /// <summary>`swarm daemon` and `dockerd`: runs one node.</summary>
 internal static class DaemonCommand
 {
-    private const int Failure = 1,
-        HelpColumn = 44;
+    private const int Failure = 1;
+    private const string Summary = "Run a container engine, standalone or as a node of a swarm";
 
     /// <summary>Returns an entry for `swarm --help`. <see cref="FlagReader"/> parses the daemon's arguments, not this command.</summary>
-    public static Command HelpEntry() => new("daemon", "Run a container engine, standalone or as a node of a swarm");
+    public static Command HelpEntry() => new("daemon", Summary);
 
     /// <summary>Returns the daemon's arguments, including a -H before `daemon`, or `null` if the command is a different one.</summary>
     public static IReadOnlyList<string>? ArgumentsOf(string[] args)
@@ -42,7 +42,7 @@ internal static class DaemonCommand
             var commandLine = reader.CommandLine();
             if (commandLine.Bool("help"))
             {
-                await cli.Out.WriteAsync(Help(defaults));
+                new HelpLayout(cli.Out, Swarm.Cli.Sessions.StandardStreams.ColumnsOfProcess).Write(defaults.Program, Manual(defaults));
                 return 0;
             }
 
@@ -73,17 +73,20 @@ internal static class DaemonCommand
         }
     }
 
-    private static string Help(DaemonDefaults defaults)
-    {
-        var text = new StringBuilder(
-            $"\nUsage:  {defaults.Program} [OPTIONS]\n\nRun a container engine, standalone or as a node of a swarm.\n\nOptions:\n"
-        );
-        foreach (var flag in DaemonFlags.All.Where(flag => !flag.Hidden))
+    public static CommandManual Manual(DaemonDefaults defaults) =>
+        new("daemon", Summary, "[OPTIONS]", [.. DaemonFlags.All.Where(flag => !flag.Hidden).Select(Describe)], [])
         {
-            var name = $"  {(flag.Short is { } letter ? $"-{letter}," : "   ")} --{flag.Name} {flag.Placeholder}".PadRight(HelpColumn - 1);
-            text.Append(name).Append(' ').Append(flag.Help).Append(flag.Remark is null ? "\n" : $" ({flag.Remark})\n");
-        }
+            Examples =
+            [
+                defaults.Program,
+                $"{defaults.Program} --data-root /srv/containers --label zone=a",
+                $"{defaults.Program} --config-file daemon.json --validate",
+            ],
+        };
 
-        return text.ToString();
-    }
+    private static (string Name, string Text) Describe(DaemonFlag flag) =>
+        (
+            $"{(flag.Short is { } letter ? $"-{letter}, " : "")}--{flag.Name} {flag.Placeholder}".TrimEnd(),
+            flag.Remark is null ? flag.Help : $"{flag.Help} ({flag.Remark})"
+        );
 }

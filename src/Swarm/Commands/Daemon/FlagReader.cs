@@ -1,124 +1,42 @@
 using System.Globalization;
 using System.Net;
+using Swarm.Cli.Flags;
 
 namespace Swarm.Commands;
 
 /// <summary>
-/// Parses dockerd's command line with the grammar and error messages of its parser, pflag: --flag value, --flag=value,
-/// -Fvalue, -F value, -DF value, and `--` at the end. The next argument is the value even if it starts with a dash, and
-/// a bool never takes one. System.CommandLine supports neither (decision 0030).
+/// Reads dockerd's command line with the parser of docker's commands, which has the grammar and the messages of pflag.
+/// System.CommandLine supports neither (decision 0030).
 /// </summary>
 internal sealed class FlagReader(IReadOnlyList<DaemonFlag> flags)
 {
-    private readonly Dictionary<string, DaemonFlag> _byName = flags.ToDictionary(flag => flag.Name);
-    private readonly Dictionary<char, DaemonFlag> _byLetter = flags
-        .Where(flag => flag.Short is not null)
-        .ToDictionary(flag => flag.Short!.Value);
-
     /// <exception cref="FlagException">The command line is invalid. The message is pflag's.</exception>
     public FlagValues Read(IReadOnlyList<string> arguments, string program)
     {
         var values = new FlagValues();
-        for (var i = 0; i < arguments.Count; i++)
+        var parser = new FlagSet { StopsAtFirstArgument = true };
+        foreach (var flag in flags)
         {
-            var argument = arguments[i];
-            if (argument == "--" ? i + 1 < arguments.Count : argument.Length < 2 || argument[0] != '-')
+            parser.Add(new Collected(flag, values) { IsHidden = flag.Hidden });
+        }
+
+        try
+        {
+            if (parser.Parse(arguments).Count > 0)
             {
                 throw new FlagException($"\"{program}\" accepts no arguments.", pointsToHelp: true);
             }
-
-            if (argument == "--")
-            {
-                break;
-            }
-
-            i += argument[1] == '-' ? Long(argument, i, arguments, values) : Shorthands(argument, i, arguments, values);
+        }
+        catch (HelpException)
+        {
+            values.Add("help", "true");
+        }
+        catch (UsageException e)
+        {
+            throw new FlagException(e.Message, pointsToHelp: true);
         }
 
         return values;
-    }
-
-    /// <returns>Number of following arguments consumed.</returns>
-    private int Long(string argument, int index, IReadOnlyList<string> arguments, FlagValues values)
-    {
-        var body = argument[2..];
-        if (body[0] is '-' or '=')
-        {
-            throw new FlagException($"bad flag syntax: {argument}", pointsToHelp: true);
-        }
-
-        var equals = body.IndexOf('=', StringComparison.Ordinal);
-        var name = equals < 0 ? body : body[..equals];
-        if (!_byName.TryGetValue(name, out var flag))
-        {
-            throw new FlagException($"unknown flag: --{name}", pointsToHelp: true);
-        }
-
-        if (equals >= 0 || flag.Kind == FlagKind.Bool)
-        {
-            Add(flag, equals < 0 ? "true" : body[(equals + 1)..], values);
-            return 0;
-        }
-
-        if (index + 1 == arguments.Count)
-        {
-            throw new FlagException($"flag needs an argument: {argument}", pointsToHelp: true);
-        }
-
-        Add(flag, arguments[index + 1], values);
-        return 1;
-    }
-
-    /// <inheritdoc cref="Long"/>
-    private int Shorthands(string argument, int index, IReadOnlyList<string> arguments, FlagValues values)
-    {
-        for (var i = 1; i < argument.Length; i++)
-        {
-            if (!_byLetter.TryGetValue(argument[i], out var flag))
-            {
-                throw new FlagException($"unknown shorthand flag: '{argument[i]}' in {argument}", pointsToHelp: true);
-            }
-
-            var rest = argument[(i + 1)..];
-            if (rest.Length > 1 && rest[0] == '=')
-            {
-                Add(flag, rest[1..], values);
-                return 0;
-            }
-
-            if (flag.Kind == FlagKind.Bool)
-            {
-                Add(flag, "true", values);
-                continue;
-            }
-
-            if (rest.Length > 0)
-            {
-                Add(flag, rest, values);
-                return 0;
-            }
-
-            if (index + 1 == arguments.Count)
-            {
-                throw new FlagException($"flag needs an argument: '{argument[i]}' in {argument}", pointsToHelp: true);
-            }
-
-            Add(flag, arguments[index + 1], values);
-            return 1;
-        }
-
-        return 0;
-    }
-
-    private static void Add(DaemonFlag flag, string value, FlagValues values)
-    {
-        if (FindError(flag, value) is { } error)
-        {
-            var shown = flag.Short is { } letter ? $"-{letter}, --{flag.Name}" : $"--{flag.Name}";
-            throw new FlagException($"invalid argument \"{value}\" for \"{shown}\" flag: {error}", pointsToHelp: true);
-        }
-
-        values.Add(flag.Name, value);
     }
 
     /// <summary>Returns why the value is invalid for this flag, or `null` if it is valid.</summary>
@@ -133,4 +51,19 @@ internal sealed class FlagReader(IReadOnlyList<DaemonFlag> flags)
                 $"invalid value '{value}': must be KEY=VALUE",
             _ => flag.Check?.Invoke(value),
         };
+
+    /// <summary>Checks each value of a flag, and adds it to those of the command line.</summary>
+    private sealed class Collected(DaemonFlag flag, FlagValues values)
+        : Flag(flag.Name, flag.Short, flag.Kind == FlagKind.Bool ? "" : "value", flag.Help)
+    {
+        protected override void Read(string text)
+        {
+            if (FindError(flag, text) is { } error)
+            {
+                throw new FormatException(error);
+            }
+
+            values.Add(flag.Name, text);
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Commands.Text;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
@@ -11,48 +12,62 @@ internal static class LabCommands
     public static Command Build(Cli cli, HashSet<Command> passThrough)
     {
         var context = new LabContext(cli, LabHost.Default(cli.Time));
-        var command = new Command("lab", "Run clusters of several nodes on this machine and simulate faults")
+        var command = new SectionedCommand("lab", "Run clusters of several nodes on this machine and simulate faults")
         {
             context.Name,
+            LabPortCommands.Forward(context),
+            LabOutsideCommands.ServeImages(context),
+            LabNetworkCommands.Relay(context),
+            Keep(context),
+        };
+        command.AddSection(
+            "Lab Commands",
             LabLifeCommands.Demo(context),
             LabLifeCommands.Up(context),
+            LabViewCommands.Use(context),
             LabLifeCommands.Add(context),
             LabLifeCommands.Remove(context),
             LabLifeCommands.Stop(context),
             LabLifeCommands.Start(context),
             LabLifeCommands.Down(context),
+            LabFileCommands.Save(context)
+        );
+        command.AddSection(
+            "Inspection Commands",
             LabViewCommands.List(context),
             LabViewCommands.Status(context),
             LabViewCommands.Endpoints(context),
-            LabViewCommands.Use(context),
-            LabImageCommands.Load(context),
-            LabFileCommands.Save(context),
             LabViewCommands.Logs(context),
-            LabViewCommands.Shell(context, passThrough),
+            LabViewCommands.Shell(context, passThrough)
+        );
+        command.AddSection(
+            "Access Commands",
+            LabImageCommands.Load(context),
+            LabPortCommands.Publish(context),
+            LabPortCommands.Unpublish(context),
+            LabOutsideCommands.Internet(context)
+        );
+        command.AddSection(
+            "Node Faults",
             Kill(context),
+            Restart(context),
             OnNodes(context, "pause", "Freeze all processes of nodes, as if the machines hang", (lab, nodes, c) =>
                 lab.PauseAsync(nodes, c)
             ),
             OnNodes(context, "resume", "Resume paused nodes", (lab, nodes, c) => lab.ResumeAsync(nodes, c)),
-            Restart(context),
-            LabPortCommands.Publish(context),
-            LabPortCommands.Unpublish(context),
-            LabPortCommands.Forward(context),
-            LabOutsideCommands.Internet(context),
-            LabOutsideCommands.ServeImages(context),
+            LabDiskCommands.Squeeze(context),
+            LabDiskCommands.Clock(context)
+        );
+        command.AddSection(
+            "Network Faults",
             LabNetworkCommands.Partition(context),
             LabNetworkCommands.Cut(context),
             LabNetworkCommands.Lose(context),
             LabNetworkCommands.Link(context),
             LabNetworkCommands.Heal(context),
-            LabNetworkCommands.Relay(context),
-            Keep(context),
-        };
-        foreach (var fault in LabDiskCommands.All(context))
-        {
-            command.Add(fault);
-        }
-
+            LabDiskCommands.Move(context)
+        );
+        command.AddSection("Disk Faults", LabDiskCommands.OfDisks(context));
         return command;
     }
 

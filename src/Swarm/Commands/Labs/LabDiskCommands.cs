@@ -19,7 +19,7 @@ internal static class LabDiskCommands
         : HumanSize.TryParse(text, out var bytes) ? bytes
         : throw new FormatException($"invalid disk size '{text}': use 512m or 2g");
 
-    public static IEnumerable<Command> All(LabContext context) =>
+    public static IEnumerable<Command> OfDisks(LabContext context) =>
         [
             LabCommands.OnNodes(context, "powercut", "Power off nodes and lose data that was not fsynced", (lab, nodes, c) =>
                 lab.PowerCutAsync(nodes, c)
@@ -31,10 +31,7 @@ internal static class LabDiskCommands
             ),
             OnEach(context, "wipe", "Power off nodes and erase their disks", (lab, node, c) => lab.WipeDiskAsync(node, c)),
             Rejoin(context),
-            Move(context),
-            Squeeze(context),
             Throttle(context),
-            Clock(context),
         ];
 
     private static Command Rejoin(LabContext context)
@@ -51,7 +48,7 @@ internal static class LabDiskCommands
         );
     }
 
-    private static Command Move(LabContext context)
+    public static Command Move(LabContext context)
     {
         var node = new Argument<string>("NODE");
         return context.Local(new Command("move", "Restart a node with a new address") { node }, async (parsed, cancellation) =>
@@ -62,7 +59,7 @@ internal static class LabDiskCommands
         });
     }
 
-    private static Command Squeeze(LabContext context)
+    public static Command Squeeze(LabContext context)
     {
         var node = new Argument<string>("NODE");
         var share = new Argument<string>("PERCENT") { Description = "Share of one CPU, for example 20%; 0 removes the limit" };
@@ -101,7 +98,7 @@ internal static class LabDiskCommands
         );
     }
 
-    private static Command Clock(LabContext context)
+    public static Command Clock(LabContext context)
     {
         var node = new Argument<string>("NODE");
         var offset = new Argument<string>("OFFSET")

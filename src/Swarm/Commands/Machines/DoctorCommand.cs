@@ -15,7 +15,10 @@ internal static class DoctorCommand
     public static Command Build(Cli cli)
     {
         var all = new Option<bool>("--all", "-a") { Description = "Also list the checks that passed" };
-        var format = new Option<string>("--format") { Description = "Format of the output" }.AcceptOnlyFromAmong("table", "json");
+        var format = new Option<string>("--format") { Description = "Format of the output: table or json" }.AcceptOnlyFromAmong(
+            "table",
+            "json"
+        );
         var command = new Command("doctor", "Check the machines of all nodes with a trial container, and say what to do") { all, format };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {

@@ -36,7 +36,7 @@ internal sealed class InstallSource
     {
         if (!File.Exists(path))
         {
-            throw new CommandException($"{path} does not exist or is not a file", isUsage: true);
+            throw new CommandException($"{path} does not exist or is not a file", Cli.UsageError);
         }
 
         path = File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true)?.FullName ?? path;
@@ -69,7 +69,7 @@ internal sealed class InstallSource
                     _ => "another processor",
                 }
             ),
-            _ => throw new CommandException($"{path} is not a .deb, an .rpm, a .tar.gz or the program swarm", isUsage: true),
+            _ => throw new CommandException($"{path} is not a .deb, an .rpm, a .tar.gz or the program swarm", Cli.UsageError),
         };
     }
 

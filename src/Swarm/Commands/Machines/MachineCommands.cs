@@ -48,12 +48,12 @@ internal static class MachineCommands
         {
             if (parsed.GetValue(managers) < 1)
             {
-                throw new CommandException("--managers must be at least 1", isUsage: true);
+                throw new CommandException("--managers must be at least 1", Cli.UsageError);
             }
 
             if (parsed.GetRequiredValue(targets).FirstOrDefault(target => target.StartsWith('-')) is { } flag)
             {
-                throw new CommandException($"unknown flag: {flag}", isUsage: true);
+                throw new CommandException($"unknown flag: {flag}", Cli.UsageError);
             }
 
             var named = parsed.GetValue(package) is { } path ? InstallSource.Open(path) : null;

@@ -28,10 +28,10 @@ internal sealed class SshLogin : IAsyncDisposable
         )
         {
             // The target is not repeated, because it may contain a password.
-            throw new CommandException("invalid server: use [user@]host[:port], and [address] for IPv6", isUsage: true);
+            throw new CommandException("invalid server: use [user@]host[:port], and [address] for IPv6", Cli.UsageError);
         }
 
-        (Target, _host, _socket) = (target, uri.IdnHost, socket);
+        (Target, _host, _socket) = (target, EngineEndpoint.Parse("ssh://" + target).Host.Trim('[', ']'), socket);
         _options =
         [
             .. options,

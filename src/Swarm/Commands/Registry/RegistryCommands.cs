@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Cli.Output;
 using Swarm.Commands.Text;
 
 namespace Swarm.Commands.Registry;
@@ -102,7 +103,7 @@ internal static class RegistryCommands
             {
                 foreach (var tag in repository.Tags)
                 {
-                    table.Add(repository.Name, tag.Name, Cli.ShortId(tag.Digest), $"{tag.Updated.UtcDateTime:yyyy-MM-dd HH:mm}");
+                    table.Add(repository.Name, tag.Name, Units.ShortId(tag.Digest), $"{tag.Updated.UtcDateTime:yyyy-MM-dd HH:mm}");
                 }
             }
 
@@ -147,7 +148,7 @@ internal static class RegistryCommands
                 var end = image.IndexOf('@', StringComparison.Ordinal) is > 0 and var at ? at : image.LastIndexOf(':');
                 if (end <= 0)
                 {
-                    throw new CommandException($"\"{image}\" has no tag: use REPOSITORY:TAG or REPOSITORY@DIGEST", isUsage: true);
+                    throw new CommandException($"\"{image}\" has no tag: use REPOSITORY:TAG or REPOSITORY@DIGEST", Cli.UsageError);
                 }
 
                 await client.DeleteFromRegistryAsync(image[..end], image[(end + 1)..], cancellation);

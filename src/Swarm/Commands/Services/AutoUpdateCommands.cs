@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Api.Wire;
+using Swarm.Cli.Output;
 using Swarm.Commands.Text;
 
 namespace Swarm.Commands.Services;
@@ -96,5 +97,5 @@ internal static class AutoUpdateCommands
 
     private static string StateOf(AutoUpdateEntry update) => update.State.Replace('_', ' ');
 
-    private static string DigestOf(string image) => image.Split('@') is [_, var digest] ? Cli.ShortId(digest) : "";
+    private static string DigestOf(string image) => image.Split('@') is [_, var digest] ? Units.ShortId(digest) : "";
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Cli.Output;
 using Swarm.Commands.Text;
 
 namespace Swarm.Commands.Services;
@@ -44,7 +45,7 @@ internal static class RebalanceCommand
             {
                 table.Add(
                     move.Slot.ToString(),
-                    Cli.ShortId(move.TaskID),
+                    Units.ShortId(move.TaskID),
                     nodes.GetValueOrDefault(move.From, move.From),
                     nodes.GetValueOrDefault(move.To, move.To)
                 );

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Swarm.Api.Wire;
 using Swarm.Commands.Text;
+using Swarm.Engine.Configuration;
 
 namespace Swarm.Commands.Sites;
 
@@ -121,7 +122,7 @@ internal static class ProxyCommands
         {
             if (string.IsNullOrEmpty(parsed.GetValue(eabId)) != (parsed.GetValue(eabKey) is null))
             {
-                throw new CommandException("--acme-eab-id and --acme-eab-key-file are needed together", isUsage: true);
+                throw new CommandException("--acme-eab-id and --acme-eab-key-file are needed together", Cli.UsageError);
             }
 
             var current = (await client.ProxyAsync(cancellation)).Spec;
@@ -135,13 +136,11 @@ internal static class ProxyCommands
 
                 // The roots of one CA would not let the leader reach another.
                 AcmeRoots =
-                    parsed.GetValue(roots) is { } file ? await File.ReadAllTextAsync(file, cancellation)
+                    parsed.GetValue(roots) is { } file ? TextFile.Read(file)
                     : directory == current.AcmeDirectory ? current.AcmeRoots
                     : "",
                 AcmeEabId = parsed.GetValue(eabId) ?? (directory == current.AcmeDirectory ? current.AcmeEabId : ""),
-                AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile
-                    ? (await File.ReadAllTextAsync(keyFile, cancellation)).Trim()
-                    : parsed.GetValue(eabId),
+                AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile ? TextFile.Read(keyFile).Trim() : parsed.GetValue(eabId),
                 FloatingAddresses = Change(current.FloatingAddresses, parsed.GetValue(add) ?? [], parsed.GetValue(remove) ?? []),
             };
             if (spec != current with { FloatingAddresses = null })
