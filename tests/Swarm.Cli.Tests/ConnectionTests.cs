@@ -73,6 +73,16 @@ public sealed class ConnectionTests
         Assert.Null(ProxiedTransport.Find(endpoint, EngineTransport.For(endpoint), null, environment.GetValueOrDefault));
     }
 
+    [Theory]
+    [InlineData("docker", "unix://", "unix:///var/run/docker.sock")]
+    [InlineData("swarm", "unix://", "unix:///run/swarm/swarm.sock")]
+    [InlineData("docker", ":2376", "tcp://localhost:2376")]
+    public async Task Short_address_is_completed_before_it_is_used(string program, string host, string whole)
+    {
+        var run = await ClientRun.OfAsync(program, ["-H", host, "context", "inspect", "-f", "{{.Endpoints.docker.Host}}"]);
+        Assert.Equal(whole + "\n", run.Output);
+    }
+
     private static EngineClient Connect(TlsFiles? tls, (string Name, string Value) variable)
     {
         var transport = ProxiedTransport.Find(Engine, EngineTransport.For(Engine), tls, name =>

@@ -143,7 +143,7 @@ internal sealed class FlagSet
         }
 
         var flag = known.Find(one => one.Name == name)
-            ?? throw new UsageException(name.Length == 0 ? $"bad flag syntax: {word}" : $"unknown flag: --{name}{Suggest(name)}");
+            ?? throw new UsageException(name is "" or ['-', ..] ? $"bad flag syntax: {word}" : $"unknown flag: --{name}{Suggest(name)}");
         var value =
             end >= 0 ? word[(end + 1)..]
             : flag.IsSwitch ? "true"

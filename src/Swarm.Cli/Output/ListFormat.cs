@@ -32,9 +32,22 @@ internal sealed class ListFormat<T>(FieldList<T> fields, string defaultTable)
             : format.Length > Table.Length ? format[Table.Length..].Trim(' ')
             : defaultTable;
         var template = Parse(source.Replace("\\t", "\t", StringComparison.Ordinal).Replace("\\n", "\n", StringComparison.Ordinal));
-        var lines = items.Select(item => template.Execute(new ItemView<T>(item, _fields), Functions.All));
+        var shown = isTable ? _fields.ToDictionary(field => field.Key, field => Printable(field.Value)) : _fields;
+        var lines = items.Select(item => template.Execute(new ItemView<T>(item, shown), Functions.All));
         return isTable ? TabWriter.Align(lines.Prepend(Header(template))) : string.Concat(lines.Select(line => line + "\n"));
     }
+
+    /// <summary>Control characters in a value would break the table or drive the terminal. Those of the user's template stay.</summary>
+    private static Field<T> Printable(Field<T> field) =>
+        field with
+        {
+            Value = item =>
+                field.Value(item) switch
+                {
+                    string text => Model.TerminalText.Printable(text),
+                    var other => other,
+                },
+        };
 
     private static Template Parse(string source)
     {

@@ -24,14 +24,16 @@ internal static class EngineConnection
         };
 
     /// <summary>The address of the default context.</summary>
-    public static string DefaultHost(Session session) =>
-        session.Options.Host
-        ?? GlobalOptions.Variable("DOCKER_HOST")
-        ?? (
-            !session.IsDocker ? EngineEndpoint.Default
-            : session.Options.RequestsTls ? DockerTlsAddress
-            : DockerSocket
-        );
+    public static string DefaultHost(Session session)
+    {
+        var (options, socket) = (session.Options, session.IsDocker ? DockerSocket : EngineEndpoint.Default);
+        if ((options.Host ?? GlobalOptions.Variable("DOCKER_HOST")) is { } named)
+        {
+            return EngineEndpoint.Complete(named, socket, options.UsesTls);
+        }
+
+        return session.IsDocker && options.RequestsTls ? DockerTlsAddress : socket;
+    }
 
     /// <exception cref="CommandException">The context does not exist, or the address or the TLS files cannot be used.</exception>
     public static EngineClient Open(Session session)
