@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Cli;
+using Failures = Swarm.Cli.Sessions.Failures;
 
 namespace Swarm.Commands;
 
@@ -36,6 +37,7 @@ internal static class DaemonCommand
         Func<DaemonOptions, Task<int>> run
     )
     {
+        var isRunning = false;
         try
         {
             var reader = new DaemonOptionsReader(defaults, arguments);
@@ -62,6 +64,7 @@ internal static class DaemonCommand
                 return 0;
             }
 
+            isRunning = true;
             return await run(options);
         }
         catch (Exception e) when (e is FlagException or IOException)
@@ -69,6 +72,12 @@ internal static class DaemonCommand
             await cli.Error.WriteLineAsync(
                 e is FlagException { PointsToHelp: true } ? $"{e.Message}\nSee '{defaults.Program} --help'." : e.Message
             );
+            return Failure;
+        }
+        catch (Exception e) when (!isRunning)
+        {
+            // A running daemon that fails leaves its stack trace in the log instead.
+            await cli.Error.WriteLineAsync(Failures.Internal(e, withStack: arguments.Contains("--debug") || arguments.Contains("-D")));
             return Failure;
         }
     }

@@ -86,7 +86,7 @@ internal static class Examples
         "swarm lab wipe m3",
         "swarm lab rejoin m3",
         "swarm lab move w1",
-        "swarm lab squeeze w1 10",
+        "swarm lab squeeze w1 20%",
         "swarm lab throttle m1 --write 1m",
         "swarm lab clock m2 +1h",
         "swarm chaos suggest compose.yaml",
