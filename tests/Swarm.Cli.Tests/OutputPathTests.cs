@@ -26,4 +26,14 @@ public sealed class OutputPathTests : IDisposable
             (run.Status, run.Error)
         );
     }
+
+    [Fact]
+    public async Task Backup_is_written_through_a_link()
+    {
+        var target = Path.Combine(_folder.CreateSubdirectory("disk").FullName, "cluster.backup");
+        File.CreateSymbolicLink(Path.Combine(_folder.FullName, "link"), target);
+        using var location = new Backups.FolderLocation(_folder.FullName);
+        await location.StoreAsync("link", file => file.WriteAsync("state"u8.ToArray()).AsTask(), CancellationToken.None);
+        Assert.Equal("state", File.ReadAllText(target));
+    }
 }

@@ -10,14 +10,16 @@ internal sealed class FolderLocation(string folder) : BackupLocation
     public override async Task<long> StoreAsync(string name, Func<Stream, Task> write, CancellationToken cancellation)
     {
         Directory.CreateDirectory(folder);
-        DeleteAbandoned();
-        var partial = Path.Combine(folder, $"{PartialPrefix}{Guid.NewGuid():N}");
+        var target = OutputFile.Resolve(Path.Combine(folder, name));
+        var beside = Path.GetDirectoryName(target)!;
+        DeleteAbandoned(beside);
+        var partial = Path.Combine(beside, $"{PartialPrefix}{Guid.NewGuid():N}");
         try
         {
             await using var file = CreatePrivate(partial);
             await write(file);
             file.Flush(flushToDisk: true);
-            DurableFile.Replace(partial, Path.Combine(folder, name));
+            DurableFile.Replace(partial, target);
             return file.Length;
         }
         finally
@@ -39,7 +41,7 @@ internal sealed class FolderLocation(string folder) : BackupLocation
         Task.FromResult(Directory.Exists(folder) ? Directory.GetFiles(folder).Select(path => Path.GetFileName(path)) : []);
 
     /// <summary>Deletes what killed backups have left. A running backup holds a lock on its file.</summary>
-    private void DeleteAbandoned()
+    private static void DeleteAbandoned(string folder)
     {
         foreach (var path in Directory.GetFiles(folder, PartialPrefix + "*"))
         {
