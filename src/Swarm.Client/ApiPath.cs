@@ -4,24 +4,16 @@ namespace Swarm.Api.Client;
 public static class ApiPath
 {
     /// <exception cref="FormatException">The name would lead to another path.</exception>
-    public static string Segment(string name) => Segments(name).Replace("/", "%2F", StringComparison.Ordinal);
+    public static string Segment(string name) =>
+        name switch
+        {
+            "" => throw new FormatException("invalid name or ID: value is empty"),
+            "." or ".." => throw new FormatException($"invalid name: {name}"),
+            _ => Uri.EscapeDataString(name),
+        };
 
-    /// <summary>Keeps slashes, which the names of images and links contain.</summary>
+    /// <summary>Keeps slashes, which the names of images and links contain. Containers' names may start with one.</summary>
     /// <inheritdoc cref="Segment"/>
-    public static string Segments(string name)
-    {
-        // An empty name would address the list of all objects.
-        if (name.Length == 0)
-        {
-            throw new FormatException("invalid name or ID: value is empty");
-        }
-
-        var parts = name.Split('/');
-        if (parts.Any(part => part is "." or ".."))
-        {
-            throw new FormatException($"invalid name: {name}");
-        }
-
-        return string.Join('/', parts.Select(Uri.EscapeDataString));
-    }
+    public static string Segments(string name) =>
+        string.Join('/', name.Split('/').Select(part => part.Length == 0 && name.Length > 0 ? "" : Segment(part)));
 }

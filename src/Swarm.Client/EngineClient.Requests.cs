@@ -102,8 +102,10 @@ public sealed partial class EngineClient
             }
 
             request.Append(CultureInfo.InvariantCulture, $"Content-Length: {body?.Length ?? 0}\r\n\r\n");
-            await stream.WriteAsync(Encoding.ASCII.GetBytes(request.ToString()), cancellation);
-            await stream.WriteAsync(body, cancellation);
+
+            // One write: after a request without a body, the engine may answer and close before a second one.
+            byte[] bytes = [.. Encoding.ASCII.GetBytes(request.ToString()), .. body ?? []];
+            await stream.WriteAsync(bytes, cancellation);
             await stream.FlushAsync(cancellation);
             var head = (await ReadHeadAsync(stream, cancellation)).Split("\r\n");
             var status =

@@ -1,11 +1,14 @@
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Runtime.InteropServices;
 
 namespace Swarm.Architecture.Tests;
 
 /// <summary>Which project uses which, read from the compiled assemblies: project files may declare more than the code uses.</summary>
 public sealed class ArrowsTests
 {
+    private static readonly string[] Client = ["Swarm.Contracts", "Swarm.Client"];
+
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["Swarm.Linux"] = [],
@@ -19,7 +22,7 @@ public sealed class ArrowsTests
         ["Swarm.Agent"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security", "Swarm.Rpc"],
         ["Swarm.Proxy"] = ["Swarm.Model", "Swarm.Security", "Swarm.Rpc", "Swarm.Agent"],
         ["Swarm.Registry"] = ["Swarm.Linux"],
-        ["Swarm.Engine"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Registry"],
+        ["Swarm.Engine"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry"],
         ["Swarm.RegistryServer"] =
         [
             "Swarm.Model",
@@ -30,15 +33,16 @@ public sealed class ArrowsTests
             "Swarm.Manager",
             "Swarm.Registry",
             "Swarm.Engine",
+            "Swarm.Contracts",
         ],
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux"],
-        ["Swarm.Api"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Manager", "Swarm.Engine"],
-        ["Swarm.Ui"] = ["Swarm.Model", "Swarm.Store", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
-        ["Swarm.BuildKit"] = ["Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
-        ["Swarm.Compose"] = ["Swarm.Model", "Swarm.Engine", "Swarm.Api"],
-        ["Swarm.Cli"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api", "Swarm.BuildKit", "Swarm.Compose"],
-        ["Swarm.Lab"] = ["Swarm.Linux", "Swarm.Networking", "Swarm.Api", "Swarm.Engine"],
-        ["Swarm.Chaos"] = ["Swarm.Linux", "Swarm.Api", "Swarm.Engine", "Swarm.Compose", "Swarm.Lab"],
+        ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Manager", "Swarm.Engine"],
+        ["Swarm.Ui"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Store", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
+        ["Swarm.BuildKit"] = [.. Client, "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
+        ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Engine"],
+        ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.BuildKit", "Swarm.Compose"],
+        ["Swarm.Lab"] = [.. Client, "Swarm.Linux", "Swarm.Networking", "Swarm.Engine"],
+        ["Swarm.Chaos"] = [.. Client, "Swarm.Linux", "Swarm.Engine", "Swarm.Compose", "Swarm.Lab"],
     };
 
     public static TheoryData<string> Projects => [.. Allowed.Keys];
@@ -55,6 +59,13 @@ public sealed class ArrowsTests
         Assert.Equal(
             ["Swarm.Store"],
             Allowed.Keys.Where(project => References(project).Any(name => name.StartsWith("DotNext", StringComparison.Ordinal)))
+        );
+
+    [Fact]
+    public void Client_needs_nothing_but_the_runtime() =>
+        Assert.DoesNotContain(
+            Client.Append("Swarm.Linux").SelectMany(References),
+            name => !name.StartsWith("Swarm.", StringComparison.Ordinal) && !File.Exists(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), name + ".dll"))
         );
 
     [Fact]

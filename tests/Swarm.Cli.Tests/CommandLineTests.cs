@@ -165,7 +165,7 @@ public sealed class CommandLineTests
                 isService ? """{"ID":"abc","Spec":{"Name":"job","Mode":{"ReplicatedJob":{"TotalCompletions":0}}}}""" : "[]"
             );
         });
-        Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "create", "--mode", "replicated-job", "busybox"]));
+        Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "create", "--no-resolve-image", "--mode", "replicated-job", "busybox"]));
         Assert.Equal((0, ""), (elections, Error));
     }
 
@@ -246,7 +246,7 @@ public sealed class CommandLineTests
         ];
         Assert.Equal(0, await RunAsync(typed));
         Assert.Equal("abc", Output.Trim());
-        using var spec = JsonDocument.Parse(engine.Requests.Single().Body);
+        using var spec = JsonDocument.Parse(engine.Requests.Single(request => request.Method == "POST").Body);
         var task = spec.RootElement.GetProperty("TaskTemplate");
         var container = task.GetProperty("ContainerSpec");
         Assert.Equal("web", spec.RootElement.GetProperty("Name").GetString());

@@ -29,10 +29,15 @@ public sealed class ContainerFlagsTests
     [InlineData("-p 80/icmp", "invalid proto: icmp")]
     [InlineData("--restart on-failure:x", "invalid restart policy format: maximum retry count must be an integer")]
     [InlineData("--no-healthcheck --health-cmd x", "--no-healthcheck conflicts with --health-* options")]
-    [InlineData("--device-read-bps x:1", "invalid value for a block device: x:1: use /dev/NAME:NUMBER")]
-    [InlineData("-a nowhere", "valid streams are STDIN, STDOUT and STDERR")]
+    [InlineData("-p 99999:80", "invalid hostPort: 99999")]
     public void Invalid_value_is_rejected(string flags, string message) =>
         Assert.Equal(message, Assert.Throws<CommandException>(() => Request(flags)).Message);
+
+    [Theory]
+    [InlineData("--device-read-bps x:1", "invalid value for a block device: x:1: use /dev/NAME:NUMBER")]
+    [InlineData("-a nowhere", "valid streams are STDIN, STDOUT and STDERR")]
+    public void Invalid_value_is_rejected_with_its_flag(string flags, string message) =>
+        Assert.EndsWith("flag: " + message, Assert.Throws<UsageException>(() => Request(flags)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Volumes_are_binds_or_anonymous()

@@ -55,11 +55,11 @@ public sealed class ImportTests
             """
         );
 
-        var request = NetworkImport.RequestOf(network, isMoved);
+        var request = NetworkImport.RequestOf(network.Deserialize(Api.Client.ClientJson.Of<NetworkResource>())!, isMoved);
 
-        Assert.Equal("""{"encrypted":""}""", request["Options"]!.ToJsonString());
-        Assert.True((bool)request["Internal"]!);
-        Assert.Equal(subnet, (string?)request["IPAM"]?["Config"]![0]!["Subnet"]);
+        Assert.Equal(KeyValuePair.Create("encrypted", ""), Assert.Single(request.Options!));
+        Assert.True(request.Internal);
+        Assert.Equal(subnet, request.IPAM?.Config![0]!.Subnet);
     }
 
     [Theory]

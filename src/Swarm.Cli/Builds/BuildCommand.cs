@@ -14,7 +14,7 @@ internal static class BuildCommand
         var flags = new BuildFlags(set);
         var trust = new Images.ContentTrust(set);
         set.Refuse("isolation", "string", "Linux has only the default isolation", "", "default");
-        set.Refuse("security-opt", "strings", "builds take no security options: use RUN --security with --allow", "");
+        set.Refuse("security-opt", "strings", "use RUN --security with --allow", "");
         return new Command("PATH | URL | -", "Build an image from a Dockerfile", set, ArgumentCount.Exactly(1), call =>
         {
             trust.Check();

@@ -25,11 +25,11 @@ internal sealed class ContainerCreation
         _name = flags.Text("name", null, "Name of the container");
         _pull = flags.Text("pull", null, "Pull the image before: always, missing or never", "missing");
         _quiet = flags.Switch("quiet", 'q', "Do not show the progress of the pull");
-        flags.Refuse("use-api-socket", "", "it is not supported: mount the engine's socket with --volume");
-        flags.Refuse("cpu-count", "int", "it is only for Windows", "0");
-        flags.Refuse("cpu-percent", "int", "it is only for Windows", "0");
-        flags.Refuse("io-maxbandwidth", "bytes", "it is only for Windows", "0");
-        flags.Refuse("io-maxiops", "uint", "it is only for Windows", "0");
+        flags.Refuse("use-api-socket", "", "mount the engine's socket with --volume");
+        flags.Refuse("cpu-count", "int", "it is only for Windows");
+        flags.Refuse("cpu-percent", "int", "it is only for Windows");
+        flags.Refuse("io-maxbandwidth", "bytes", "it is only for Windows");
+        flags.Refuse("io-maxiops", "uint", "it is only for Windows");
     }
 
     /// <summary>Adds the hint to the help, as docker's client does for failures of `run` and `create`.</summary>

@@ -43,7 +43,7 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<bool> _interactive = flags.Switch("interactive", 'i', "Keep the standard input open");
     private readonly Flag<string> _ipc = flags.Text("ipc", null, "IPC mode");
     private readonly Flag<string> _isolation = flags.Text("isolation", null, "Isolation technology of the container");
-    private readonly Flag<long?> _kernelMemory = flags.Size("kernel-memory", null, "Limit of kernel memory");
+    private readonly Flag<long?> _kernelMemory = flags.Size("kernel-memory", null, "Has no effect, because Linux has dropped this limit");
     private readonly Flag<IReadOnlyList<string>> _labels = flags.List("label", 'l', "Set metadata of the container", check: Checks.Label);
     private readonly Flag<IReadOnlyList<string>> _labelFile = flags.List("label-file", null, "Read labels from a file");
     private readonly Flag<string> _logDriver = flags.Text("log-driver", null, "Log driver of the container");
@@ -104,6 +104,11 @@ internal sealed class ContainerFlags(FlagSet flags)
     public ContainerCreateRequest ToRequest(Session session, IReadOnlyList<string> arguments, bool attaches)
     {
         Check();
+        if (_kernelMemory.IsSet)
+        {
+            session.Error.WriteLine("WARNING: --kernel-memory has no effect, because Linux has dropped this limit");
+        }
+
         var attached = _attach.Value.Select(stream => stream.ToLowerInvariant()).ToList();
         var byDefault = attaches && attached.Count == 0;
         var (exposed, bindings) = PortFlags.Parse(_publish.Value, _expose.Value);
@@ -161,7 +166,6 @@ internal sealed class ContainerFlags(FlagSet flags)
             ExtraHosts = _extraHosts.Value.Count > 0 ? [.. _extraHosts.Value.Select(Values.Host).Select(host => $"{host.Name}:{host.Address}")] : null,
             GroupAdd = Given(_groups),
             IpcMode = _ipc.Value,
-            KernelMemory = _kernelMemory.Value ?? 0,
             MemorySwappiness = _memorySwappiness.Value is -1 ? null : _memorySwappiness.Value,
             OomKillDisable = _oomKillDisable.Value,
             OomScoreAdj = (int)(_oomScore.Value ?? 0),

@@ -20,9 +20,9 @@ internal static class CreateCommand
                 {
                     request = creation.ToRequest(call, attaches: true);
                 }
-                catch (CommandException e)
+                catch (Exception e) when (Failures.Describe(e, call.Session) is { } message)
                 {
-                    throw ContainerCreation.Failure(call, e.Message, ContainerCreation.Refused);
+                    throw ContainerCreation.Failure(call, message, ContainerCreation.Refused);
                 }
 
                 await call.Session.Out.WriteLineAsync(await creation.RunAsync(call.Session, request, call.Cancellation));

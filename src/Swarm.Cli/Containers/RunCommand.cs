@@ -54,10 +54,7 @@ internal static class RunCommand
                     var keys = detachKeys.IsSet ? detachKeys.Value : session.Configuration.DetachKeys;
                     return await RunAttachedAsync(session, id, request, keys, forwardSignals.Value, cancellation);
                 }
-                catch (Exception e)
-                    when (e is EngineClientException or EngineUnreachableException or CommandException
-                        && Failures.Describe(e, session) is { } message and not (NoTerminal or Conflict)
-                    )
+                catch (Exception e) when (Failures.Describe(e, session) is { } message and not (NoTerminal or Conflict))
                 {
                     throw ContainerCreation.Failure(call, message, e is EngineClientException ? StatusOf(message) : ContainerCreation.Refused);
                 }

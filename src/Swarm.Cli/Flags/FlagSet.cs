@@ -74,20 +74,23 @@ internal sealed class FlagSet
     /// <summary>Adds an earlier name of a flag, which the help does not list.</summary>
     public void Alias(string name, Flag flag) => Add(new FlagAlias(name, flag) { IsHidden = true });
 
-    /// <summary>Adds a flag of docker's client whose work is not supported. Using it is an error, unless its value asks for nothing.</summary>
+    /// <summary>Adds a flag of docker's client whose work is not supported. It ends the command, unless its value asks for nothing.</summary>
     /// <param name="type">Empty for a switch.</param>
-    /// <param name="reason">A sentence that says what to do instead.</param>
-    public void Refuse(string name, string type, string reason, params string[] harmless) =>
-        Add(
-            new Flag<bool>(name, null, type, "", false, (_, text) =>
+    /// <param name="reason">Says why, or what to do instead.</param>
+    public void Refuse(string name, string type, string reason, params string[] harmless)
+    {
+        Add(new Flag<bool>(name, null, type, "", false, Read) { IsHidden = true });
+
+        bool Read(bool value, string text)
+        {
+            if (type.Length == 0 ? Values.Boolean(text) : !harmless.Contains(text))
             {
-                Checks.Require(type.Length == 0 ? !Values.Boolean(text) : harmless.Contains(text), reason);
-                return false;
-            })
-            {
-                IsHidden = true,
+                throw new CommandException($"--{name} is not supported: {reason}");
             }
-        );
+
+            return value;
+        }
+    }
 
     public T Add<T>(T flag)
         where T : Flag

@@ -15,7 +15,7 @@ internal static class ListCommand
         var digests = flags.Switch("digests", null, "Show digests");
         var noTruncate = flags.Switch("no-trunc", null, "Do not shorten the output");
         var list = new ListFlags(flags, "imagesFormat");
-        flags.Refuse("tree", "", "it is not supported: 'image inspect --platform' shows a platform of an image");
+        flags.Refuse("tree", "", "'image inspect --platform' shows a platform of an image");
         return new Command("[REPOSITORY[:TAG]]", "List images", flags, ArgumentCount.Between(0, 1), async call =>
         {
             var session = call.Session;

@@ -7,7 +7,7 @@ internal static class RemoveCommand
         var flags = new FlagSet();
         var force = flags.Switch("force", 'f', "Remove the image although it is in use or has several names");
         var noPrune = flags.Switch("no-prune", null, "Keep untagged parents");
-        flags.Refuse("platform", "strings", "removing single platforms of an image is not supported: remove the whole image", "");
+        flags.Refuse("platform", "strings", "remove the whole image", "");
         return new Command("IMAGE [IMAGE...]", "Remove one or more images", flags, ArgumentCount.AtLeast(1), call =>
             call.RemoveEachAsync(force.Value, async image =>
             {

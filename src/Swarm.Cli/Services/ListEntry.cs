@@ -11,6 +11,9 @@ internal sealed record ListEntry<T>(Func<string, IReadOnlyList<T>> Parse, Func<T
     /// <summary>Applies the value of an -rm flag to the whole list, if that takes more than <see cref="Matches"/>.</summary>
     public Func<IReadOnlyList<T>, string, IReadOnlyList<T>>? Remove { get; init; }
 
+    /// <summary>Checks a value as soon as it is read. By default, it is parsed.</summary>
+    public Action<string>? Check { get; init; }
+
     /// <summary>Throws <see cref="FormatException"/> for an invalid value of an -rm flag.</summary>
     public Action<string>? CheckRemoval { get; init; }
 

@@ -127,7 +127,12 @@ internal sealed class ServiceListFlags(SpecFlags flags, bool isUpdate)
         );
         List(
             new("generic-resource", "Other resources that a node must have free, as KIND=COUNT"),
-            new ListEntry<GenericResource>(text => [GenericResource(text)], KindOf),
+            new ListEntry<GenericResource>(text => [GenericResource(text)], KindOf)
+            {
+                Check = text => Checks.Require(text.Count(letter => letter == '=') == 1, $"invalid generic-resource format `{text}`, expected KIND=COUNT"),
+                Conflict = "duplicate generic-resource",
+                Remove = WithoutResource,
+            },
             (spec, change) => spec.Reservations(reserved => reserved with { GenericResources = change(reserved.GenericResources) })
         );
     }
@@ -150,7 +155,7 @@ internal sealed class ServiceListFlags(SpecFlags flags, bool isUpdate)
     private Flag List<T>(Naming naming, ListEntry<T> entry, Func<ServiceSpec, Func<IReadOnlyList<T>?, IReadOnlyList<T>>, ServiceSpec> apply)
     {
         Removing(naming, entry.CheckRemoval, (spec, texts) => apply(spec, list => texts.Aggregate(list ?? [], entry.Without)));
-        return Adding(naming, text => entry.Parse(text), (spec, texts) => apply(spec, list => entry.With(list, texts)));
+        return Adding(naming, entry.Check ?? (text => entry.Parse(text)), (spec, texts) => apply(spec, list => entry.With(list, texts)));
     }
 
     private void Map(

@@ -101,6 +101,12 @@ internal static class ServiceValues
 
     public static string? KindOf(GenericResource resource) => resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind;
 
+    public static IReadOnlyList<GenericResource> WithoutResource(IReadOnlyList<GenericResource> resources, string kind)
+    {
+        Checks.Require(resources.Any(resource => KindOf(resource) == kind), $"could not find generic-resource `{kind}` to remove it");
+        return [.. resources.Where(resource => KindOf(resource) != kind)];
+    }
+
     public static PlacementPreference Preference(string text) =>
         text.Split('=', 2) is ["spread", { Length: > 0 } by]
             ? new PlacementPreference { Spread = new SpreadOver { SpreadDescriptor = by } }

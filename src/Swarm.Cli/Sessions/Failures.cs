@@ -27,6 +27,7 @@ internal static class Failures
             TemplateException { IsExecution: true } template => "failed to execute template: " + template.Message,
             TemplateException template => "template parsing error: " + template.Message,
             IOException or UnauthorizedAccessException => OfFile(error),
+            ArgumentException { ParamName: "path" or "fileName" } => "the name of a file is empty or invalid",
             CommandException or ComposeException or EngineException or FormatException => error.Message,
             JsonException => $"the engine's answer is not the JSON that this client expects: {error.Message}",
             HttpRequestException or InvalidDataException => error.Message,

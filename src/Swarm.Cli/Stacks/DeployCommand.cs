@@ -104,8 +104,8 @@ internal static class DeployCommand
                 new ComposeOptions
                 {
                     Files =
-                        _files.Value.Count > 0
-                            ? [.. _files.Value.SelectMany(file => file.Split(','))]
+                        _files.Value.Any(file => file.Trim(',').Length > 0)
+                            ? [.. _files.Value.SelectMany(file => file.Split(',', StringSplitOptions.RemoveEmptyEntries))]
                             :
                             [
                                 DefaultFiles.FirstOrDefault(File.Exists)

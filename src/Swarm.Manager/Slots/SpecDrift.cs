@@ -53,7 +53,7 @@ internal sealed class SpecDrift(StoreView? view, Service service)
         if (!_byVersion.TryGetValue(task.SpecVersion, out var difference))
         {
             // All tasks of a version were created from the same spec.
-            _byVersion[task.SpecVersion] = difference = DifferenceOf(Comparable(task.Spec), Comparable(TaskFactory.SpecOf(service)));
+            _byVersion[task.SpecVersion] = difference = DifferenceOf(ComparableSpec.Of(task.Spec), ComparableSpec.Of(TaskFactory.SpecOf(service)));
         }
 
         return difference;
@@ -74,24 +74,5 @@ internal sealed class SpecDrift(StoreView? view, Service service)
         return task.Status.State >= TaskState.Assigned
             && view?.Nodes.Find(task.NodeId) is { } node
             && _constraints.Value.All(one => one.IsSatisfiedBy(node));
-    }
-
-    /// <summary>
-    /// Returns the spec without what makes no difference to a running task. New credentials are used for the next pull. Docker's client
-    /// sends empty privileges where ours sends none. Earlier versions stored the image's platform as one that the client asked for.
-    /// </summary>
-    private static TaskSpec Comparable(TaskSpec spec)
-    {
-        var (container, placement) = (spec.Container, spec.Placement);
-        var hasPrivileges = container.Privileges is { } privileges && !Codec.AreEqual(privileges, new Privileges());
-        return spec with
-        {
-            Container = container with { RegistryAuth = "", Privileges = hasPrivileges ? container.Privileges : null },
-            Placement = placement with
-            {
-                Platforms = placement.Platforms.IsDefaultOrEmpty ? placement.ImagePlatforms : placement.Platforms,
-                ImagePlatforms = [],
-            },
-        };
     }
 }

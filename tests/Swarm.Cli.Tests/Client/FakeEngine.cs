@@ -22,6 +22,9 @@ internal sealed class FakeEngine : IAsyncDisposable
 
     public List<(string Method, string PathAndQuery, string Body)> Requests { get; } = [];
 
+    /// <summary>The values of X-Registry-Auth, for the requests that had one.</summary>
+    public List<string> Credentials { get; } = [];
+
     public static async Task<FakeEngine> StartAsync(Func<HttpContext, Task> answer)
     {
         var folder = Directory.CreateTempSubdirectory("swarm-cli-tests-");
@@ -34,9 +37,13 @@ internal sealed class FakeEngine : IAsyncDisposable
         application.Run(async context =>
         {
             using var reader = new StreamReader(context.Request.Body);
-            engine.Requests.Add(
-                (context.Request.Method, context.Request.Path + context.Request.QueryString, await reader.ReadToEndAsync())
-            );
+            var body = await reader.ReadToEndAsync();
+            lock (engine.Requests)
+            {
+                engine.Requests.Add((context.Request.Method, context.Request.Path + context.Request.QueryString, body));
+                engine.Credentials.AddRange(context.Request.Headers["X-Registry-Auth"].OfType<string>());
+            }
+
             await answer(context);
         });
         await application.StartAsync();

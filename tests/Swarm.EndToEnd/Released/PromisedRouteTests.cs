@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using Swarm.Api.Client;
+
+namespace Swarm.EndToEnd.Released;
+
+public sealed class PromisedRouteTests
+{
+    /// <summary>The name is invalid and the body is no JSON, so that each route refuses, and does nothing.</summary>
+    [Fact]
+    public async Task Daemon_knows_every_route_that_programs_may_use()
+    {
+        await using var environment = await DaemonEnvironment.OpenAsync();
+        await using var daemon = await DaemonProcess.RunAsync(environment, "routes");
+        using var client = new EngineClient(EngineEndpoint.Parse(daemon.Host));
+        var (unknown, path) = (new List<string>(), "");
+        foreach (var line in File.ReadLines(ListPath()).Concat(["/no/such/route", "  GET"]))
+        {
+            if (!line.StartsWith(' '))
+            {
+                path = line;
+            }
+            else if (!await IsKnownAsync(client, new HttpMethod(line.Trim()), Regex.Replace(path, "{.*?}", "NOTHING")))
+            {
+                unknown.Add($"{line.Trim()} {path}");
+            }
+        }
+
+        Assert.Equal(["GET /no/such/route"], unknown);
+    }
+
+    private static async Task<bool> IsKnownAsync(EngineClient client, HttpMethod method, string path)
+    {
+        try
+        {
+            var body = method == HttpMethod.Post ? new StringContent("no JSON", null, "application/json") : null;
+            using var response = await client.RequestAsync(method, path, CancellationToken.None, body);
+            return true;
+        }
+        catch (EngineClientException e)
+        {
+            return e.Message != "page not found" && e.Status != System.Net.HttpStatusCode.MethodNotAllowed;
+        }
+    }
+
+    private static string ListPath([CallerFilePath] string file = "") =>
+        Path.GetFullPath(Path.Combine(file, "../../../Swarm.Architecture.Tests/Promise/routes.txt"));
+}
