@@ -168,6 +168,30 @@ internal sealed class DaemonEnvironment : IAsyncDisposable
         return environment;
     }
 
+    /// <summary>Starts Debian's docker-registry at 127.0.0.1:5000 of the daemons' network namespace.</summary>
+    public async Task<Process> StartRegistryAsync()
+    {
+        var configuration = Path.Combine(Folder, "registry.yml");
+        await File.WriteAllTextAsync(
+            configuration,
+            $"version: 0.1\nlog:\n  level: error\nstorage:\n  filesystem:\n"
+                + $"    rootdirectory: {Folder}/registry\nhttp:\n  addr: 127.0.0.1:5000\n"
+        );
+        var registry = Process.Start(
+            new ProcessStartInfo("nsenter", [$"--net={NamespaceFile}", "docker-registry", "serve", configuration])
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
+        await Waiting.UntilAsync(
+            "the registry responds",
+            async () => (await InsideAsync("curl", "-sf", "http://127.0.0.1:5000/v2/")).ExitCode == 0 ? "yes" : null,
+            () => $"exited: {registry.HasExited}"
+        );
+        return registry;
+    }
+
     /// <summary>Runs a command in the daemons' network namespace.</summary>
     public Task<ShellResult> InsideAsync(params string[] command) => Shell.RunAsync("nsenter", [$"--net={NamespaceFile}", .. command]);
 

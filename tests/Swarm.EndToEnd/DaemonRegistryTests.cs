@@ -11,24 +11,7 @@ public sealed class DaemonRegistryTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
-        var configuration = Path.Combine(_environment.Folder, "registry.yml");
-        await File.WriteAllTextAsync(
-            configuration,
-            $"version: 0.1\nlog:\n  level: error\nstorage:\n  filesystem:\n"
-                + $"    rootdirectory: {_environment.Folder}/registry\nhttp:\n  addr: 127.0.0.1:5000\n"
-        );
-        _registry = Process.Start(
-            new ProcessStartInfo("nsenter", [$"--net={_environment.NamespaceFile}", "docker-registry", "serve", configuration])
-            {
-                RedirectStandardError = true,
-                RedirectStandardOutput = true,
-            }
-        )!;
-        await Waiting.UntilAsync(
-            "the registry responds",
-            async () => (await _environment.InsideAsync("curl", "-sf", "http://127.0.0.1:5000/v2/")).ExitCode == 0 ? "yes" : null,
-            () => $"exited: {_registry.HasExited}"
-        );
+        _registry = await _environment.StartRegistryAsync();
     }
 
     public async Task DisposeAsync()
