@@ -23,12 +23,15 @@ internal static class InfoCommand
             var plugins = InstalledPlugin.FindAll(session);
             await session.Out.WriteLineAsync(
                 $"Client: Swarm\n Version:    {ClientVersion.Text}\n Context:    {EngineConnection.CurrentContext(session)}\n"
-                    + $" Debug Mode: false\n{PluginText(plugins)}\nServer:"
+                    + $" Debug Mode: false\n{PluginText([.. plugins.Where(plugin => plugin.Error is null)])}\nServer:"
             );
             var info = await session.Engine.InfoAsync(call.Cancellation);
             await session.Out.WriteLineAsync(InfoText.Describe(info));
             await session.FlushAsync();
-            foreach (var warning in info.Warnings ?? [])
+            var broken = plugins
+                .Where(plugin => plugin.Error is not null)
+                .Select(plugin => $"WARNING: Plugin \"{plugin.Path}\" is not valid: {plugin.Error}");
+            foreach (var warning in broken.Concat(info.Warnings ?? []))
             {
                 await session.Error.WriteLineAsync(warning);
             }
@@ -65,12 +68,22 @@ internal static class InfoCommand
         return JsonElement.Parse(JsonText.Of(members.Append(KeyValuePair.Create("ClientInfo", (object?)client))));
     }
 
-    private static Dictionary<string, object?> Describe(InstalledPlugin plugin) =>
-        new(plugin.Metadata.EnumerateObject().Select(member => KeyValuePair.Create(member.Name, (object?)member.Value)))
+    private static Dictionary<string, object?> Describe(InstalledPlugin plugin)
+    {
+        var fields = new Dictionary<string, object?>();
+        foreach (var member in plugin.Metadata.EnumerateObject())
         {
-            ["Name"] = plugin.Name,
-            ["Path"] = plugin.Path,
-        };
+            fields[member.Name] = member.Value;
+        }
+
+        (fields["Name"], fields["Path"]) = (plugin.Name, plugin.Path);
+        if (plugin.Error is not null)
+        {
+            fields["Err"] = plugin.Error;
+        }
+
+        return fields;
+    }
 
     private static string PluginText(IReadOnlyList<InstalledPlugin> plugins) =>
         plugins.Count == 0
