@@ -123,7 +123,12 @@ public sealed partial class EngineClient
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        using var response = await SendAsync(HttpMethod.Get, $"{ContainerPath(container)}/stats?stream={(follow ? 1 : 0)}", null, cancellation);
+        using var response = await SendAsync(
+            HttpMethod.Get,
+            $"{ContainerPath(container)}/stats?stream={(follow ? 1 : 0)}",
+            null,
+            cancellation
+        );
         await foreach (var line in LinesAsync(response, cancellation))
         {
             yield return JsonSerializer.Deserialize(line, StatsJson.Default.ContainerStats)!;

@@ -27,7 +27,12 @@ public sealed partial class EngineClient
         PostAsync($"{ImagePath(image)}/tag{new QueryString().Add("repo", repository).Add("tag", tag)}", cancellation);
 
     /// <param name="keepsParents">Whether untagged parents stay.</param>
-    public async Task<IReadOnlyList<ImageDeleteItem>> RemoveImageAsync(string image, bool force, bool keepsParents, CancellationToken cancellation)
+    public async Task<IReadOnlyList<ImageDeleteItem>> RemoveImageAsync(
+        string image,
+        bool force,
+        bool keepsParents,
+        CancellationToken cancellation
+    )
     {
         var path = ImagePath(image) + new QueryString().Add("force", force).Add("noprune", keepsParents);
         return await CallAsync(HttpMethod.Delete, path, null, ClientJson.Of<List<ImageDeleteItem>>(), cancellation);

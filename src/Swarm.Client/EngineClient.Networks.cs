@@ -4,8 +4,10 @@ namespace Swarm.Api.Client;
 
 public sealed partial class EngineClient
 {
-    public Task<IReadOnlyList<NetworkResource>> NetworksAsync(CancellationToken cancellation, params KeyValuePair<string, string>[] filters) =>
-        GetAsync<IReadOnlyList<NetworkResource>>("/networks" + new QueryString().Filters(filters), cancellation);
+    public Task<IReadOnlyList<NetworkResource>> NetworksAsync(
+        CancellationToken cancellation,
+        params KeyValuePair<string, string>[] filters
+    ) => GetAsync<IReadOnlyList<NetworkResource>>("/networks" + new QueryString().Filters(filters), cancellation);
 
     /// <param name="scope">Looks only at networks of this scope: swarm or local.</param>
     public Task<NetworkResource> NetworkAsync(string network, string? scope, CancellationToken cancellation) =>

@@ -88,11 +88,7 @@ public sealed partial class EngineClient
 
     /// <summary>Compares the state of a cluster network on every node with the store.</summary>
     public Task<IReadOnlyList<Wire.NetworkCheckResult>> CheckNetworkAsync(string network, CancellationToken cancellation) =>
-        GetAsync(
-            $"/networks/{ApiPath.Segment(network)}/check",
-            Wire.NetworkJson.Default.IReadOnlyListNetworkCheckResult,
-            cancellation
-        );
+        GetAsync($"/networks/{ApiPath.Segment(network)}/check", Wire.NetworkJson.Default.IReadOnlyListNetworkCheckResult, cancellation);
 
     public Task RemoveServiceAsync(string service, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Delete, "/services/" + ApiPath.Segment(service), null, cancellation);

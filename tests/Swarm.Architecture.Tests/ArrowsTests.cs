@@ -37,7 +37,7 @@ public sealed class ArrowsTests
         ],
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Manager", "Swarm.Engine"],
-        ["Swarm.Ui"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Store", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
+        ["Swarm.Ui"] = [.. Client, "Swarm.Model", "Swarm.Store", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
         ["Swarm.BuildKit"] = [.. Client, "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
         ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Engine"],
         ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.BuildKit", "Swarm.Compose"],
@@ -63,9 +63,9 @@ public sealed class ArrowsTests
 
     [Fact]
     public void Client_needs_nothing_but_the_runtime() =>
-        Assert.DoesNotContain(
-            Client.Append("Swarm.Linux").SelectMany(References),
-            name => !name.StartsWith("Swarm.", StringComparison.Ordinal) && !File.Exists(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), name + ".dll"))
+        Assert.DoesNotContain(Client.Append("Swarm.Linux").SelectMany(References), name =>
+            !name.StartsWith("Swarm.", StringComparison.Ordinal)
+            && !File.Exists(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), name + ".dll"))
         );
 
     [Fact]

@@ -165,7 +165,19 @@ public sealed class CommandLineTests
                 isService ? """{"ID":"abc","Spec":{"Name":"job","Mode":{"ReplicatedJob":{"TotalCompletions":0}}}}""" : "[]"
             );
         });
-        Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "create", "--no-resolve-image", "--mode", "replicated-job", "busybox"]));
+        Assert.Equal(
+            0,
+            await RunAsync([
+                "-H",
+                engine.Client.Endpoint.Text,
+                "service",
+                "create",
+                "--no-resolve-image",
+                "--mode",
+                "replicated-job",
+                "busybox",
+            ])
+        );
         Assert.Equal((0, ""), (elections, Error));
     }
 

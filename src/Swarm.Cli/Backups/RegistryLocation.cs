@@ -15,10 +15,7 @@ internal sealed class RegistryLocation(ImageReference repository, string? auth, 
     private const int MaxTagLength = 128;
 
     private readonly RegistryCredentials? _credentials = RegistryAuth.Parse(auth);
-    private readonly RegistryClient _client = new(
-        new RegistryOptions { Proxies = GlobalOptions.Proxies },
-        time
-    );
+    private readonly RegistryClient _client = new(new RegistryOptions { Proxies = GlobalOptions.Proxies }, time);
 
     public override async Task<long> StoreAsync(string name, Func<Stream, Task> write, CancellationToken cancellation)
     {

@@ -19,9 +19,6 @@ internal static class BuildCommand
         {
             trust.Check();
             return isClassic ? ClassicBuild.RunAsync(call, flags) : BuildKitBuild.RunAsync(call, flags);
-        })
-        {
-            Plugin = ["buildx", "build"],
-        };
+        }) { Plugin = ["buildx", "build"] };
     }
 }

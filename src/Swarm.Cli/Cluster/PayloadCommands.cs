@@ -111,7 +111,9 @@ internal sealed class PayloadCommands(PayloadKind kind)
                     throw new CommandException("--format is incompatible with human friendly format");
                 }
 
-                return await call.ForEachAsync(async payload => Describe(call.Session, (await GetAsync(call, payload)).Read<SecretInspect>()));
+                return await call.ForEachAsync(async payload =>
+                    Describe(call.Session, (await GetAsync(call, payload)).Read<SecretInspect>())
+                );
             }
         );
     }

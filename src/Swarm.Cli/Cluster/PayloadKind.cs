@@ -31,7 +31,13 @@ internal sealed record PayloadKind(string Name)
             return engine.CreateSecretAsync(spec, cancellation);
         }
 
-        var config = new ConfigSpec { Name = spec.Name, Labels = spec.Labels, Data = spec.Data, Templating = spec.Templating };
+        var config = new ConfigSpec
+        {
+            Name = spec.Name,
+            Labels = spec.Labels,
+            Data = spec.Data,
+            Templating = spec.Templating,
+        };
         return engine.CreateConfigAsync(config, cancellation);
     }
 

@@ -23,7 +23,12 @@ internal sealed class ContainerFlags(FlagSet flags)
         "Add an annotation for the OCI runtime",
         "map"
     );
-    private readonly Flag<IReadOnlyList<string>> _attach = flags.List("attach", 'a', "Attach to STDIN, STDOUT or STDERR", check: Checks.Stream);
+    private readonly Flag<IReadOnlyList<string>> _attach = flags.List(
+        "attach",
+        'a',
+        "Attach to STDIN, STDOUT or STDERR",
+        check: Checks.Stream
+    );
     private readonly Flag<IReadOnlyList<string>> _capAdd = flags.List("cap-add", null, "Add Linux capabilities");
     private readonly Flag<IReadOnlyList<string>> _capDrop = flags.List("cap-drop", null, "Drop Linux capabilities");
     private readonly Flag<string> _cgroupParent = flags.Text("cgroup-parent", null, "Parent control group of the container");
@@ -80,7 +85,13 @@ internal sealed class ContainerFlags(FlagSet flags)
     private readonly Flag<string> _stopSignal = flags.Text("stop-signal", null, "Signal that stops the container");
     private readonly Flag<long?> _stopTimeout = flags.Number("stop-timeout", null, "Seconds to wait before killing the container", "int32");
     private readonly Flag<IReadOnlyList<string>> _storageOptions = flags.List("storage-opt", null, "Options of the storage driver");
-    private readonly Flag<IReadOnlyList<string>> _sysctls = flags.List("sysctl", null, "Kernel parameters of the container", "map", Checks.Sysctl);
+    private readonly Flag<IReadOnlyList<string>> _sysctls = flags.List(
+        "sysctl",
+        null,
+        "Kernel parameters of the container",
+        "map",
+        Checks.Sysctl
+    );
     private readonly Flag<IReadOnlyList<string>> _tmpfs = flags.List("tmpfs", null, "Mount a tmpfs");
     private readonly Flag<bool> _tty = flags.Switch("tty", 't', "Allocate a terminal");
     private readonly Flag<IReadOnlyList<string>> _ulimits = flags.List(
@@ -163,7 +174,10 @@ internal sealed class ContainerFlags(FlagSet flags)
             CapDrop = _capDrop.IsSet ? Capabilities.Normalize(_capDrop.Value) : null,
             CgroupnsMode = _cgroupns.Value,
             CgroupParent = _cgroupParent.Value,
-            ExtraHosts = _extraHosts.Value.Count > 0 ? [.. _extraHosts.Value.Select(Values.Host).Select(host => $"{host.Name}:{host.Address}")] : null,
+            ExtraHosts =
+                _extraHosts.Value.Count > 0
+                    ? [.. _extraHosts.Value.Select(Values.Host).Select(host => $"{host.Name}:{host.Address}")]
+                    : null,
             GroupAdd = Given(_groups),
             IpcMode = _ipc.Value,
             MemorySwappiness = _memorySwappiness.Value is -1 ? null : _memorySwappiness.Value,
@@ -234,7 +248,12 @@ internal sealed class ContainerFlags(FlagSet flags)
                 .Reverse()
                 .DistinctBy(limit => limit.Name)
                 .OrderBy(limit => limit.Name, StringComparer.Ordinal)
-                .Select(limit => new Ulimit { Name = limit.Name, Soft = limit.Soft, Hard = limit.Hard }),
+                .Select(limit => new Ulimit
+                {
+                    Name = limit.Name,
+                    Soft = limit.Soft,
+                    Hard = limit.Hard,
+                }),
         ];
 
     /// <exception cref="CommandException">A value is out of its range, or flags contradict each other.</exception>

@@ -6,7 +6,12 @@ namespace Swarm.Cli.Containers;
 internal sealed class DeviceFlags(FlagSet flags)
 {
     private readonly Flag<IReadOnlyList<string>> _devices = flags.List("device", null, "Add a device of the host, or a CDI device");
-    private readonly Flag<IReadOnlyList<string>> _rules = flags.List("device-cgroup-rule", null, "Add a rule to the allowed devices", check: Checks.DeviceRule);
+    private readonly Flag<IReadOnlyList<string>> _rules = flags.List(
+        "device-cgroup-rule",
+        null,
+        "Add a rule to the allowed devices",
+        check: Checks.DeviceRule
+    );
     private readonly Flag<IReadOnlyList<string>> _weights = flags.List(
         "blkio-weight-device",
         null,
@@ -88,16 +93,29 @@ internal sealed class DeviceFlags(FlagSet flags)
             throw new CommandException($"invalid device specification: {text}: use /dev/HOST[:/dev/CONTAINER][:rwm]");
         }
 
-        return new DeviceMapping { PathOnHost = host, PathInContainer = container, CgroupPermissions = modes };
+        return new DeviceMapping
+        {
+            PathOnHost = host,
+            PathInContainer = container,
+            CgroupPermissions = modes,
+        };
 
         static bool AreModes(string modes) => modes.Length > 0 && modes.All("rwm".Contains) && modes.Distinct().Count() == modes.Length;
     }
 
     private static DeviceRequest Gpus(string text)
     {
-        var fields = Csv.Pairs(text).ConvertAll(field => field.Value is null ? (Name: "count", Value: field.Name) : (field.Name, field.Value));
+        var fields = Csv.Pairs(text)
+            .ConvertAll(field => field.Value is null ? (Name: "count", Value: field.Name) : (field.Name, field.Value));
         Checks.Require(fields.DistinctBy(field => field.Name).Count() == fields.Count, "each gpu request key can be specified only once");
-        var request = new DeviceRequest { Count = fields.Exists(field => field.Name == "device") ? 0 : 1, Capabilities = [["gpu"]] };
+        var request = new DeviceRequest
+        {
+            Count = fields.Exists(field => field.Name == "device") ? 0 : 1,
+            Capabilities =
+            [
+                ["gpu"],
+            ],
+        };
         foreach (var (name, value) in fields)
         {
             request = name switch
@@ -105,7 +123,13 @@ internal sealed class DeviceFlags(FlagSet flags)
                 "count" => request with { Count = value == "all" ? -1 : (int)Values.Integer(value, "int32") },
                 "device" => request with { DeviceIDs = value.Trim('"').Split(',') },
                 "driver" => request with { Driver = value },
-                "capabilities" => request with { Capabilities = [[.. value.Trim('"').Split(','), "gpu"]] },
+                "capabilities" => request with
+                {
+                    Capabilities =
+                    [
+                        [.. value.Trim('"').Split(','), "gpu"],
+                    ],
+                },
                 "options" => request with { Options = Values.Map(Csv.Fields(value)) },
                 _ => throw new FormatException($"unexpected key '{name}' in '{name}={value}'"),
             };

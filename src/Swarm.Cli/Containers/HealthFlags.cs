@@ -7,7 +7,12 @@ internal sealed class HealthFlags(FlagSet flags)
 {
     private readonly Flag<string> _command = flags.Text("health-cmd", null, "Command that checks the health");
     private readonly Flag<TimeSpan?> _interval = flags.Duration("health-interval", null, "Time between two checks");
-    private readonly Flag<long?> _retries = flags.Number("health-retries", null, "Failures in a row that make the container unhealthy", "int32");
+    private readonly Flag<long?> _retries = flags.Number(
+        "health-retries",
+        null,
+        "Failures in a row that make the container unhealthy",
+        "int32"
+    );
     private readonly Flag<TimeSpan?> _startInterval = flags.Duration(
         "health-start-interval",
         null,

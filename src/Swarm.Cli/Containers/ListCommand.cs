@@ -35,7 +35,13 @@ internal static class ListCommand
 
             var limit = latest.Value && last.Value is null or -1 ? 1 : last.Value;
             var withSizes = size.IsSet ? size.Value : Functions.MayUse(format, "Size");
-            var containers = await session.Engine.ContainersAsync(all.Value, limit > 0 ? limit : null, withSizes, call.Cancellation, list.Filters);
+            var containers = await session.Engine.ContainersAsync(
+                all.Value,
+                limit > 0 ? limit : null,
+                withSizes,
+                call.Cancellation,
+                list.Filters
+            );
             await new ListFormat<ContainerSummary>(Fields(session, noTruncate.Value), withSizes ? Table + "\t{{.Size}}" : Table)
             {
                 Raw = withSizes ? Raw + "size: {{.Size}}\n" : Raw,
@@ -50,7 +56,11 @@ internal static class ListCommand
             { "ID", "CONTAINER ID", container => isUntruncated ? container.Id : Units.ShortId(container.Id) },
             { "Names", "NAMES", container => Names(container, isUntruncated) },
             { "Image", "IMAGE", container => Image(container, isUntruncated) },
-            { "Command", "COMMAND", container => Quote(isUntruncated ? container.Command : Units.Ellipsis(container.Command, CommandWidth)) },
+            {
+                "Command",
+                "COMMAND",
+                container => Quote(isUntruncated ? container.Command : Units.Ellipsis(container.Command, CommandWidth))
+            },
             { "CreatedAt", "CREATED AT", container => Units.Time(Created(container), session.Time.LocalTimeZone) },
             { "RunningFor", "CREATED", container => Units.Age(Created(container), session.Time) },
             { "Ports", "PORTS", container => PortText.Of(container.Ports ?? []) },

@@ -143,18 +143,18 @@ internal static class MountFlags
             "option 'bind-recursive' with 'writable' or 'readonly' requires 'readonly' to be specified in conjunction"
         );
         return mount with
-            {
-                BindOptions = bind == new BindOptions() ? null : bind,
-                TmpfsOptions = tmpfs == new TmpfsOptions() ? null : tmpfs,
-                VolumeOptions =
-                    volume == new VolumeOptions() && labels.Count == 0 && driver == new VolumeDriverConfig()
-                        ? null
-                        : volume with
-                        {
-                            Labels = labels.Count > 0 ? labels : null,
-                            DriverConfig = driver == new VolumeDriverConfig() ? null : driver,
-                        },
-            };
+        {
+            BindOptions = bind == new BindOptions() ? null : bind,
+            TmpfsOptions = tmpfs == new TmpfsOptions() ? null : tmpfs,
+            VolumeOptions =
+                volume == new VolumeOptions() && labels.Count == 0 && driver == new VolumeDriverConfig()
+                    ? null
+                    : volume with
+                    {
+                        Labels = labels.Count > 0 ? labels : null,
+                        DriverConfig = driver == new VolumeDriverConfig() ? null : driver,
+                    },
+        };
     }
 
     private static void Add(Dictionary<string, string> map, string pair)

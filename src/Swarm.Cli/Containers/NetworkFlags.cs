@@ -3,7 +3,7 @@ using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
 
-/// <summary>Reads the flags for a container's networks, addresses and name servers. Flags such as --ip apply to the first network.</summary>
+/// <summary>Reads the flags for networks, addresses and name servers. Flags such as --ip apply to the first network.</summary>
 internal sealed class NetworkFlags
 {
     private readonly Flag<IReadOnlyList<string>> _networks;

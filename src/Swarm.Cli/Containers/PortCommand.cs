@@ -16,7 +16,10 @@ internal static class PortCommand
     private static async Task<int> RunAsync(Invocation call)
     {
         var container = await call.Session.Engine.ContainerAsync(call.Arguments[0], call.Cancellation);
-        var ports = (container.NetworkSettings.Ports ?? []).OrderBy(port => port.Key.Split('/')[0].Length).ThenBy(port => port.Key, StringComparer.Ordinal).ToList();
+        var ports = (container.NetworkSettings.Ports ?? [])
+            .OrderBy(port => port.Key.Split('/')[0].Length)
+            .ThenBy(port => port.Key, StringComparer.Ordinal)
+            .ToList();
         if (call.Arguments.Count == 1)
         {
             var lines = ports.SelectMany(port => Hosts(port.Value).Select(host => $"{port.Key} -> {host}"));

@@ -23,7 +23,12 @@ internal sealed class ResourceFlags(FlagSet flags)
     private readonly Flag<string> _cpusetMems = flags.Text("cpuset-mems", null, "Memory nodes to use, such as 0-3 or 0,1");
     private readonly Flag<long?> _memory = flags.Size("memory", 'm', "Memory limit");
     private readonly Flag<long?> _memoryReservation = flags.Size("memory-reservation", null, "Soft limit of memory");
-    private readonly Flag<long?> _memorySwap = flags.Size("memory-swap", null, "Limit of memory and swap together; -1 for unlimited swap", mayBeUnlimited: true);
+    private readonly Flag<long?> _memorySwap = flags.Size(
+        "memory-swap",
+        null,
+        "Limit of memory and swap together; -1 for unlimited swap",
+        mayBeUnlimited: true
+    );
     private readonly Flag<long?> _pidsLimit = flags.Number("pids-limit", null, "Limit of processes; -1 for unlimited");
     private readonly Flag<string> _restart = flags.Text(
         "restart",

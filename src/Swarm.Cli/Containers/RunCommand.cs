@@ -56,7 +56,7 @@ internal static class RunCommand
                 }
                 catch (Exception e) when (Failures.Describe(e, session) is { } message and not (NoTerminal or Conflict))
                 {
-                    throw ContainerCreation.Failure(call, message, e is EngineClientException ? StatusOf(message) : ContainerCreation.Refused);
+                    throw ContainerCreation.Failure(call, message, e is CommandException ? ContainerCreation.Refused : StatusOf(message));
                 }
             }
         );

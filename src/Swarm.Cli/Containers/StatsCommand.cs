@@ -108,7 +108,10 @@ internal static class StatsCommand
             {
                 "NetIO",
                 "NET I/O",
-                sample => sample.IsEmpty ? "--" : $"{Units.Size(sample.Network(net => net.RxBytes))} / {Units.Size(sample.Network(net => net.TxBytes))}"
+                sample =>
+                    sample.IsEmpty
+                        ? "--"
+                        : $"{Units.Size(sample.Network(net => net.RxBytes))} / {Units.Size(sample.Network(net => net.TxBytes))}"
             },
             {
                 "BlockIO",

@@ -43,7 +43,8 @@ internal static partial class Checks
 
     public static void Sysctl(string text)
     {
-        var isOfNamespace = text.Split('=', 2) is [var name, _]
+        var isOfNamespace =
+            text.Split('=', 2) is [var name, _]
             && (KernelParameters.Contains(name) || name.StartsWith("net.") || name.StartsWith("fs.mqueue."));
         Require(isOfNamespace, $"sysctl '{text}' is not allowed");
     }

@@ -29,7 +29,11 @@ internal static class Csv
     /// <summary>Returns the fields as pairs with names in lower case. The value is `null` if a field has no equals sign.</summary>
     /// <inheritdoc cref="Fields"/>
     public static List<(string Name, string? Value)> Pairs(string line) =>
-        [.. Fields(line).Select(field => field.Split('=', 2)).Select(pair => (pair[0].Trim().ToLowerInvariant(), pair.ElementAtOrDefault(1)))];
+        [
+            .. Fields(line)
+                .Select(field => field.Split('=', 2))
+                .Select(pair => (pair[0].Trim().ToLowerInvariant(), pair.ElementAtOrDefault(1))),
+        ];
 
     /// <param name="at">The opening quote. Afterwards, the comma after the field or the end of the line.</param>
     private static string ReadQuoted(string line, ref int at)

@@ -74,7 +74,7 @@ internal sealed class FlagSet
     /// <summary>Adds an earlier name of a flag, which the help does not list.</summary>
     public void Alias(string name, Flag flag) => Add(new FlagAlias(name, flag) { IsHidden = true });
 
-    /// <summary>Adds a flag of docker's client whose work is not supported. It ends the command, unless its value asks for nothing.</summary>
+    /// <summary>Adds a flag of docker's client that is not supported. It ends the command, unless its value asks for nothing.</summary>
     /// <param name="type">Empty for a switch.</param>
     /// <param name="reason">Says why, or what to do instead.</param>
     public void Refuse(string name, string type, string reason, params string[] harmless)

@@ -164,10 +164,12 @@ internal static class Values
     /// <summary>Turns the texts of <see cref="FlagSet.Filter"/> into the pairs that the API takes. An empty one is no filter.</summary>
     public static KeyValuePair<string, string>[] Filters(IEnumerable<string> filters) =>
         [
-            .. filters.Where(filter => filter.Length > 0).Select(filter =>
-            {
-                var end = filter.IndexOf('=', StringComparison.Ordinal);
-                return KeyValuePair.Create(filter[..end].Trim().ToLowerInvariant(), filter[(end + 1)..].Trim());
-            }),
+            .. filters
+                .Where(filter => filter.Length > 0)
+                .Select(filter =>
+                {
+                    var end = filter.IndexOf('=', StringComparison.Ordinal);
+                    return KeyValuePair.Create(filter[..end].Trim().ToLowerInvariant(), filter[(end + 1)..].Trim());
+                }),
         ];
 }

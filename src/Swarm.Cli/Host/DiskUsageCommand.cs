@@ -24,7 +24,13 @@ internal static class DiskUsageCommand
                 return 0;
             }
 
-            Row[] rows = [Images(usage), Containers(usage.Containers ?? []), Volumes(usage.Volumes ?? []), BuildCache(usage.BuildCache ?? [])];
+            Row[] rows =
+            [
+                Images(usage),
+                Containers(usage.Containers ?? []),
+                Volumes(usage.Volumes ?? []),
+                BuildCache(usage.BuildCache ?? []),
+            ];
             var fields = new FieldList<Row>
             {
                 { "Type", "TYPE", row => row.Type },

@@ -85,19 +85,12 @@ internal static class InfoText
         text.AppendLine($"  NodeID: {swarm.NodeID}\n  Is Manager: {Word(swarm.ControlAvailable)}");
         if (swarm.ControlAvailable)
         {
-            text.AppendLine(
-                $"  ClusterID: {swarm.Cluster?.ID}\n  Managers: {swarm.Managers}\n"
-                    + $"  Nodes: {swarm.Nodes}"
-            );
+            text.AppendLine($"  ClusterID: {swarm.Cluster?.ID}\n  Managers: {swarm.Managers}\n" + $"  Nodes: {swarm.Nodes}");
             AppendCluster(text, swarm.Cluster ?? new ClusterInfo());
         }
 
         text.AppendLine($"  Node Address: {swarm.NodeAddr}");
-        AppendList(
-            text,
-            " Manager Addresses",
-            swarm.RemoteManagers?.Select(manager => " " + manager.Addr).Order(StringComparer.Ordinal)
-        );
+        AppendList(text, " Manager Addresses", swarm.RemoteManagers?.Select(manager => " " + manager.Addr).Order(StringComparer.Ordinal));
     }
 
     private static void AppendCluster(StringBuilder text, ClusterInfo cluster)
@@ -131,7 +124,10 @@ internal static class InfoText
 
     private static IEnumerable<string> InsecureRegistries(RegistryConfigInfo? registries)
     {
-        var names = registries?.IndexConfigs?.Values.Where(index => !index.Secure).Select(index => index.Name).Order(StringComparer.Ordinal);
+        var names = registries
+            ?.IndexConfigs?.Values.Where(index => !index.Secure)
+            .Select(index => index.Name)
+            .Order(StringComparer.Ordinal);
         return [.. names?.ToList() ?? [], .. registries?.InsecureRegistryCIDRs ?? []];
     }
 

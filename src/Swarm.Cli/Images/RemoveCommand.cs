@@ -12,7 +12,10 @@ internal static class RemoveCommand
             call.RemoveEachAsync(force.Value, async image =>
             {
                 var removed = await call.Session.Engine.RemoveImageAsync(image, force.Value, noPrune.Value, call.Cancellation);
-                return string.Join('\n', removed.Select(item => item.Untagged is { Length: > 0 } name ? "Untagged: " + name : "Deleted: " + item.Deleted));
+                return string.Join(
+                    '\n',
+                    removed.Select(item => item.Untagged is { Length: > 0 } name ? "Untagged: " + name : "Deleted: " + item.Deleted)
+                );
             })
         );
     }

@@ -60,12 +60,17 @@ internal sealed class PayloadImport(ImportRun run)
         return ids;
     }
 
-    private async Task<(Dictionary<string, string> Ids, List<SecretInspect> Missing)> CompareAsync(PayloadKind kind, IReadOnlySet<string> used)
+    private async Task<(Dictionary<string, string> Ids, List<SecretInspect> Missing)> CompareAsync(
+        PayloadKind kind,
+        IReadOnlySet<string> used
+    )
     {
         var present = (await kind.ListAsync(run.Target, run.Cancellation)).ToDictionary(NameOf);
         var (ids, missing) = (new Dictionary<string, string>(), new List<SecretInspect>());
         var all = await kind.ListAsync(run.Source, run.Cancellation);
-        foreach (var one in all.Where(one => run.Selects(one.Spec?.Labels) || used.Contains(NameOf(one))).OrderBy(NameOf, StringComparer.Ordinal))
+        foreach (
+            var one in all.Where(one => run.Selects(one.Spec?.Labels) || used.Contains(NameOf(one))).OrderBy(NameOf, StringComparer.Ordinal)
+        )
         {
             if (!present.TryGetValue(NameOf(one), out var existing))
             {

@@ -112,7 +112,11 @@ internal sealed class SecretReader(ImportRun run, EngineClient node, string imag
 
     private async Task<byte[]> CatAsync(string container, string path)
     {
-        var exec = await node.CreateExecAsync(container, new ExecCreateRequest { Cmd = ["cat", path], AttachStdout = true }, run.Cancellation);
+        var exec = await node.CreateExecAsync(
+            container,
+            new ExecCreateRequest { Cmd = ["cat", path], AttachStdout = true },
+            run.Cancellation
+        );
         using var content = new MemoryStream();
         await using (var connection = await node.AttachExecAsync(exec, new ExecStartRequest(), run.Cancellation))
         {

@@ -152,6 +152,5 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
     private static bool IsOurs(VolumeView? volume) => volume?.Labels?.ContainsKey(ImportRun.Label) == true;
 
     /// <summary>Docker labels anonymous volumes only since version 23, but their names are always 64 hexadecimal digits.</summary>
-    private static bool IsAnonymous(VolumeView volume) =>
-        volume.Name is { Length: 64 } name && name.All(char.IsAsciiHexDigitLower);
+    private static bool IsAnonymous(VolumeView volume) => volume.Name is { Length: 64 } name && name.All(char.IsAsciiHexDigitLower);
 }

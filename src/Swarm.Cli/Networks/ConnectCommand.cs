@@ -10,7 +10,12 @@ internal static class ConnectCommand
         var flags = new FlagSet();
         var aliases = flags.Strings("alias", null, "Add an alias for the container on the network");
         var options = flags.Strings("driver-opt", null, "Options of the driver for the container");
-        var priority = flags.Number("gw-priority", null, "The network with the highest priority has the container's default gateway", "int32");
+        var priority = flags.Number(
+            "gw-priority",
+            null,
+            "The network with the highest priority has the container's default gateway",
+            "int32"
+        );
         var ip = flags.Text("ip", null, "IPv4 address, such as 172.30.100.104");
         var ip6 = flags.Text("ip6", null, "IPv6 address, such as 2001:db8::33");
         var links = flags.List("link", null, "Link to another container", check: Checks.Link);
@@ -24,7 +29,12 @@ internal static class ConnectCommand
 
             var endpoint = new EndpointSettings
             {
-                IPAMConfig = new EndpointIpamConfig { IPv4Address = ip.Value, IPv6Address = ip6.Value, LinkLocalIPs = linkLocal.Value },
+                IPAMConfig = new EndpointIpamConfig
+                {
+                    IPv4Address = ip.Value,
+                    IPv6Address = ip6.Value,
+                    LinkLocalIPs = linkLocal.Value,
+                },
                 Links = links.Value,
                 Aliases = aliases.Value,
                 DriverOpts = Values.Map(options.Value),

@@ -31,7 +31,9 @@ internal static class NetworkCommands
             };
             await new ListFormat<NetworkResource>(fields, "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.Scope}}")
             {
-                Raw = list.IsQuiet ? "network_id: {{.ID}}" : "network_id: {{.ID}}\nname: {{.Name}}\ndriver: {{.Driver}}\nscope: {{.Scope}}\n",
+                Raw = list.IsQuiet
+                    ? "network_id: {{.ID}}"
+                    : "network_id: {{.ID}}\nname: {{.Name}}\ndriver: {{.Driver}}\nscope: {{.Scope}}\n",
             }.WriteAsync(session, list.Format(session), networks.OrderBy(network => network.Name, NaturalOrder.Instance));
             return 0;
         });
@@ -44,7 +46,10 @@ internal static class NetworkCommands
         var verbose = flags.Switch("verbose", 'v', "Show the tasks and services on the network too");
         return new Command("NETWORK [NETWORK...]", "Show everything about one or more networks", flags, ArgumentCount.AtLeast(1), call =>
             InspectFormat.RunAsync(call, format.Value, network =>
-                Inspected.GetAsync<NetworkResource>(call, $"/networks/{ApiPath.Segment(network)}{new QueryString().Add("verbose", verbose.Value)}")
+                Inspected.GetAsync<NetworkResource>(
+                    call,
+                    $"/networks/{ApiPath.Segment(network)}{new QueryString().Add("verbose", verbose.Value)}"
+                )
             )
         );
     }

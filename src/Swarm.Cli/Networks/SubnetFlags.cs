@@ -31,7 +31,10 @@ internal static class SubnetFlags
         foreach (var gateway in gateways)
         {
             var at = Find(Address(gateway), $"gateway {gateway}");
-            Checks.Require(configs[at].Gateway is null, $"cannot configure multiple gateways ({gateway}, {configs[at].Gateway}) for one subnet");
+            Checks.Require(
+                configs[at].Gateway is null,
+                $"cannot configure multiple gateways ({gateway}, {configs[at].Gateway}) for one subnet"
+            );
             configs[at] = configs[at] with { Gateway = gateway };
         }
 
@@ -48,7 +51,9 @@ internal static class SubnetFlags
         int Find(IPAddress address, string what)
         {
             var at = configs.FindIndex(config =>
-                Parse(config.Subnet!) is var network && network.BaseAddress.AddressFamily == address.AddressFamily && network.Contains(address)
+                Parse(config.Subnet!) is var network
+                && network.BaseAddress.AddressFamily == address.AddressFamily
+                && network.Contains(address)
             );
             Checks.Require(at >= 0, $"no matching subnet for {what}");
             return at;

@@ -94,8 +94,7 @@ internal static class NodeCommands
                     Role = role.IsSet ? role.Value : spec.Role,
                     Labels = SpecParts.Merge(SpecParts.Without(spec.Labels, removed.Value), added.Value),
                 };
-            }
-            );
+            });
             await call.Session.Out.WriteLineAsync(call.Arguments[0]);
             return 0;
         });

@@ -12,8 +12,7 @@ internal static partial class GoScalars
     public static TemplateScalar Duration(long nanoseconds)
     {
         var time = TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
-        return new TemplateScalar(nanoseconds, "time.Duration", Units.GoDuration(time), name =>
-            name switch
+        return new TemplateScalar(nanoseconds, "time.Duration", Units.GoDuration(time), name => name switch
             {
                 "Hours" => time.TotalHours,
                 "Minutes" => time.TotalMinutes,
@@ -22,28 +21,23 @@ internal static partial class GoScalars
                 "Microseconds" => nanoseconds / 1_000,
                 "Nanoseconds" => nanoseconds,
                 _ => null,
-            }
-        );
+            });
     }
 
     /// <param name="port">Such as 80/tcp.</param>
-    public static TemplateScalar Port(string port) =>
-        new(port, "nat.Port", port, name =>
-            name switch
+    public static TemplateScalar Port(string port) => new(port, "nat.Port", port, name => name switch
             {
                 "Port" => port.Split('/')[0],
                 "Proto" => port.Split('/').ElementAtOrDefault(1) ?? "tcp",
                 "Int" => long.TryParse(port.Split('/')[0], out var number) ? number : 0,
                 _ => null,
-            }
-        );
+            });
 
     public static TemplateScalar NetworkMode(string mode)
     {
         var container = mode.Split(':', 2) is ["container", var id] ? id : null;
         var isUserDefined = container is null && mode is not ("default" or "bridge" or "host" or "none");
-        return new TemplateScalar(mode, "container.NetworkMode", mode, name =>
-            name switch
+        return new TemplateScalar(mode, "container.NetworkMode", mode, name => name switch
             {
                 "IsBridge" => mode == "bridge",
                 "IsDefault" => mode == "default",
@@ -56,8 +50,7 @@ internal static partial class GoScalars
                 "NetworkName" => container is null ? mode : "container",
                 "UserDefined" => isUserDefined ? mode : "",
                 _ => null,
-            }
-        );
+            });
     }
 
     /// <param name="local">The zone of this machine. A time that the engine wrote in UTC is shown in UTC.</param>
@@ -68,8 +61,7 @@ internal static partial class GoScalars
     {
         var time = TimeZoneInfo.ConvertTime(instant, zone);
         var json = time.ToString(RfcTime, CultureInfo.InvariantCulture).Replace("+00:00", "Z", StringComparison.Ordinal);
-        return new TemplateScalar(json, "time.Time", Units.PreciseTime(time, zone), name =>
-            name switch
+        return new TemplateScalar(json, "time.Time", Units.PreciseTime(time, zone), name => name switch
             {
                 "Unix" => time.ToUnixTimeSeconds(),
                 "UnixMilli" => time.ToUnixTimeMilliseconds(),
@@ -86,8 +78,7 @@ internal static partial class GoScalars
                 "Second" => time.Second,
                 "Format" => (TemplateFunction)(arguments => Format(time, zone, arguments)),
                 _ => null,
-            }
-        );
+            });
     }
 
     /// <summary>A layout is Go's reference time, Mon Jan 2 15:04:05 MST 2006, in the form that the result should have.</summary>
@@ -100,8 +91,7 @@ internal static partial class GoScalars
 
         var fraction = Part("fffffff") + "00";
         return LayoutPart()
-            .Replace(layout, match =>
-                match.Value switch
+            .Replace(layout, match => match.Value switch
                 {
                     "2006" => Part("yyyy"),
                     "06" => Part("yy"),
@@ -130,8 +120,7 @@ internal static partial class GoScalars
                     ['Z' or '-', ..] => Part("zz"),
                     [var mark, '0', ..] digits => mark + fraction[..(digits.Length - 1)],
                     var digits => (digits[0] + fraction[..(digits.Length - 1)]).TrimEnd('0').TrimEnd('.', ','),
-                }
-            );
+                });
 
         string Part(string format) => time.ToString(format, CultureInfo.InvariantCulture);
     }

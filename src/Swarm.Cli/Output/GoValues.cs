@@ -84,7 +84,8 @@ internal sealed class GoValues(TimeZoneInfo zone)
     private TemplateMap Map(JsonElement json, Type element, string field)
     {
         var hasPorts = field is nameof(NetworkSettings.Ports) or nameof(HostConfig.PortBindings) or nameof(ContainerConfig.ExposedPorts);
-        var entries = json.EnumerateObject().Select(entry => (hasPorts ? GoScalars.Port(entry.Name) : (object)entry.Name, Of(entry.Value, element)));
+        var entries = json.EnumerateObject()
+            .Select(entry => (hasPorts ? GoScalars.Port(entry.Name) : (object)entry.Name, Of(entry.Value, element)));
         return new TemplateMap(entries, Zero(element, ""));
     }
 

@@ -48,7 +48,9 @@ internal static class Prune
     {
         var dangling = all ? "dangling=false" : "dangling=true";
         var pruned = await call.Session.Engine.PruneImagesAsync(call.Cancellation, Values.Filters(filters.Append(dangling)));
-        var lines = pruned.ImagesDeleted?.Select(item => item.Untagged is { Length: > 0 } name ? "untagged: " + name : "deleted: " + item.Deleted);
+        var lines = pruned.ImagesDeleted?.Select(item =>
+            item.Untagged is { Length: > 0 } name ? "untagged: " + name : "deleted: " + item.Deleted
+        );
         await ListAsync(call, "Deleted Images", lines?.ToList());
         return pruned.SpaceReclaimed;
     }

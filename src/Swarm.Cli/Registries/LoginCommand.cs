@@ -117,7 +117,12 @@ internal static class LoginCommand
 
     private static Task<AuthResponse> CheckAsync(Invocation call, Login login) =>
         call.Session.Engine.LogInAsync(
-            new AuthRequest { Username = login.User, Password = login.Password, ServerAddress = login.Server },
+            new AuthRequest
+            {
+                Username = login.User,
+                Password = login.Password,
+                ServerAddress = login.Server,
+            },
             call.Cancellation
         );
 

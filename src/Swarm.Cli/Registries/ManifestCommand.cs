@@ -16,37 +16,43 @@ internal static class ManifestCommand
         var flags = new FlagSet();
         var insecure = flags.Switch("insecure", null, "Allow a registry without TLS, or with a certificate that is not trusted");
         var verbose = flags.Switch("verbose", 'v', "Show the digest and the platform of each image too");
-        return new Command("IMAGE", "Show the manifest or the index of an image in its registry", flags, ArgumentCount.Exactly(1), async call =>
-        {
-            var (session, name) = (call.Session, ImageName.WithTag(call.Arguments[0]));
-            var image = ImageReference.Parse(name);
-            var options = new RegistryOptions
+        return new Command(
+            "IMAGE",
+            "Show the manifest or the index of an image in its registry",
+            flags,
+            ArgumentCount.Exactly(1),
+            async call =>
             {
-                Proxies = GlobalOptions.Proxies,
-                InsecureRegistries = insecure.Value ? new HashSet<string> { image.Host } : [],
-            };
-            using var client = new RegistryClient(options, session.Time);
-            var repository = client.Repository(image.Host, image.Path, RegistryAuth.Parse(session.Configuration.Credentials.For(name)));
-            try
-            {
-                await repository.PingAsync(call.Cancellation);
-                var reference = name.Contains('@') ? name.Split('@')[1] : ImageName.Split(name).Tag;
-                var found = await repository.GetManifestAsync(reference, call.Cancellation);
-                var json = Encoding.UTF8.GetString(found.Content);
-                if (verbose.Value)
+                var (session, name) = (call.Session, ImageName.WithTag(call.Arguments[0]));
+                var image = ImageReference.Parse(name);
+                var options = new RegistryOptions
                 {
-                    json = JsonText.Of(await DescribeAllAsync(repository, image.ToString(), found, call.Cancellation));
-                }
+                    Proxies = GlobalOptions.Proxies,
+                    InsecureRegistries = insecure.Value ? new HashSet<string> { image.Host } : [],
+                };
+                using var client = new RegistryClient(options, session.Time);
+                var repository = client.Repository(image.Host, image.Path, RegistryAuth.Parse(session.Configuration.Credentials.For(name)));
+                try
+                {
+                    await repository.PingAsync(call.Cancellation);
+                    var reference = name.Contains('@') ? name.Split('@')[1] : ImageName.Split(name).Tag;
+                    var found = await repository.GetManifestAsync(reference, call.Cancellation);
+                    var json = Encoding.UTF8.GetString(found.Content);
+                    if (verbose.Value)
+                    {
+                        json = JsonText.Of(await DescribeAllAsync(repository, image.ToString(), found, call.Cancellation));
+                    }
 
-                await session.Out.WriteLineAsync(JsonText.Indent(json, found.Manifest.IsIndex && !verbose.Value ? "   " : "\t"));
-                return 0;
+                    await session.Out.WriteLineAsync(JsonText.Indent(json, found.Manifest.IsIndex && !verbose.Value ? "   " : "\t"));
+                    return 0;
+                }
+                catch (RegistryException e)
+                {
+                    var isMissing = e.Fault is RegistryFault.ManifestUnknown or RegistryFault.NameUnknown;
+                    throw new CommandException(isMissing ? $"no such manifest: {image}" : e.Message);
+                }
             }
-            catch (RegistryException e)
-            {
-                var isMissing = e.Fault is RegistryFault.ManifestUnknown or RegistryFault.NameUnknown;
-                throw new CommandException(isMissing ? $"no such manifest: {image}" : e.Message);
-            }
-        });
+        );
     }
 
     /// <summary>Returns the description of an image, or a list with those of an index's images.</summary>
@@ -98,11 +104,16 @@ internal static class ManifestCommand
                 ["platform"] = JsonSerializer.SerializeToElement(platform ?? new Platform(), ManifestJson.Default.Platform),
             },
             ["Raw"] = image.Content,
-            [image.Manifest.ContentType == MediaTypes.DockerManifest ? "SchemaV2Manifest" : "OCIManifest"] = JsonElement.Parse(image.Content),
+            [image.Manifest.ContentType == MediaTypes.DockerManifest ? "SchemaV2Manifest" : "OCIManifest"] = JsonElement.Parse(
+                image.Content
+            ),
         };
     }
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(Platform))]
 internal sealed partial class ManifestJson : JsonSerializerContext;

@@ -19,7 +19,13 @@ internal static class SearchCommand
         {
             var (session, term) = (call.Session, call.Arguments[0]);
             var credentials = session.Configuration.Credentials.For(AnyImageOf(term));
-            var found = await session.Engine.SearchImagesAsync(term, limit.Value, credentials, call.Cancellation, Values.Filters(filter.Value));
+            var found = await session.Engine.SearchImagesAsync(
+                term,
+                limit.Value,
+                credentials,
+                call.Cancellation,
+                Values.Filters(filter.Value)
+            );
             var fields = new FieldList<SearchItem>
             {
                 { "Name", "NAME", image => image.Name },

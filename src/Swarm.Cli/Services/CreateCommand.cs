@@ -66,7 +66,11 @@ internal static class CreateCommand
             "global" => new ServiceMode { Global = new GlobalService() },
             "replicated-job" => new ServiceMode
             {
-                ReplicatedJob = new ReplicatedJob { TotalCompletions = replicas ?? maxConcurrent ?? 1, MaxConcurrent = maxConcurrent ?? replicas ?? 1 },
+                ReplicatedJob = new ReplicatedJob
+                {
+                    TotalCompletions = replicas ?? maxConcurrent ?? 1,
+                    MaxConcurrent = maxConcurrent ?? replicas ?? 1,
+                },
             },
             "global-job" => new ServiceMode { GlobalJob = new GlobalJob() },
             _ => throw new CommandException($"Unknown mode: {mode}, only replicated and global supported"),

@@ -25,10 +25,7 @@ internal static class ListCommand
         return new Command(usage, summary, flags, count, async call =>
         {
             var session = call.Session;
-            var services = await session.Engine.ServicesAsync(
-                call.Cancellation,
-                [.. filters(call.Arguments), .. list.Filters]
-            );
+            var services = await session.Engine.ServicesAsync(call.Cancellation, [.. filters(call.Arguments), .. list.Filters]);
             if (services.Count == 0 && missing(call.Arguments) is { } complaint)
             {
                 await session.Error.WriteLineAsync(complaint);
@@ -36,7 +33,8 @@ internal static class ListCommand
             }
 
             var template = list.Format(session);
-            const string raw = "id: {{.ID}}\nname: {{.Name}}\nmode: {{.Mode}}\nreplicas: {{.Replicas}}\nimage: {{.Image}}\nports: {{.Ports}}\n";
+            const string raw =
+                "id: {{.ID}}\nname: {{.Name}}\nmode: {{.Mode}}\nreplicas: {{.Replicas}}\nimage: {{.Image}}\nports: {{.Ports}}\n";
             await new ListFormat<Service>(Fields(), "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}")
             {
                 Raw = list.IsQuiet ? "id: {{.ID}}" : raw,

@@ -73,7 +73,8 @@ internal static class ServiceContainerFlags
             "log-opt",
             null,
             "Options of the log driver",
-            (spec, list) => spec.Task(t => t with { LogDriver = (t.LogDriver ?? new Driver()) with { Options = SpecParts.Merge(null, list) } }),
+            (spec, list) =>
+                spec.Task(t => t with { LogDriver = (t.LogDriver ?? new Driver()) with { Options = SpecParts.Merge(null, list) } }),
             check: Checks.Variable
         );
     }

@@ -57,7 +57,15 @@ internal static class ServiceFiles
     private static (string Source, FileTarget File) Parse(string text)
     {
         var fields = text.Contains('=') ? Csv.Pairs(text) : [("source", text)];
-        var (source, file) = ("", new FileTarget { UID = "0", GID = "0", Mode = DefaultMode });
+        var (source, file) = (
+            "",
+            new FileTarget
+            {
+                UID = "0",
+                GID = "0",
+                Mode = DefaultMode,
+            }
+        );
         foreach (var (name, given) in fields)
         {
             var value = given ?? throw new FormatException($"invalid field '{name}' must be a key=value pair");

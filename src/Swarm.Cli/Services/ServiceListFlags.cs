@@ -129,7 +129,11 @@ internal sealed class ServiceListFlags(SpecFlags flags, bool isUpdate)
             new("generic-resource", "Other resources that a node must have free, as KIND=COUNT"),
             new ListEntry<GenericResource>(text => [GenericResource(text)], KindOf)
             {
-                Check = text => Checks.Require(text.Count(letter => letter == '=') == 1, $"invalid generic-resource format `{text}`, expected KIND=COUNT"),
+                Check = text =>
+                    Checks.Require(
+                        text.Count(letter => letter == '=') == 1,
+                        $"invalid generic-resource format `{text}`, expected KIND=COUNT"
+                    ),
                 Conflict = "duplicate generic-resource",
                 Remove = WithoutResource,
             },

@@ -14,7 +14,9 @@ internal sealed class ServiceNetworks(FlagSet flags, bool isUpdate)
         "network",
         text => Parse(text)
     );
-    private readonly Flag<IReadOnlyList<string>>? _removed = isUpdate ? flags.List("network-rm", null, "Detach the service from a network") : null;
+    private readonly Flag<IReadOnlyList<string>>? _removed = isUpdate
+        ? flags.List("network-rm", null, "Detach the service from a network")
+        : null;
 
     /// <exception cref="EngineClientException">A network does not exist.</exception>
     /// <exception cref="CommandException">The service is attached to a network that is added.</exception>

@@ -60,7 +60,8 @@ internal static class ServicePorts
         {
             bool IsTarget(PortConfig port) => (port.TargetPort, port.Protocol ?? "tcp") == (removed.TargetPort, removed.Protocol);
             bool HasMode(PortConfig port) => (port.PublishMode ?? Ingress) == removed.PublishMode;
-            var needsMode = text.Contains("mode=", StringComparison.OrdinalIgnoreCase) || ports.Any(port => IsTarget(port) && HasMode(port));
+            var needsMode =
+                text.Contains("mode=", StringComparison.OrdinalIgnoreCase) || ports.Any(port => IsTarget(port) && HasMode(port));
             rest.RemoveAll(port => IsTarget(port) && (!needsMode || HasMode(port)));
         }
 

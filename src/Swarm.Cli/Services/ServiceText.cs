@@ -16,7 +16,10 @@ internal sealed class ServiceText
         var task = spec.TaskTemplate ?? new TaskSpec();
         page.Line("ID:\t\t", service.ID);
         page.Line("Name:\t\t", spec.Name);
-        page.Section("Labels:", Sorted(spec.Labels).Select(label => label.Value is { Length: > 0 } ? $" {label.Key}={label.Value}" : $" {label.Key}"));
+        page.Section(
+            "Labels:",
+            Sorted(spec.Labels).Select(label => label.Value is { Length: > 0 } ? $" {label.Key}={label.Value}" : $" {label.Key}")
+        );
         page.Line("Service Mode:\t", Mode(spec.Mode));
         page.Status(service.UpdateStatus, time);
         page.Placement(task.Placement ?? new Placement());
@@ -37,7 +40,8 @@ internal sealed class ServiceText
         {
             { Global: not null } => "Global",
             { GlobalJob: not null } => "GlobalJob",
-            { ReplicatedJob: { } job } => $"ReplicatedJob\n Max Concurrent:\t{job.MaxConcurrent}\n Total Completions:\t{job.TotalCompletions}",
+            { ReplicatedJob: { } job } =>
+                $"ReplicatedJob\n Max Concurrent:\t{job.MaxConcurrent}\n Total Completions:\t{job.TotalCompletions}",
             _ => $"Replicated\n Replicas:\t{mode?.Replicated?.Replicas ?? 1}",
         };
 
@@ -129,7 +133,8 @@ internal sealed class ServiceText
     }
 
     private static string Mount(Mount mount) =>
-        $" Target:\t{mount.Target}\n  Source:\t{mount.Source}\n  ReadOnly:\t{(mount.ReadOnly == true ? "true" : "false")}\n  Type:\t\t{mount.Type}";
+        $" Target:\t{mount.Target}\n  Source:\t{mount.Source}\n"
+        + $"  ReadOnly:\t{(mount.ReadOnly == true ? "true" : "false")}\n  Type:\t\t{mount.Type}";
 
     private static string Port(PortConfig port) =>
         $" PublishedPort = {port.PublishedPort}\n  Protocol = {port.Protocol}\n  TargetPort = {port.TargetPort}\n"
@@ -143,11 +148,13 @@ internal sealed class ServiceText
         Line(title, text.Length > 0 ? text : null);
     }
 
-    private static string? Words(IEnumerable<string?>? words) => string.Concat(words?.Select(word => word + " ") ?? []) is { Length: > 0 } text ? text : null;
+    private static string? Words(IEnumerable<string?>? words) =>
+        string.Concat(words?.Select(word => word + " ") ?? []) is { Length: > 0 } text ? text : null;
 
     private static string? Bracketed(IReadOnlyList<string>? items) => items is { Count: > 0 } ? $"[{string.Join(' ', items)}]" : null;
 
-    private static string? Listed(string title, IReadOnlyList<string>? items) => items is { Count: > 0 } ? title + string.Join(", ", items) : null;
+    private static string? Listed(string title, IReadOnlyList<string>? items) =>
+        items is { Count: > 0 } ? title + string.Join(", ", items) : null;
 
     private static IEnumerable<KeyValuePair<string, string?>> Sorted(IReadOnlyDictionary<string, string?>? map) =>
         map?.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToList() ?? [];

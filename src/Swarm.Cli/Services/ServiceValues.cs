@@ -81,7 +81,12 @@ internal static class ServiceValues
     public static Ulimit Limit(string text)
     {
         var (name, soft, hard) = Values.Ulimit(text);
-        return new Ulimit { Name = name, Soft = soft, Hard = hard };
+        return new Ulimit
+        {
+            Name = name,
+            Soft = soft,
+            Hard = hard,
+        };
     }
 
     public static GenericResource GenericResource(string text)

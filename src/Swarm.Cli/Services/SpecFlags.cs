@@ -46,7 +46,8 @@ internal sealed class SpecFlags(FlagSet flags)
     public void Size(string name, string help, Func<ServiceSpec, long, ServiceSpec> change) =>
         On(flags.Size(name, null, help), (spec, value) => change(spec, value!.Value));
 
-    public void Cpus(string name, string help, Func<ServiceSpec, long, ServiceSpec> change) => Parsed(name, "decimal", help, Values.Cpus, change);
+    public void Cpus(string name, string help, Func<ServiceSpec, long, ServiceSpec> change) =>
+        Parsed(name, "decimal", help, Values.Cpus, change);
 
     /// <param name="change">Receives nanoseconds.</param>
     public void Duration(string name, string help, Func<ServiceSpec, long, ServiceSpec> change) =>

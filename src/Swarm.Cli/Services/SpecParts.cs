@@ -51,7 +51,7 @@ internal static class SpecParts
             EndpointSpec = change(spec.EndpointSpec ?? new EndpointSpec()),
         };
 
-    /// <summary>Adds items to a list. One with the key of an earlier one takes its place, so that repeating an item changes nothing.</summary>
+    /// <summary>Adds items to a list. One with the key of an earlier one takes its place, so a repeated item changes nothing.</summary>
     public static IReadOnlyList<T> Merge<T>(IReadOnlyList<T>? list, IEnumerable<T> added, Func<T, string?> key)
     {
         var merged = list?.ToList() ?? [];

@@ -37,7 +37,8 @@ internal static class UpdateCommand
 
             if (maxConcurrent.Value is { } most)
             {
-                var job = spec.Mode?.ReplicatedJob ?? throw new CommandException("max-concurrent can only be used with replicated-job mode");
+                var job = spec.Mode?.ReplicatedJob
+                    ?? throw new CommandException("max-concurrent can only be used with replicated-job mode");
                 spec = spec with { Mode = spec.Mode with { ReplicatedJob = job with { MaxConcurrent = (ulong)most } } };
             }
 

@@ -34,7 +34,8 @@ internal sealed class GlobalOptions
     public static bool DisablesBuildKit => Variable("DOCKER_BUILDKIT") is "0" or "f" or "F" or "false" or "False" or "FALSE";
 
     /// <summary>The proxies for registries that the client asks itself.</summary>
-    public static Registry.ProxySettings Proxies => new(ProxyVariable("http_proxy"), ProxyVariable("https_proxy"), ProxyVariable("no_proxy"));
+    public static Registry.ProxySettings Proxies =>
+        new(ProxyVariable("http_proxy"), ProxyVariable("https_proxy"), ProxyVariable("no_proxy"));
 
     public FlagSet Flags { get; }
 

@@ -103,14 +103,13 @@ internal static class DeployCommand
             ComposeLoader.Load(
                 new ComposeOptions
                 {
-                    Files =
-                        _files.Value.Any(file => file.Trim(',').Length > 0)
-                            ? [.. _files.Value.SelectMany(file => file.Split(',', StringSplitOptions.RemoveEmptyEntries))]
-                            :
-                            [
-                                DefaultFiles.FirstOrDefault(File.Exists)
-                                    ?? throw new CommandException("no compose file found: name one with --compose-file"),
-                            ],
+                    Files = _files.Value.Any(file => file.Trim(',').Length > 0)
+                        ? [.. _files.Value.SelectMany(file => file.Split(',', StringSplitOptions.RemoveEmptyEntries))]
+                        :
+                        [
+                            DefaultFiles.FirstOrDefault(File.Exists)
+                                ?? throw new CommandException("no compose file found: name one with --compose-file"),
+                        ],
                     StackName = stack,
                     EnvironmentFiles = _environment.Value,
                     Profiles = _profiles.Value.ToHashSet(StringComparer.Ordinal),

@@ -81,9 +81,7 @@ internal static class VolumeCommands
         var flags = new FlagSet();
         var force = flags.Switch("force", 'f', "Do not fail if a volume does not exist");
         return new Command("VOLUME [VOLUME...]", "Remove one or more volumes", flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(volume =>
-                call.Session.Engine.RemoveVolumeAsync(volume, force.Value, call.Cancellation)
-            )
+            call.ForEachAsync(volume => call.Session.Engine.RemoveVolumeAsync(volume, force.Value, call.Cancellation))
         );
     }
 

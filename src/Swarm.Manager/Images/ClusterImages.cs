@@ -123,7 +123,10 @@ public sealed class ClusterImages(
             Task = spec.Task with
             {
                 Container = spec.Task.Container with { Image = image.Reference },
-                Placement = spec.Task.Placement with { ImagePlatforms = [new Platform { Os = image.Os, Architecture = image.Architecture }] },
+                Placement = spec.Task.Placement with
+                {
+                    ImagePlatforms = [new Platform { Os = image.Os, Architecture = image.Architecture }],
+                },
             },
         };
 

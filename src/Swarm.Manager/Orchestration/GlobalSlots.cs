@@ -54,9 +54,7 @@ internal static class GlobalSlots
         var placement = pass.Service.Spec.Task.Placement;
         var constraints = Constraint.Parse(placement.Constraints, out _) ?? [];
         return node =>
-            !NodeHealth.IsDrained(node)
-            && constraints.All(one => one.IsSatisfiedBy(node))
-            && PlatformFilter.Accepts(placement, node);
+            !NodeHealth.IsDrained(node) && constraints.All(one => one.IsSatisfiedBy(node)) && PlatformFilter.Accepts(placement, node);
     }
 
     /// <summary>

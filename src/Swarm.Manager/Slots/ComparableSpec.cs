@@ -21,10 +21,12 @@ internal static class ComparableSpec
                 RegistryAuth = "",
                 Privileges = hasPrivileges ? container.Privileges : null,
                 CapabilityAdd = Capabilities(container.CapabilityAdd),
-                CapabilityDrop = Capabilities(container.CapabilityDrop),
+                CapabilityDrop = Capabilities(container.CapabilityDrop).RemoveRange(Capabilities(container.CapabilityAdd)),
                 Mounts = Sorted(container.Mounts.Select(mount => mount with { CreateMountpoint = false }), mount => mount.Target),
                 Secrets = Sorted(container.Secrets, file => file.TargetPath),
-                Configs = Sorted(container.Configs.Select(file => file with { TargetPath = file.TargetPath.TrimStart('/') }), file => file.TargetPath),
+                Configs = Sorted(container.Configs.Select(file => file with { TargetPath = file.TargetPath.TrimStart('/') }), file =>
+                    file.TargetPath
+                ),
                 Ulimits = Sorted(container.Ulimits, limit => limit.Name),
             },
             Networks = Sorted(spec.Networks, network => network.Target),
@@ -41,5 +43,6 @@ internal static class ComparableSpec
     private static ImmutableArray<string> Capabilities(ImmutableArray<string> names) =>
         Sorted(names.Select(name => name.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal)).Distinct(), name => name);
 
-    private static ImmutableArray<T> Sorted<T>(IEnumerable<T> items, Func<T, string> key) => [.. items.OrderBy(key, StringComparer.Ordinal)];
+    private static ImmutableArray<T> Sorted<T>(IEnumerable<T> items, Func<T, string> key) =>
+        [.. items.OrderBy(key, StringComparer.Ordinal)];
 }

@@ -53,7 +53,10 @@ internal sealed class SpecDrift(StoreView? view, Service service)
         if (!_byVersion.TryGetValue(task.SpecVersion, out var difference))
         {
             // All tasks of a version were created from the same spec.
-            _byVersion[task.SpecVersion] = difference = DifferenceOf(ComparableSpec.Of(task.Spec), ComparableSpec.Of(TaskFactory.SpecOf(service)));
+            _byVersion[task.SpecVersion] = difference = DifferenceOf(
+                ComparableSpec.Of(task.Spec),
+                ComparableSpec.Of(TaskFactory.SpecOf(service))
+            );
         }
 
         return difference;

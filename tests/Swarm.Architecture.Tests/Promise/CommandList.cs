@@ -48,12 +48,16 @@ internal static class CommandList
     private static IEnumerable<(string, string)> OfOwn(string path, System.CommandLine.Command command)
     {
         var options = command.Options.Where(option => option.Name is not ("--help" or "--version"));
-        var names = options.SelectMany(option => option.Aliases.Append(option.Name), (option, name) => Spelled(name, option.ValueType == typeof(bool)));
+        var names = options.SelectMany(
+            option => option.Aliases.Append(option.Name),
+            (option, name) => Spelled(name, option.ValueType == typeof(bool))
+        );
         var parts = names.Concat(command.Aliases.Select(name => $"(also {name})")).Append(Exists);
         return parts.Select(part => (path, part)).Concat(command.Subcommands.SelectMany(child => OfOwn($"{path} {child.Name}", child)));
     }
 
-    private static IEnumerable<string> Names(FlagSet flags) => flags.All.SelectMany(flag => Names(flag.Name, flag.Shorthand, flag.IsSwitch));
+    private static IEnumerable<string> Names(FlagSet flags) =>
+        flags.All.SelectMany(flag => Names(flag.Name, flag.Shorthand, flag.IsSwitch));
 
     private static string[] Names(string name, char? letter, bool isSwitch) =>
         letter is null ? [Spelled("--" + name, isSwitch)] : [Spelled("--" + name, isSwitch), Spelled($"-{letter}", isSwitch)];

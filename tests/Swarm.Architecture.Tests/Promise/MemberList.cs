@@ -13,7 +13,9 @@ internal static partial class MemberList
 
     public static HashSet<(string Type, string Member)> OfPackages()
     {
-        var packaged = new Regex(Packaged().Match(File.ReadAllText(Path.Combine(Repository.Root, "Directory.Build.props"))).Groups[1].Value);
+        var packaged = new Regex(
+            Packaged().Match(File.ReadAllText(Path.Combine(Repository.Root, "Directory.Build.props"))).Groups[1].Value
+        );
         var assemblies = ArrowsTests.Names.Where(name => packaged.IsMatch(name)).Select(Assembly.Load);
         return
         [
@@ -27,7 +29,7 @@ internal static partial class MemberList
     private static IEnumerable<string> Members(Type type)
     {
         var members = type.IsDefined(typeof(GeneratedCodeAttribute)) ? type.GetProperties(Declared) : type.GetMembers(Declared);
-        foreach (var member in members.Where(member => !member.IsDefined(typeof(CompilerGeneratedAttribute))))
+        foreach (var member in members.Where(member => !member.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false)))
         {
             switch (member)
             {

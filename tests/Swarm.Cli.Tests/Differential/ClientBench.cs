@@ -32,7 +32,9 @@ internal sealed class ClientBench(FakeEngine engine, DirectoryInfo folder) : IAs
 
     /// <summary>All requests of the last command line, including those that only read, and whether it wrote the file "output".</summary>
     public string Traces =>
-        string.Join('\n', engine.Requests.Order()) + string.Concat(engine.Credentials) + File.Exists(Path.Combine(folder.FullName, "output"));
+        string.Join('\n', engine.Requests.Order())
+        + string.Concat(engine.Credentials)
+        + File.Exists(Path.Combine(folder.FullName, "output"));
 
     public void Write(string name, string content) => File.WriteAllText(Path.Combine(folder.FullName, name), content);
 
@@ -58,10 +60,10 @@ internal sealed class ClientBench(FakeEngine engine, DirectoryInfo folder) : IAs
         );
     }
 
-    public Task<Outcome> OursAsync(IEnumerable<string> words) => RunAsync(words, all => ClientRun.OfAsync("docker", all).WaitAsync(Timeout));
+    public Task<Outcome> OursAsync(IEnumerable<string> words) =>
+        RunAsync(words, all => ClientRun.OfAsync("docker", all).WaitAsync(Timeout));
 
-    public Task<Outcome> DockersAsync(IEnumerable<string> words) =>
-        RunAsync(words, async all =>
+    public Task<Outcome> DockersAsync(IEnumerable<string> words) => RunAsync(words, async all =>
         {
             var start = new ProcessStartInfo("docker", all)
             {
@@ -88,12 +90,10 @@ internal sealed class ClientBench(FakeEngine engine, DirectoryInfo folder) : IAs
         engine.Credentials.Clear();
         File.Delete(Path.Combine(folder.FullName, "cid"));
         File.Delete(Path.Combine(folder.FullName, "output"));
-        var result = await run(
-            [
-                .. new[] { "--config", folder.FullName, "--host", engine.Client.Endpoint.Text },
-                .. words.Select(word => word.Replace("~/", folder.FullName + "/", StringComparison.Ordinal)),
-            ]
-        );
+        var result = await run([
+            .. new[] { "--config", folder.FullName, "--host", engine.Client.Endpoint.Text },
+            .. words.Select(word => word.Replace("~/", folder.FullName + "/", StringComparison.Ordinal)),
+        ]);
         return Outcome.Of(result, [.. engine.Requests]);
     }
 }

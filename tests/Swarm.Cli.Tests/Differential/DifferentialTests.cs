@@ -33,7 +33,9 @@ public sealed class DifferentialTests
             differences.Add($"seed {seed}: docker {line}\n{Describe("docker's", theirs, ours)}{Describe("ours", ours, theirs)}");
         }
 
-        Console.WriteLine($"{range[1]} lines: {succeeded} succeeded, {excused} differed on purpose, {differences.Count} differed otherwise");
+        Console.WriteLine(
+            $"{range[1]} lines: {succeeded} succeeded, {excused} differed on purpose, {differences.Count} differed otherwise"
+        );
         Assert.True(differences.Count == 0, $"{differences.Count} lines differ:\n{string.Concat(differences.Take(MaxReported))}");
 
         // Clients that refuse everything would agree, too.

@@ -90,7 +90,9 @@ public sealed class FlagEffectTests
             [
                 .. grouped
                     .Concat(tree.Single.Select(entry => entry.Name))
-                    .Where(command => !Elsewhere.Any(other => command == other || command.StartsWith(other + " ", StringComparison.Ordinal)))
+                    .Where(command =>
+                        !Elsewhere.Any(other => command == other || command.StartsWith(other + " ", StringComparison.Ordinal))
+                    )
                     .Where(command => GeneratedLine.FlagsOf(command).Any()),
             ];
         }

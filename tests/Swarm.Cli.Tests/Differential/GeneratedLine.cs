@@ -12,7 +12,7 @@ internal sealed record GeneratedLine(
 {
     public static readonly string[] Commands = ["run", "create", "service create", "service update", "stack deploy"];
 
-    /// <summary>Flags that docker's client lacks, and those that make a command wait for tasks, which the test's engine does not run.</summary>
+    /// <summary>Flags that docker's client lacks, and those that wait for tasks, which the test's engine does not run.</summary>
     private static readonly string[] LeftOut =
     [
         "service create --detach",
@@ -46,10 +46,25 @@ internal sealed record GeneratedLine(
 
         string[] arguments = command switch
         {
-            "service create" => ["--detach", Pick(["app", "app:1", "missing"]), .. Pick<string[]>([[], ["sh", "-c", "--a b"]])],
+            "service create" =>
+            [
+                "--detach",
+                Pick(["app", "app:1", "missing"]),
+                .. Pick<string[]>([
+                    [],
+                    ["sh", "-c", "--a b"],
+                ]),
+            ],
             "service update" => ["--detach", Pick(["rich", "rich", "plain"])],
             "stack deploy" => ["--detach=true", Pick(["new", "shop"])],
-            _ => ["app:1", .. Pick<string[]>([[], ["sh", "-c", "--a b"]])],
+            _ =>
+            [
+                "app:1",
+                .. Pick<string[]>([
+                    [],
+                    ["sh", "-c", "--a b"],
+                ]),
+            ],
         };
         string[] file = command == "stack deploy" ? ["-c", "~/compose.yaml"] : [];
         var keys = file.Length > 0 ? random.GetItems([.. Samples.OfComposeKeys.Keys], random.Next(1, 5)).Distinct() : [];
@@ -66,7 +81,9 @@ internal sealed record GeneratedLine(
         string ValueOf(Flag flag)
         {
             var values = Samples.Of(flag);
-            return random.Next(20) == 0 && !flag.IsSwitch ? "" : values[Math.Min(random.Next(values.Length), random.Next(values.Length * 2))];
+            return random.Next(20) == 0 && !flag.IsSwitch
+                ? ""
+                : values[Math.Min(random.Next(values.Length), random.Next(values.Length * 2))];
         }
 
         string[] Spell((Flag Flag, string Value) given) =>

@@ -26,6 +26,8 @@ internal static class KnownDifferences
         // A stack's job runs again when it changes, and a missing source of a bind mount is created.
         (line => line.Compose.Contains(("deploy.mode", "replicated-job")), @"swarm\.stack\.spec|ForceUpdate"),
         (line => line.Compose.Any(setting => setting.Value.Contains("type: bind")), "Type = bind"),
+        // The engine adds a capability that both lists have, with or without the entry in the second.
+        (line => line.Compose.Any(setting => setting.Key == "cap_add"), "CapabilityDrop has CHOWN"),
         // RESET means nothing to a container, and the engine refuses it in both spellings.
         (line => !IsOfService(line) && line["cap-add"].Concat(line["cap-drop"]).Contains("RESET"), @"\.Cap(Add|Drop)\["),
     ];
@@ -37,6 +39,8 @@ internal static class KnownDifferences
         "invalid mode specified",
         "take only name, alias and driver-opt",
         "max-concurrent can only be used",
+        "can be specified only once",
+        "cannot attach both",
     ];
 
     /// <summary>Docker's errors for lines that have one clear meaning, and that our client accepts.</summary>

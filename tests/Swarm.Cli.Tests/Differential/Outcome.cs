@@ -64,8 +64,12 @@ internal sealed partial record Outcome(ClientRun Run, IReadOnlySet<string> Facts
         {
             case JsonValueKind.Object when path.EndsWith(".ReplicatedJob", StringComparison.Ordinal):
                 var concurrent = json.TryGetProperty("MaxConcurrent", out var most) ? most.GetInt64() : 1;
-                return [$"{path}: {concurrent} of {(json.TryGetProperty("TotalCompletions", out var total) ? total.GetInt64() : concurrent)}"];
-            case JsonValueKind.Object when path.EndsWith(".Global", StringComparison.Ordinal) || path.EndsWith(".GlobalJob", StringComparison.Ordinal):
+                return
+                [
+                    $"{path}: {concurrent} of {(json.TryGetProperty("TotalCompletions", out var total) ? total.GetInt64() : concurrent)}",
+                ];
+            case JsonValueKind.Object
+                when path.EndsWith(".Global", StringComparison.Ordinal) || path.EndsWith(".GlobalJob", StringComparison.Ordinal):
                 return [path];
             case JsonValueKind.Object when Map().IsMatch(path):
                 return json.EnumerateObject().Select(entry => $"{path}[{entry.Name}] = {Inline(entry.Value)}");

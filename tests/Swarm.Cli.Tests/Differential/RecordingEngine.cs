@@ -129,9 +129,13 @@ internal static partial class RecordingEngine
             ["secrets" or "configs"] => $"[{string.Join(',', PayloadNames.Select(Payload))}]",
             ["secrets" or "configs", var name] => Payload(name),
             ["services"] when query.Contains("%3Dnew", StringComparison.Ordinal) => "[]",
-            ["services"] when query.Contains("%3Dshop", StringComparison.Ordinal) => $"[{Service("plain", "shop_web")},{Service("rich", "shop_old")}]",
+            ["services"] when query.Contains("%3Dshop", StringComparison.Ordinal) =>
+                $"[{Service("plain", "shop_web")},{Service("rich", "shop_old")}]",
             ["services"] => $"[{Service("rich", "rich")}]",
-            ["services", var name] when Specs.ContainsKey(name.Replace("id-", "")) => Service(name.Replace("id-", ""), name.Replace("id-", "")),
+            ["services", var name] when Specs.ContainsKey(name.Replace("id-", "")) => Service(
+                name.Replace("id-", ""),
+                name.Replace("id-", "")
+            ),
             ["tasks"] => $"[{RunningTask}]",
             ["nodes"] => $"[{Node}]",
             ["nodes", _] => Node,

@@ -13,7 +13,9 @@ public sealed class ClientTypesTests
     [InlineData("25764fb")]
     public void Members_for_client_programs_keep_their_signatures(string commit)
     {
-        var members = new[] { typeof(EngineClient).Assembly, typeof(Api.Wire.Service).Assembly, typeof(Lab).Assembly }.SelectMany(Members).ToHashSet();
+        var members = new[] { typeof(EngineClient).Assembly, typeof(Api.Wire.Service).Assembly, typeof(Lab).Assembly }
+            .SelectMany(Members)
+            .ToHashSet();
         var released = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Released", commit + ".txt"));
         Assert.Empty(released.Except(members));
     }
