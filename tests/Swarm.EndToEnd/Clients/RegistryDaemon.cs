@@ -5,7 +5,7 @@ namespace Swarm.EndToEnd.Clients;
 /// <summary>A cluster of one node, and Debian's docker-registry on its loopback. The node has the image `box`.</summary>
 public sealed class RegistryDaemon : IAsyncLifetime
 {
-    public const string Registry = "127.0.0.1:5000";
+    public const string Address = "127.0.0.1:5000";
 
     private Process _registry = null!;
 

@@ -13,12 +13,12 @@ public sealed class RequestedEffectTests(RegistryDaemon node) : IClassFixture<Re
         // The tag moves from elsewhere, so the node's own copy stays the old one.
         var output = await node.RunOkAsync(
             $$"""
-            for version in one two; do ours import -c "ENV V=$version" image.tar {{Registry}}/app:$version; done >/dev/null
-            for version in one two; do ours push -q {{Registry}}/app:$version; done >/dev/null
-            {{Create}} --name moved {{Registry}}/app:one sleep 1000 >/dev/null
+            for version in one two; do ours import -c "ENV V=$version" image.tar {{Address}}/app:$version; done >/dev/null
+            for version in one two; do ours push -q {{Address}}/app:$version; done >/dev/null
+            {{Create}} --name moved {{Address}}/app:one sleep 1000 >/dev/null
             ours exec moved sh -c 'echo $V'
-            skopeo copy -q --src-tls-verify=false --dest-tls-verify=false docker://{{Registry}}/app:two docker://{{Registry}}/app:one
-            ours service update --quiet --image {{Registry}}/app:one moved >/dev/null
+            skopeo copy -q --src-tls-verify=false --dest-tls-verify=false docker://{{Address}}/app:two docker://{{Address}}/app:one
+            ours service update --quiet --image {{Address}}/app:one moved >/dev/null
             ours exec moved sh -c 'echo $V'
             """
         );
@@ -114,7 +114,7 @@ public sealed class RequestedEffectTests(RegistryDaemon node) : IClassFixture<Re
                 --cap-add NET_ADMIN --cap-drop CHOWN --sysctl net.ipv4.ip_forward=1 --ulimit nofile=5:6 --log-driver local \
                 --log-opt max-size=1m --placement-pref spread=node.labels.a --constraint node.role==manager --replicas-max-per-node 2 \
                 --mount src=v,dst=/v --limit-pids 9 --limit-cpu 0.5 --health-cmd true -l a -l b=1 -e A=1 -u 7 -w /w box sh -c true
-            ours tag box {{Registry}}/shown && ours push -q {{Registry}}/shown
+            ours tag box {{Address}}/shown && ours push -q {{Address}}/shown
             """
         );
         var differences = new List<string>();
