@@ -127,8 +127,8 @@ internal sealed class ServiceText
             Line(" Healthcheck:\n  Interval = ", Time(check.Interval));
             Line("  Retries = ", check.Retries ?? 0);
             Line("  StartPeriod =\t", Time(check.StartPeriod));
-            Section("  Tests:", check.Test?.Select(test => "\t Test = " + test));
             Line("  Timeout =\t", Time(check.Timeout));
+            Section("  Tests:", check.Test?.Select(test => "\t Test = " + test));
         }
     }
 

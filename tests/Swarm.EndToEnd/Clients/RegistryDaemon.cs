@@ -16,6 +16,7 @@ public sealed class RegistryDaemon : IAsyncLifetime
     {
         Environment = await DaemonEnvironment.OpenAsync();
         _registry = await Environment.StartRegistryAsync();
+        Environment.Prefix = ["env", "--unset=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"];
         Daemon = await DaemonProcess.RunAsync(Environment, "a");
         File.CreateSymbolicLink(Path.Combine(Environment.Folder, "docker"), LabFixture.Binary);
         await Daemon.DockerOkAsync("swarm", "init", "--advertise-addr", "127.0.0.1");
