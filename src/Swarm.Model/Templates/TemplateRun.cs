@@ -201,14 +201,15 @@ internal sealed class TemplateRun(
             arguments.Add(final);
         }
 
-        // Conditions and comparisons accept a missing field. Only functions that print see the text of a value with a type of its own.
+        // Conditions and comparisons accept a missing field. Other functions get its zero value, if it has one.
+        // Only functions that print see the text of a value with a type of its own.
         var acceptsMissing = first is FunctionOperand { Name: "not" or "eq" or "ne" or "len" or "index" };
         var prints = first is FunctionOperand { Name: "print" or "printf" or "println" };
         for (var i = 0; i < arguments.Count; i++)
         {
             arguments[i] = arguments[i] switch
             {
-                TemplateValue.Missing missing when !acceptsMissing => throw new FormatException(missing.Message),
+                TemplateValue.Missing missing when missing.HasZero || !acceptsMissing => missing.Value,
                 TemplateScalar scalar when !prints => scalar.Value,
                 var argument => argument,
             };

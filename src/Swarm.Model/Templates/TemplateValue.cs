@@ -89,9 +89,14 @@ internal static class TemplateValue
     /// The value of a field missing in a JSON object. It is false in conditions, and an error if its fields are
     /// accessed.
     /// </summary>
-    internal sealed record Missing(string Name)
+    /// <param name="HasZero">Whether the field exists in the API's types. Otherwise, it cannot be printed.</param>
+    internal sealed record Missing(string Name, bool HasZero = false, object? Zero = null)
     {
         internal string Message => $"map has no entry for key \"{Name}\"";
+
+        /// <summary>Returns the value that functions get.</summary>
+        /// <exception cref="FormatException">The field does not exist.</exception>
+        internal object? Value => HasZero ? Zero : throw new FormatException(Message);
     }
 
     /// <summary>
@@ -188,7 +193,10 @@ internal static class TemplateValue
             _ => Normalize(value),
         };
 
-    private static object AbsentField(string name, string parent) => UserMaps.Contains(parent) ? NoValue.Instance : new Missing(name);
+    private static object AbsentField(string name, string parent) =>
+        OmittedFields.TryGetZero(parent, name, out var zero) ? new Missing(name, HasZero: true, zero)
+        : UserMaps.Contains(parent) ? NoValue.Instance
+        : new Missing(name);
 
     /// <summary>
     /// Finds a field regardless of case, because Go's field names often differ from the JSON keys only in case: ID is
@@ -256,7 +264,7 @@ internal static class TemplateValue
         Normalize(value) switch
         {
             null => "<nil>",
-            Missing missing => throw new FormatException(missing.Message),
+            Missing missing => Print(missing.Value),
             TemplateMap map => PrintMap(map.Entries.Select(entry => (Print(entry.Key), Print(entry.Value)))),
             string text => text,
             bool truth => truth ? "true" : "false",

@@ -68,7 +68,8 @@ public sealed class ClientProcessTests(BuildDaemon builder) : IClassFixture<Buil
         Assert.Contains(
             words,
             await RunAsync(
-                $"printf '#!/bin/sh\\necho \"$@\" >>words; exit 1' >ssh; chmod +x ssh; echo '!<arch>' >ssh.deb; PATH=$PWD:$PATH $0 {line} >&-; cat words"
+                $"printf '#!/bin/sh\\necho \"$@\" >>words; exit 1' >ssh; chmod +x ssh; echo '!<arch>' >ssh.deb; "
+                    + $"PATH=$PWD:$PATH $0 {line} >&-; cat words"
             )
         );
 

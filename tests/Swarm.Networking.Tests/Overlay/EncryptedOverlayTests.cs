@@ -68,6 +68,9 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     public async Task Key_rotation_loses_no_packets()
     {
         var (a, b) = await PairAsync();
+
+        // The first packet waits for the compiler. On a slow machine, those behind it would overflow a queue.
+        Assert.Contains(" 0% packet loss", Cluster.Shell(a, $"ping -c1 -W20 {b}"));
         using var pinging = a.Start(
             new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-i", "0.005", b]) { RedirectStandardOutput = true }
         );
