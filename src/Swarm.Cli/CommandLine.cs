@@ -127,7 +127,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
 
     private async Task<int> DispatchAsync(Session session, IReadOnlyList<string> words, CancellationToken cancellation)
     {
-        if (session.Options.ShowsVersion)
+        if (session.Options.ShowsVersion && (words.Count == 0 || InstalledPlugin.Find(session, words[0]) is not { Error: null }))
         {
             await session.Out.WriteLineAsync(ClientVersion.Describe(session));
             return 0;
@@ -185,9 +185,9 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
                 : await GroupAsync(session, group, words);
         }
 
-        if (PluginCommand.Find(session, words[0]) is { } plugin)
+        if (PluginCommand.Find(session, words[0], warns: !session.IsDocker) is { } plugin)
         {
-            return await plugin.RunAsync(words, cancellation);
+            return await plugin.RunAsync(topic is null ? words : ["help", .. topic], cancellation);
         }
 
         if (topic is not null)

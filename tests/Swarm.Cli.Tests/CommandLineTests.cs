@@ -316,6 +316,18 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public async Task Update_keeps_fields_that_the_client_does_not_know()
+    {
+        await using var engine = await FakeEngine.AnsweringAsync(
+            200,
+            """{"ID":"abc","Spec":{"A":[1],"TaskTemplate":{"B":{"x":null},"ContainerSpec":{"C":"c","Mounts":[{"Target":"/m","D":4}]}}}}"""
+        );
+        Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "update", "-d", "--env-add", "X=1", "web"]));
+        string[] kept = ["\"A\":[1]", "\"B\":{\"x\":null}", "\"C\":\"c\"", "\"D\":4"];
+        Assert.All(kept, field => Assert.Contains(field, engine.Requests[^1].Body, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Update_removes_a_name_from_the_hosts_file()
     {
         await using var engine = await FakeEngine.AnsweringAsync(

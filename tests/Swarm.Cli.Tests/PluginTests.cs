@@ -67,7 +67,19 @@ public sealed class PluginTests : IDisposable
 
         var run = await RunAsync("broken");
         Assert.Equal(1, run.Status);
-        Assert.Contains($"{reason}\ndocker: unknown command: docker broken", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("docker: unknown command: docker broken", run.Error, StringComparison.Ordinal);
+        Assert.Contains(reason, (await RunAsync("--help")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("help words more")]
+    [InlineData("--version words")]
+    public async Task Plugin_gets_the_line_as_it_was_written(string line)
+    {
+        var words = Path.Combine(_folder.FullName, "words");
+        Write(PluginPath("words"), $$"""[ $# = 1 ] && echo '{"SchemaVersion":"0.1.0","Vendor":"V"}' || echo "$@" >{{words}}""");
+        Assert.Equal(0, (await RunAsync(line.Split(' '))).Status);
+        Assert.EndsWith($" {line}\n", File.ReadAllText(words), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.Api.Client;
+using Swarm.Model;
 
 namespace Swarm.Cli.Output;
 
@@ -100,11 +101,16 @@ internal static class Units
         return id.Length - start > 12 ? id[start..(start + 12)] : id[start..];
     }
 
-    /// <summary>Truncates a text. Its last character is then an ellipsis.</summary>
-    public static string Ellipsis(string text, int length)
+    /// <summary>Truncates a text to a number of columns. Its last character is then an ellipsis.</summary>
+    public static string Ellipsis(string text, int columns)
     {
-        var runes = text.EnumerateRunes().ToList();
-        return runes.Count <= length ? text : string.Concat(runes.Take(length - 1)) + "…";
+        if (TerminalText.Width(text) <= columns)
+        {
+            return text;
+        }
+
+        var width = 0;
+        return string.Concat(text.EnumerateRunes().TakeWhile(letter => (width += TerminalText.Width(letter.ToString())) < columns)) + "…";
     }
 
     public static string ZoneName(TimeZoneInfo zone, DateTimeOffset time) =>

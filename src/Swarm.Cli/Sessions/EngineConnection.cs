@@ -17,6 +17,9 @@ internal static class EngineConnection
             { Context: not null, Host: not null } => throw new CommandException(
                 "conflicting options: cannot specify both --host and --context"
             ),
+            { HasSeveralHosts: true } when session.IsDocker => throw new CommandException(
+                "Failed to initialize: unable to resolve docker endpoint: Specify only one -H"
+            ),
             { Context: { } named } => named,
             { Host: not null } => ContextStore.Default,
             _ when GlobalOptions.Variable("DOCKER_HOST") is not null => ContextStore.Default,

@@ -7,6 +7,7 @@ internal sealed class GlobalOptions
     private readonly Flag<string> _context;
     private readonly Flag<IReadOnlyList<string>> _hosts;
     private readonly Flag<bool> _debug;
+    private readonly Flag<string> _logLevel;
     private readonly Flag<bool> _tls;
     private readonly Flag<bool> _verifiesTls;
     private readonly Flag<string> _authority;
@@ -21,7 +22,7 @@ internal sealed class GlobalOptions
         _context = Flags.Text("context", 'c', "Context that names the engine (overrides DOCKER_HOST and the current context)");
         _debug = Flags.Switch("debug", 'D', "Print the stack trace of an internal error");
         _hosts = Flags.List("host", 'H', "Address of the engine: unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST");
-        Flags.Text("log-level", 'l', "Accepted for compatibility", "info");
+        _logLevel = Flags.Text("log-level", 'l', "Level of the messages of plugins: debug, info, warn, error or fatal", "info");
         _tls = Flags.Switch("tls", null, "Use TLS; implied by --tlsverify");
         _authority = Flags.Text("tlscacert", null, "Trust only certificates that this authority signed");
         _certificate = Flags.Text("tlscert", null, "TLS certificate of the client");
@@ -44,6 +45,7 @@ internal sealed class GlobalOptions
     public string ConfigurationFolder => _configuration.Value;
     public string? Context => _context.IsSet ? _context.Value : null;
     public string? Host => _hosts.Value.LastOrDefault();
+    public bool HasSeveralHosts => _hosts.Value.Count > 1;
     public bool IsDebug => _debug.Value;
     public bool ShowsVersion => _version.Value;
 
@@ -65,9 +67,18 @@ internal sealed class GlobalOptions
 
     /// <summary>Reads the options at the start of a command line and returns the rest.</summary>
     /// <exception cref="UsageException"/>
+    /// <exception cref="CommandException">The log level does not exist.</exception>
     public IReadOnlyList<string> Parse(IReadOnlyList<string> words)
     {
         var rest = Flags.Parse(words);
+        if (
+            _logLevel.Value.ToLowerInvariant()
+            is not ("" or "trace" or "debug" or "info" or "warn" or "warning" or "error" or "fatal" or "panic")
+        )
+        {
+            throw new CommandException($"Unable to parse logging level: {_logLevel.Value}");
+        }
+
         Words = [.. words.SkipLast(rest.Count).Where(word => word != "--")];
         return rest;
     }

@@ -23,17 +23,17 @@ internal sealed class PluginCommand(Session session, string path)
     public static IEnumerable<string> Folders(Session session) =>
         [.. session.Configuration.PluginFolders, Path.Combine(session.Options.ConfigurationFolder, "cli-plugins"), .. SystemFolders];
 
-    /// <summary>Returns `null` if the plugin is not installed. A broken one counts as absent, after a warning.</summary>
-    public static PluginCommand? Find(Session session, string name)
+    /// <summary>Returns `null` if the plugin is not installed. A broken one counts as absent.</summary>
+    /// <param name="warns">Whether to say why a plugin is broken.</param>
+    public static PluginCommand? Find(Session session, string name, bool warns = true)
     {
         var plugin = InstalledPlugin.Find(session, name);
-        if (plugin?.Error is { } error)
+        if (warns && plugin?.Error is { } error)
         {
             session.Warn($"Plugin \"{plugin.Path}\" is not valid: {error}");
-            return null;
         }
 
-        return plugin is null ? null : new PluginCommand(session, plugin.Path);
+        return plugin is { Error: null } ? new PluginCommand(session, plugin.Path) : null;
     }
 
     /// <param name="words">The command line, starting with the plugin's name.</param>

@@ -59,6 +59,24 @@ public sealed class RequestedEffectTests(RegistryDaemon node) : IClassFixture<Re
     }
 
     [Fact]
+    public async Task Task_waits_if_its_platforms_exclude_that_of_the_image()
+    {
+        await node.RunOkAsync(
+            """
+            curl -sSf --unix-socket "${DOCKER_HOST#unix://}" -H 'Content-Type: application/json' http://engine/services/create -d \
+                '{"Name":"foreign","TaskTemplate":{"ContainerSpec":{"Image":"box"},"Placement":{"Platforms":[{"Architecture":"s390x"}]}}}'
+            """
+        );
+        await node.Daemon.UntilAsync("the task says why it waits", async () =>
+        {
+            var error = await node.RunOkAsync("ours service ps --no-trunc --format '{{.Error}}' foreign");
+            return error.Contains("unsupported platform", StringComparison.Ordinal) ? error : null;
+        });
+        var platforms = await node.RunOkAsync("ours service inspect -f '{{.Spec.TaskTemplate.Placement.Platforms}}' foreign");
+        Assert.Contains("s390x", platforms, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Stack_of_dockers_client_keeps_its_tasks_when_ours_deploys_it()
     {
         var output = await node.RunOkAsync(
@@ -109,6 +127,7 @@ public sealed class RequestedEffectTests(RegistryDaemon node) : IClassFixture<Re
             $$"""
             echo c | ours config create shown -
             ours network create -d overlay shown
+            ours create --name wide box echo 日本語のとても長いコマンドです
             ours create --name shown --cidfile cid -v /tmp:/x -p 80:80 --cap-add sys_ptrace --health-cmd true --health-interval 1h box sh
             ours service create -d --name shown --replicas 0 --network shown -p 8000-8002:9000-9002 -p 53:53/udp --config shown \
                 --cap-add NET_ADMIN --cap-drop CHOWN --sysctl net.ipv4.ip_forward=1 --ulimit nofile=5:6 --log-driver local \
