@@ -320,7 +320,10 @@ public sealed class CommandLineTests
     {
         await using var engine = await FakeEngine.AnsweringAsync(
             200,
-            """{"ID":"abc","Spec":{"A":[1],"TaskTemplate":{"B":{"x":null},"ContainerSpec":{"C":"c","Mounts":[{"Target":"/m","D":4}]}}}}"""
+            """
+            {"ID":"abc","Version":{"Index":9},
+             "Spec":{"A":[1],"TaskTemplate":{"B":{"x":null},"ContainerSpec":{"C":"c","Mounts":[{"Target":"/m","D":4}]}}}}
+            """
         );
         Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "update", "-d", "--env-add", "X=1", "web"]));
         string[] kept = ["\"A\":[1]", "\"B\":{\"x\":null}", "\"C\":\"c\"", "\"D\":4"];
