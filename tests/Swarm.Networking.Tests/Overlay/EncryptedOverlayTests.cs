@@ -68,22 +68,18 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     public async Task Key_rotation_loses_no_packets()
     {
         var (a, b) = await PairAsync();
-
-        // The first packet waits for the compiler. On a slow machine, those behind it would overflow a queue.
-        Assert.Contains(" 0% packet loss", Cluster.Shell(a, $"ping -c1 -W20 {b}"));
         using var pinging = a.Start(
             new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-i", "0.005", b]) { RedirectStandardOutput = true }
         );
         var output = pinging.StandardOutput.ReadToEndAsync();
-        using var tap = new WireTap(_net.Hosts["h2"]);
         for (var turn = 0; turn < 6; turn++)
         {
             // Each node in turn has the new key before the other.
             _net.Tables.Rotate(TableMaker.App);
             await _net.ApplyAsync(turn % 2 == 0 ? "h1" : "h2");
-            await SomeAsync();
+            EmptyQueues();
             await _net.ApplyAsync();
-            await SomeAsync();
+            EmptyQueues();
         }
 
         Cluster.Shell(a, $"kill -INT {pinging.Id}");
@@ -98,11 +94,8 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         Assert.Equal(7, _net.Daemon("h1").Tables[TableMaker.App].Keys!.Current);
         a.Dispose();
 
-        async Task SomeAsync()
-        {
-            var seen = 0;
-            await Waiting.UntilAsync("it comes to pass", () => (seen += WireTap.Datagrams(tap.Take(), Sealed).Count) > 8);
-        }
+        // A datagram that waited in a queue through two rotations would rightly be rejected. Answers show that none still waits.
+        void EmptyQueues() => Assert.Contains("answered", Cluster.Shell(a, $"ping -q -c8 -i 0.005 -w20 {b} && echo answered"));
     }
 
     [Fact]
