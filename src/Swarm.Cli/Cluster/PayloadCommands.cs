@@ -130,8 +130,8 @@ internal sealed class PayloadCommands(PayloadKind kind)
     private string Describe(Session session, SecretInspect found)
     {
         var (spec, zone) = (found.Spec ?? new SecretSpec(), session.Time.LocalTimeZone);
-        var lines = spec.Labels?.OrderBy(label => label.Key, StringComparer.Ordinal).Select(label => $"\n - {label.Key}={label.Value}");
-        var labels = spec.Labels is { Count: > 0 } ? $"\nLabels:{string.Concat(lines!)}" : "";
+        var lines = Labels.Sorted(spec.Labels).Select(label => $"\n - {label}");
+        var labels = spec.Labels is { Count: > 0 } ? $"\nLabels:{string.Concat(lines)}" : "";
         var created = Units.PreciseTime(found.CreatedAt, zone).ToLowerInvariant();
         var updated = Units.PreciseTime(found.UpdatedAt, zone).ToLowerInvariant();
         return IsSecret

@@ -14,7 +14,7 @@ internal static class NodeText
         text.Append(node.Spec?.Name is { Length: > 0 } name ? $"Name:\t\t\t{name}\n" : "");
         text.Append(
             node.Spec?.Labels is { Count: > 0 } labels
-                ? $"Labels:\n{string.Concat(labels.Select(label => $" - {label.Key}={label.Value}\n"))}"
+                ? $"Labels:\n{string.Concat(Labels.Sorted(labels).Select(label => $" - {label}\n"))}"
                 : ""
         );
         text.Append(

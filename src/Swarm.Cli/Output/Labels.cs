@@ -9,6 +9,13 @@ internal static class Labels
     public static string Text<T>(IReadOnlyDictionary<string, T>? labels) =>
         string.Join(',', (labels?.Select(label => $"{label.Key}={label.Value}") ?? []).Order(StringComparer.Ordinal));
 
+    /// <summary>Returns the labels for `inspect --pretty`, by key. One without a value has no equals sign.</summary>
+    public static IEnumerable<string> Sorted(IReadOnlyDictionary<string, string?>? labels) =>
+        labels
+            ?.OrderBy(label => label.Key, StringComparer.Ordinal)
+            .Select(label => label.Value is { Length: > 0 } ? $"{label.Key}={label.Value}" : label.Key)
+        ?? [];
+
     /// <summary>Returns the function `.Label NAME`, whose result is empty for a missing label.</summary>
     public static TemplateFunction Function<T>(IReadOnlyDictionary<string, T>? labels) =>
         arguments =>

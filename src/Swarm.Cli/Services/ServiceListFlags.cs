@@ -149,10 +149,7 @@ internal sealed class ServiceListFlags(SpecFlags flags, bool isUpdate)
                 return [text];
             },
             text => text
-        )
-        {
-            CheckRemoval = check,
-        };
+        );
 
     /// <param name="apply">Applies a change to the list in a spec.</param>
     /// <returns>The flag that adds entries.</returns>

@@ -35,7 +35,7 @@ internal sealed class ServiceNetworks(FlagSet flags, bool isUpdate)
             attached.RemoveAll(attachment => IsOn(attachment, network));
         }
 
-        foreach (var added in _added.Value.Select(Parse))
+        foreach (var added in _added.Value.Distinct().Select(Parse))
         {
             var network = await engine.NetworkAsync(added.Target!, "swarm", cancellation);
             if (attached.Exists(attachment => IsOn(attachment, network)))

@@ -16,10 +16,7 @@ internal sealed class ServiceText
         var task = spec.TaskTemplate ?? new TaskSpec();
         page.Line("ID:\t\t", service.ID);
         page.Line("Name:\t\t", spec.Name);
-        page.Section(
-            "Labels:",
-            Sorted(spec.Labels).Select(label => label.Value is { Length: > 0 } ? $" {label.Key}={label.Value}" : $" {label.Key}")
-        );
+        page.Section("Labels:", Labels.Sorted(spec.Labels).Select(label => " " + label));
         page.Line("Service Mode:\t", Mode(spec.Mode));
         page.Status(service.UpdateStatus, time);
         page.Placement(task.Placement ?? new Placement());

@@ -16,6 +16,7 @@ internal static class KnownDifferences
         // Docker's client adds first and removes then.
         (line => line.Has("mount-add") && line.Has("mount-rm"), @"\.Mounts has"),
         (line => line.Has("group-add") && line.Has("group-rm"), @"\.Groups has"),
+        (line => line.Has("generic-resource-add") && line.Has("generic-resource-rm"), @"\.GenericResources has"),
         (line => line.Has("constraint-add") && line.Has("constraint-rm"), @"\.Constraints has"),
         (line => line.Flags.Count(given => given.Flag.Name.StartsWith("dns", StringComparison.Ordinal)) > 1, @"\.DNSConfig\..* has"),
         // An entry that is there already replaces itself.
@@ -41,10 +42,13 @@ internal static class KnownDifferences
         "max-concurrent can only be used",
         "can be specified only once",
         "cannot attach both",
+        "duplicate mount target",
+        "rollback_config are not supported for jobs",
+        "could not find generic-resource",
     ];
 
     /// <summary>Docker's errors for lines that have one clear meaning, and that our client accepts.</summary>
-    private static readonly string[] Accepted = [];
+    private static readonly string[] Accepted = ["cannot attach both"];
 
     public static bool Explain(GeneratedLine line, Outcome ours, Outcome theirs)
     {

@@ -125,7 +125,7 @@ public sealed class RequestedEffectTests(RegistryDaemon node) : IClassFixture<Re
     {
         await node.RunOkAsync(
             $$"""
-            echo c | ours config create shown -
+            echo c | ours config create -l z -l a=1 shown -
             ours network create -d overlay shown
             ours create --name wide box echo 日本語のとても長いコマンドです
             ours create --name shown --cidfile cid -v /tmp:/x -p 80:80 --cap-add sys_ptrace --health-cmd true --health-interval 1h box sh
