@@ -8,6 +8,8 @@ namespace Swarm.Lab.Processes;
 /// </summary>
 internal static class CgroupTree
 {
+    private static readonly string[] DiskLimits = ["read_bps", "write_bps", "read_iops", "write_iops"];
+
     /// <param name="path">Path relative to the root of each hierarchy. All its processes must have exited.</param>
     public static void Remove(string path)
     {
@@ -25,7 +27,7 @@ internal static class CgroupTree
     {
         foreach (var folder in Folders(path))
         {
-            foreach (var limit in Directory.EnumerateFiles(folder, "blkio.throttle.*ps_device"))
+            foreach (var limit in DiskLimits.Select(name => Path.Combine(folder, $"blkio.throttle.{name}_device")))
             {
                 ForEachDevice(limit, device => WriteIfPresent(limit, device + " 0"));
             }
