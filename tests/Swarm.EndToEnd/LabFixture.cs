@@ -160,7 +160,10 @@ public sealed class LabFixture : IAsyncLifetime
             }
 
             _seen = string.Join("; ", nodes.Select(n => $"{n.Description?.Hostname} {n.Status?.State} {n.ManagerStatus?.Reachability}"));
-            return AllNodes.All(name => nodes.Any(n => n.Description?.Hostname == name && n.Status?.State == "ready")) ? "yes" : null;
+
+            // A node that the leader suspects is shown as ready with a message, and gets no new tasks.
+            var ready = nodes.Where(n => n.Status is { State: "ready", Message: null or "" }).Select(n => n.Description?.Hostname);
+            return AllNodes.Except(ready).Any() ? null : "yes";
         });
         await UntilAsync("all services are removed", async () =>
         {

@@ -34,6 +34,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
             "vault",
             "--replicas",
             "2",
+            "--replicas-max-per-node=1",
             "--constraint",
             "node.role==worker",
             "--stop-signal",

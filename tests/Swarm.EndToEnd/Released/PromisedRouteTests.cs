@@ -26,7 +26,8 @@ public sealed class PromisedRouteTests
             }
         }
 
-        Assert.Equal(["GET /no/such/route"], unknown);
+        // The metrics have a port of their own, where MonitoringTests asks for both.
+        Assert.Equal(["GET /metrics", "GET /metrics/targets", "GET /no/such/route"], unknown);
     }
 
     private static async Task<bool> IsKnownAsync(EngineClient client, HttpMethod method, string path)
