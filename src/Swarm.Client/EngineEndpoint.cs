@@ -50,14 +50,8 @@ public sealed record EngineEndpoint
             var named = text.AsSpan()
                 .TrimEnd('/')
                 .EndsWith(":" + uri.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
-            return new EngineEndpoint(AddressText.WithoutPassword(text))
-            {
-                Host = uri.Host,
-                Port =
-                    named ? uri.Port
-                    : isTls ? DefaultTlsPort
-                    : DefaultPort,
-            };
+            var defaultPort = isTls ? DefaultTlsPort : DefaultPort;
+            return new EngineEndpoint(AddressText.WithoutPassword(text)) { Host = uri.Host, Port = named ? uri.Port : defaultPort };
         }
 
         if (

@@ -50,10 +50,15 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
             ? new S3Bucket(root, signature, time, new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout })
             : throw new IOException("the bucket has no valid address: AWS_ENDPOINT_URL has the form https://HOST[:PORT]");
 
-        string? Value(string name) =>
-            environment(name) is { Length: > 0 } value ? value
-            : environment(name + "_FILE") is { Length: > 0 } path ? TextFile.Read(path).Trim()
-            : null;
+        string? Value(string name)
+        {
+            if (environment(name) is { Length: > 0 } value)
+            {
+                return value;
+            }
+
+            return environment(name + "_FILE") is { Length: > 0 } path ? TextFile.Read(path).Trim() : null;
+        }
 
         string Required(string name) => Value(name) ?? throw new IOException($"S3 needs the environment variable {name} or {name}_FILE");
     }

@@ -82,9 +82,12 @@ internal sealed class BackupArguments(Cli cli)
         }
 
         // A backup replaces its file by renaming another, which would remove a device.
-        return Path.GetDirectoryName(full) is "/dev" or "/dev/fd"
-            ? throw new CommandException($"{text} is not a regular file", Cli.UsageError)
-            : (new FolderLocation(Path.GetDirectoryName(full)!), Path.GetFileName(full));
+        if (Path.GetDirectoryName(full) is "/dev" or "/dev/fd")
+        {
+            throw new CommandException($"{text} is not a regular file", Cli.UsageError);
+        }
+
+        return (new FolderLocation(Path.GetDirectoryName(full)!), Path.GetFileName(full));
     }
 
     /// <param name="isNew">A prompt asks twice, because nobody can read a backup with a mistyped passphrase.</param>

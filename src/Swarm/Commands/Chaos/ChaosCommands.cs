@@ -107,14 +107,18 @@ internal static class ChaosCommands
         }
 
         var parts = range.Split("..");
-        return
+        if (
             seed is null
             && parts.Length == 2
             && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var from)
             && long.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var to)
             && from <= to
             && to - from < 10_000
-            ? [.. Enumerable.Range(0, (int)(to - from) + 1).Select(i => from + i)]
-            : throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", Cli.UsageError);
+        )
+        {
+            return [.. Enumerable.Range(0, (int)(to - from) + 1).Select(i => from + i)];
+        }
+
+        throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", Cli.UsageError);
     }
 }
