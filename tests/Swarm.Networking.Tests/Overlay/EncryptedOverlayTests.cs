@@ -68,8 +68,10 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     public async Task Key_rotation_loses_no_packets()
     {
         var (a, b) = await PairAsync();
+
+        // Each ping follows the answer to the last one. A fixed rate would fill the queues of a slow machine.
         using var pinging = a.Start(
-            new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-i", "0.005", b]) { RedirectStandardOutput = true }
+            new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-A", b]) { RedirectStandardOutput = true }
         );
         var output = pinging.StandardOutput.ReadToEndAsync();
         for (var turn = 0; turn < 6; turn++)
@@ -95,7 +97,7 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         a.Dispose();
 
         // A datagram that waited in a queue through two rotations would rightly be rejected. Answers show that none still waits.
-        void EmptyQueues() => Assert.Contains("answered", Cluster.Shell(a, $"ping -q -c8 -i 0.005 -w20 {b} && echo answered"));
+        void EmptyQueues() => Assert.Contains("answered", Cluster.Shell(a, $"ping -q -c8 -A -w20 {b} && echo answered"));
     }
 
     [Fact]
