@@ -1,0 +1,85 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Swarm.Model;
+
+namespace Swarm.Security.Audit;
+
+/// <summary>
+/// Stores records as lines of JSON. A full file replaces its predecessor, so at most two exist. Writes are not synced: they survive the
+/// daemon, but a power cut may lose the last seconds. Not thread-safe.
+/// </summary>
+internal sealed partial class AuditFile(string path)
+{
+    internal const long MaxSize = 4 << 20;
+
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private static readonly FileStreamOptions Appending = new()
+    {
+        Mode = FileMode.OpenOrCreate,
+        Access = FileAccess.ReadWrite,
+        Share = FileShare.ReadWrite,
+        UnixCreateMode = OwnerOnly,
+        BufferSize = 0,
+    };
+
+    private string Predecessor => path + ".1";
+
+    /// <exception cref="IOException">The disk is full or broken.</exception>
+    internal void Append(AuditRecord record)
+    {
+        var line = new Line(record.Id, record.Time, record.Who, record.From, record.Action, record.Details, record.Result);
+        byte[] bytes = [(byte)'\n', .. JsonSerializer.SerializeToUtf8Bytes(line, LineJson.Default.Line), (byte)'\n'];
+        if (new FileInfo(path) is not { Exists: true } current)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!, OwnerOnly | UnixFileMode.UserExecute);
+        }
+        else if (current.Length + bytes.Length > MaxSize)
+        {
+            File.Move(path, Predecessor, overwrite: true);
+        }
+
+        using var file = new FileStream(path, Appending);
+        file.Position = Math.Max(0, file.Length - 1);
+        var endsWithHalfALine = file.ReadByte() is not (-1 or '\n');
+        file.Write(bytes.AsSpan(endsWithHalfALine ? 0 : 1));
+    }
+
+    /// <summary>Opens the files, oldest first. They can be read while more is appended.</summary>
+    internal List<StreamReader> Open() =>
+        [
+            .. new[] { Predecessor, path }
+                .Where(File.Exists)
+                .Select(file => new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite))),
+        ];
+
+    /// <summary>Returns <c>null</c> for a line that a full disk or a power cut has left incomplete.</summary>
+    internal static AuditRecord? Parse(string text)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(text, LineJson.Default.Line) is { } line
+                ? new AuditRecord
+                {
+                    Id = line.Id,
+                    Time = line.Time,
+                    Who = line.Who,
+                    From = line.From,
+                    Action = line.Action,
+                    Details = line.Details,
+                    Result = line.Result,
+                }
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Line(string Id, DateTimeOffset Time, string Who, string From, string Action, string Details, string Result);
+
+    [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+    [JsonSerializable(typeof(Line))]
+    private sealed partial class LineJson : JsonSerializerContext;
+}

@@ -1,0 +1,77 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Swarm.Security.Strangers;
+
+/// <summary>
+/// Gives each client of a Kestrel server its <see cref="FairShare"/> (docs/guide/security.md). Several servers may have one guard.
+/// </summary>
+public sealed class ListenerGuard(FairShare share, TimeProvider time)
+{
+    /// <summary>Estimates of what the buffers do not include: the state of TLS, and of a request that is copied to a file or a task.</summary>
+    private const int ConnectionBytes = 48 << 10,
+        RequestBytes = 96 << 10;
+
+    /// <summary>Bytes that a connection reads ahead of its requests.</summary>
+    public int ReadAhead { get; init; } = 64 << 10;
+
+    /// <summary>Time for a new connection to begin a request, or to become trusted.</summary>
+    public TimeSpan FirstRequestTimeout { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>Keeps the connection of a client who has proved to belong to the cluster, however many strangers come.</summary>
+    public static void Trust(IFeatureCollection connection)
+    {
+        if (connection.Get<Visit>() is { } visit)
+        {
+            visit.Silence.Dispose();
+            visit.Place.Exempt();
+        }
+    }
+
+    /// <summary>Counts a request against the share of its connection. Must be the first middleware.</summary>
+    public static RequestDelegate CountRequests(RequestDelegate next) =>
+        async context =>
+        {
+            var visit = context.Features.GetRequiredFeature<Visit>();
+            visit.Silence.Dispose();
+            visit.Place.Charge(RequestBytes);
+            try
+            {
+                await next(context);
+            }
+            finally
+            {
+                visit.Place.Charge(-RequestBytes);
+            }
+        };
+
+    /// <summary>Call it after Kestrel was added, whose own buffers it replaces.</summary>
+    public void CountBuffers(WebApplicationBuilder server)
+    {
+        server.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = ReadAhead);
+        server.Services.AddSingleton<IMemoryPoolFactory<byte>>(new CountedBuffers(share));
+    }
+
+    /// <summary>Call it before TLS is added.</summary>
+    public void CountConnections(ListenOptions listen) => listen.Use(next => connection => ServeAsync(connection, next));
+
+    private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var client = ClientAddress.Key((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        using var place = share.Enter(client, ConnectionBytes, connection.Abort);
+        await using var silence = time.CreateTimer(_ => connection.Abort(), null, FirstRequestTimeout, Timeout.InfiniteTimeSpan);
+        connection.Features.Set(new Visit(place, silence));
+        await next(connection);
+
+        // This waits until the client has read the last response, which it may never do. It keeps its place meanwhile.
+        await connection.DisposeAsync();
+    }
+
+    private sealed record Visit(FairShare.Place Place, ITimer Silence);
+}

@@ -1,0 +1,80 @@
+using Swarm.Security.Strangers;
+
+namespace Swarm.Security.Tests;
+
+public sealed class FairShareTests
+{
+    private readonly List<string> _evicted = [];
+
+    [Fact]
+    public void One_client_may_have_everything_and_loses_its_stalest_connection_to_a_newcomer()
+    {
+        var share = new FairShare(maxConnections: 3, long.MaxValue);
+        var first = Enter(share, "greedy.1");
+        Enter(share, "greedy.2");
+        Enter(share, "greedy.3");
+        first.Charge(0);
+        Assert.Empty(_evicted);
+
+        Enter(share, "honest.1");
+        Enter(share, "greedy.4");
+        Enter(share, "greedy.5");
+        Assert.Equal(["greedy.2", "greedy.3", "greedy.1"], _evicted);
+    }
+
+    [Fact]
+    public void Among_equal_clients_the_stalest_goes_and_never_the_newcomer()
+    {
+        var share = new FairShare(maxConnections: 2, long.MaxValue);
+        foreach (var client in (string[])["a.1", "b.1", "c.1", "d.1", "e.1"])
+        {
+            Enter(share, client);
+        }
+
+        Assert.Equal(["a.1", "b.1", "c.1"], _evicted);
+    }
+
+    [Fact]
+    public void Client_with_the_most_memory_goes_although_another_has_more_connections()
+    {
+        var share = new FairShare(maxConnections: 100, maxBytes: 100);
+        Enter(share, "idle.1");
+        Enter(share, "idle.2");
+        Enter(share, "busy.1").Charge(71);
+        Assert.Equal(["busy.1"], _evicted);
+    }
+
+    [Fact]
+    public void Exempt_and_ended_connections_neither_count_nor_are_evicted()
+    {
+        var share = new FairShare(maxConnections: 1, maxBytes: 10);
+        Enter(share, "node.1").Exempt();
+        var ended = Enter(share, "stranger.1");
+        ended.Dispose();
+        ended.Charge(-5);
+        Enter(share, "stranger.2");
+        Assert.Empty(_evicted);
+    }
+
+    [Fact]
+    public async Task Buffers_evict_only_as_many_connections_as_needed()
+    {
+        const int megabyte = 1 << 20;
+        var share = new FairShare(maxConnections: 100, maxBytes: (3 * megabyte) + 100);
+        var evicted = new TaskCompletionSource<int>();
+        var places = Enumerable.Range(1, 4).Select(number => share.Enter("a", 10, () => evicted.SetResult(number))).ToList();
+        using var pool = new CountedBuffers(share);
+        var buffers = places.ConvertAll(_ => pool.Rent(megabyte));
+        Assert.Equal(1, await evicted.Task.WaitAsync(TimeSpan.FromMinutes(1)));
+
+        // A second eviction would throw.
+        buffers[0].Dispose();
+        places[0].Dispose();
+        Enter(share, "b.1");
+        Assert.Empty(_evicted);
+    }
+
+    /// <param name="connection">CLIENT.NUMBER.</param>
+    private FairShare.Place Enter(FairShare share, string connection) =>
+        share.Enter(connection.Split('.')[0], bytes: 10, () => _evicted.Add(connection));
+}
