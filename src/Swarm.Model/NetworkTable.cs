@@ -100,6 +100,13 @@ public sealed record NetworkService : VersionedRecord
     /// </summary>
     [Key(4)]
     public string Stack { get; init; } = "";
+
+    /// <summary>
+    /// On the ingress network: the ports that its tasks accept there, which are the targets of <see cref="Ports"/> and the port of its
+    /// site. Empty from managers of earlier versions.
+    /// </summary>
+    [Key(5)]
+    public ImmutableArray<PortConfig> OpenPorts { get; init; } = [];
 }
 
 /// <summary>A node that participates in a network.</summary>

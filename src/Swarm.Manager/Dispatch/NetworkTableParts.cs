@@ -92,7 +92,9 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     {
         var requested = service is null ? null : NetworkNeeds.Requested(service.Spec).FirstOrDefault(one => one.Target == Network.Id);
         ImmutableArray<PortConfig> ports = Network.Ingress && service is not null ? PublishedPorts.Published(service.Endpoint.Ports) : [];
-        if (service is null || (requested is null && ports.IsEmpty))
+        var site = Network.Ingress && service is not null ? SiteLabels.Find(service.Spec) : null;
+        ImmutableArray<PortConfig> open = site is null ? ports : [.. ports, new PortConfig { TargetPort = site.Port }];
+        if (service is null || (requested is null && open.IsEmpty))
         {
             _services = _services.Remove(serviceId);
             return;
@@ -117,6 +119,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
                         .Select(one => IpAddresses.ParseCidr(one.Address).ToString()),
                 ],
                 Ports = ports,
+                OpenPorts = open,
                 Stack = Network.Ingress ? "" : StackName.Of(service.Spec.Annotations.Labels),
                 LocalFirst = Network.Ingress && service.Spec.Annotations.Labels.GetValueOrDefault(Routing) == LocalFirst,
             }

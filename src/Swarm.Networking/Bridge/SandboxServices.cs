@@ -11,7 +11,7 @@ namespace Swarm.Networking.Bridge;
 
 /// <summary>
 /// Keeps the rules inside container namespaces equal to the tables of the overlay networks: virtual IPs of services,
-/// and the return path of connections to published ports.
+/// the return path of connections to published ports, and the filter of the ingress network.
 /// </summary>
 internal sealed partial class SandboxServices(
     LiveNetworks networks,
@@ -27,6 +27,9 @@ internal sealed partial class SandboxServices(
     /// The rules of the last new container, cached because the next one is likely to be on the same networks.
     /// </summary>
     private (List<NetworkTable> Tables, RuleBatch Rules)? _lastRules;
+
+    /// <summary>The ports that the filter of each container on the ingress network has open.</summary>
+    private readonly Dictionary<string, ImmutableArray<PortConfig>> _openPorts = [];
 
     /// <param name="Rules">Changes the virtual IPs; `null` on the ingress network, which has none.</param>
     private sealed record TableChange(NetworkTable? Before, NetworkTable Now, RuleBatch? Rules);
@@ -46,14 +49,15 @@ internal sealed partial class SandboxServices(
             }
         }
 
-        var failed = new HashSet<string>();
+        var outdated = new HashSet<string>();
         UpdateVirtualIps(changes, OnFailure);
         foreach (var change in changes.Values.Where(change => change.Rules is null))
         {
             UpdateReturnPaths(change, OnFailure);
+            outdated.UnionWith(WithOtherPorts(change.Now));
         }
 
-        foreach (var id in failed)
+        foreach (var id in outdated)
         {
             TryReload(sandboxes.All[id]);
         }
@@ -61,7 +65,7 @@ internal sealed partial class SandboxServices(
         void OnFailure(string containerId, IOException error)
         {
             LogReloading(logger, containerId, error.Message);
-            failed.Add(containerId);
+            outdated.Add(containerId);
         }
     }
 
@@ -108,7 +112,11 @@ internal sealed partial class SandboxServices(
     }
 
     /// <summary>Closes the container's netlink socket, which would keep its namespace alive. Idempotent.</summary>
-    public void Close(string containerId) => _sockets.Close(containerId);
+    public void Close(string containerId)
+    {
+        _sockets.Close(containerId);
+        _openPorts.Remove(containerId);
+    }
 
     /// <summary>Returns a line for each difference between the rules in a container and the tables.</summary>
     public IEnumerable<string> Check(ContainerSandbox sandbox)
@@ -130,6 +138,22 @@ internal sealed partial class SandboxServices(
         IEnumerable<RuleBatch> RulesFor(ContainerSandbox sandbox) =>
             sandbox.Endpoints.Select(endpoint => changes.GetValueOrDefault(endpoint.NetworkId)?.Rules).OfType<RuleBatch>();
     }
+
+    /// <summary>Returns the containers whose filter is outdated. One that has left the table keeps its filter while it stops.</summary>
+    private IEnumerable<string> WithOtherPorts(NetworkTable ingress)
+    {
+        var members = sandboxes.On(ingress.Network.Id).ToList();
+        var open = members.Count > 0 ? IngressFilter.OpenPorts(ingress) : [];
+        return members
+            .Where(sandbox =>
+                PortsOf(sandbox.On(ingress.Network.Id)!, open) is { IsEmpty: false } ports
+                && !ports.SequenceEqual(_openPorts.GetValueOrDefault(sandbox.ContainerId, []))
+            )
+            .Select(sandbox => sandbox.ContainerId);
+    }
+
+    private static ImmutableArray<PortConfig> PortsOf(BridgeEndpoint endpoint, Dictionary<IPAddress, ImmutableArray<PortConfig>> open) =>
+        open.GetValueOrDefault(endpoint.Address ?? endpoint.Address6!, []);
 
     private void UpdateReturnPaths(TableChange change, Action<string, IOException> onFailure)
     {
@@ -184,7 +208,11 @@ internal sealed partial class SandboxServices(
             last.Rules.Apply(_sockets.Open(sandbox.ContainerId), "load service rules");
             if (ingress is not null)
             {
-                ReturnPath.Create(ingress, [.. gatewayAddresses.OfType<IPAddress>()], tables.All[ingress.NetworkId]);
+                var table = tables.All[ingress.NetworkId];
+                ReturnPath.Create(ingress, [.. gatewayAddresses.OfType<IPAddress>()], table);
+                var ports = PortsOf(ingress, IngressFilter.OpenPorts(table));
+                IngressFilter.Create(ingress.LinkName, ports);
+                _openPorts[sandbox.ContainerId] = ports;
             }
         });
     }

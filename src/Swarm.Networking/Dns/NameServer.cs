@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Networking.Dns;
 
@@ -16,6 +17,10 @@ internal sealed partial class NameServer : IAsyncDisposable
 
     private const int MaxQueryBytes = 1500;
 
+    /// <summary>The memory of a query with its answer: over TCP, where each may have 64 KiB, and over UDP.</summary>
+    private const int ConnectionBytes = 128 << 10,
+        DatagramBytes = 8 << 10;
+
     public static readonly IPAddress Address = new([127, 0, 0, 11]);
 
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
@@ -24,20 +29,36 @@ internal sealed partial class NameServer : IAsyncDisposable
     private readonly Socket _datagrams;
     private readonly Socket _listener;
     private readonly NameResolver _resolver;
+    private readonly Func<long, Action, IDisposable> _enter;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _ended = new();
     private readonly Task _loops;
     private int _connections;
 
-    private NameServer(NetworkNamespace ns, Socket datagrams, Socket listener, NameResolver resolver, TimeProvider time, ILogger logger)
+    private NameServer(
+        NetworkNamespace ns,
+        Socket datagrams,
+        Socket listener,
+        NameResolver resolver,
+        Func<long, Action, IDisposable> enter,
+        TimeProvider time,
+        ILogger logger
+    )
     {
-        (_ns, _datagrams, _listener, _resolver, _time, _logger) = (ns, datagrams, listener, resolver, time, logger);
+        (_ns, _datagrams, _listener, _resolver, _enter, _time, _logger) = (ns, datagrams, listener, resolver, enter, time, logger);
         _loops = Task.WhenAll(ServeDatagramsAsync(), ServeConnectionsAsync());
     }
 
+    /// <param name="enter">Adds a query to this container's <see cref="FairShare"/> of the node's memory.</param>
     /// <exception cref="IOException">The kernel refuses a socket or the redirect rule.</exception>
-    public static NameServer Start(string namespacePath, Func<NetworkNamespace, NameResolver> resolver, TimeProvider time, ILogger logger)
+    public static NameServer Start(
+        string namespacePath,
+        Func<NetworkNamespace, NameResolver> resolver,
+        Func<long, Action, IDisposable> enter,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         const int backlog = 16;
         var ns = NetworkNamespace.Open(namespacePath);
@@ -62,7 +83,7 @@ internal sealed partial class NameServer : IAsyncDisposable
                     throw;
                 }
             });
-            return new NameServer(ns, datagrams, listener, resolver(ns), time, logger);
+            return new NameServer(ns, datagrams, listener, resolver(ns), enter, time, logger);
         }
         catch
         {
@@ -106,16 +127,20 @@ internal sealed partial class NameServer : IAsyncDisposable
 
     private async Task AnswerDatagramAsync(byte[] query, EndPoint client)
     {
+        // An eviction may come after the answer, so this source is never disposed.
+        var stop = new CancellationTokenSource();
         try
         {
-            if (await _resolver.AnswerAsync(query, stream: false, _ended.Token) is { } answer)
+            await using var ending = _ended.Token.Register(stop.Cancel);
+            using var place = _enter(DatagramBytes, stop.Cancel);
+            if (await _resolver.AnswerAsync(query, stream: false, stop.Token) is { } answer)
             {
-                await _datagrams.SendToAsync(answer, SocketFlags.None, client, _ended.Token);
+                await _datagrams.SendToAsync(answer, SocketFlags.None, client, stop.Token);
             }
         }
         catch (Exception error) when (IsEnd(error))
         {
-            // The container's network is being taken down.
+            // The container's network is being taken down, or it has too many open queries.
         }
         catch (Exception error) when (error is SocketException or IOException)
         {
@@ -152,6 +177,7 @@ internal sealed partial class NameServer : IAsyncDisposable
                 return;
             }
 
+            using var place = _enter(ConnectionBytes, socket.Dispose);
             while (true)
             {
                 using var idle = new CancellationTokenSource(IdleTimeout, _time);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Sandboxes;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Networking.Dns;
 
@@ -12,6 +13,10 @@ namespace Swarm.Networking.Dns;
 internal sealed partial class NameServers(INameSource names, NetworkNamespace host, TimeProvider time, Random random, ILogger logger)
     : IAsyncDisposable
 {
+    /// <summary>Maximum number of open queries and TCP connections of all containers.</summary>
+    private const int MaxQueries = 4096;
+
+    private readonly FairShare _share = new(MaxQueries, FairShare.Memory / 32);
     private readonly Dictionary<string, (NameServer Server, bool IsForwarding)> _servers = [];
 
     /// <summary>Starts, replaces or stops a container's server, as its networks need it.</summary>
@@ -43,6 +48,7 @@ internal sealed partial class NameServers(INameSource names, NetworkNamespace ho
                     new Upstream(settings, inside, host, time),
                     new Random(random.Next())
                 ),
+                (bytes, evict) => _share.Enter(sandbox.ContainerId, bytes, evict),
                 time,
                 logger
             );

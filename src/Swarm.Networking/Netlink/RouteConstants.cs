@@ -130,6 +130,8 @@ internal static class RouteConstants
     public const ushort LookupSet = 1,
         LookupSource = 2,
         LookupDestination = 3,
+        LookupFlags = 5,
+        LookupInverted = 1,
         NumberDestination = 1,
         NumberModulus = 2,
         NumberType = 3;

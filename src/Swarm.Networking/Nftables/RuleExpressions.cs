@@ -88,6 +88,10 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     public RuleExpressions IsIn(string set, int register = First) =>
         Add("lookup", () => rule.Add(LookupSet, set).AddBigEndian(LookupSource, register));
 
+    /// <summary>Matches if a register is not in the set.</summary>
+    public RuleExpressions IsNotIn(string set, int register) =>
+        Add("lookup", () => rule.Add(LookupSet, set).AddBigEndian(LookupSource, register).AddBigEndian(LookupFlags, LookupInverted));
+
     /// <summary>Looks up a register in a map and loads the result into the first register.</summary>
     public RuleExpressions Map(string map, int register = First) =>
         Add("lookup", () => rule.Add(LookupSet, map).AddBigEndian(LookupSource, register).AddBigEndian(LookupDestination, First));

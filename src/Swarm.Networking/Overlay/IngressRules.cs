@@ -172,7 +172,7 @@ internal sealed class IngressRules(string bridge, string link)
             ));
 
     /// <summary>Each part of a key is padded to 4 bytes.</summary>
-    private static byte[] Key(IngressPort port) =>
+    public static byte[] Key(IngressPort port) =>
         [
             (byte)(
                 port.Protocol switch

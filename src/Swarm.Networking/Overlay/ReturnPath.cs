@@ -122,8 +122,9 @@ internal static class ReturnPath
         return batch.Add(Nodes, Elements(table));
     }
 
-    private static RuleExpressions IsMarked(RuleExpressions rule) =>
-        rule.Track(TrackMark).And(BitConverter.GetBytes(MarkMask)).Is(BitConverter.GetBytes(Mark));
+    /// <summary>Matches the connections that a node has forwarded or opened. They are marked at priority mangle.</summary>
+    public static RuleExpressions IsMarked(RuleExpressions rule, bool not = false) =>
+        rule.Track(TrackMark).And(BitConverter.GetBytes(MarkMask)).Is(BitConverter.GetBytes(Mark), not);
 
     private static IEnumerable<SetElement> Elements(NetworkTable table) =>
         table

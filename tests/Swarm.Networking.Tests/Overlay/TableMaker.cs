@@ -124,12 +124,15 @@ public sealed class TableMaker
         );
         if (ports.Length > 0)
         {
-            Change(Ingress, table =>
-                table with
-                {
-                    Services = table.Services.SetItem(name, new NetworkService { Names = [name], Ports = [.. ports] }),
-                }
-            );
+            Change(Ingress, table => table with { Services = table.Services.SetItem(
+                        name,
+                        new NetworkService
+                        {
+                            Names = [name],
+                            Ports = [.. ports],
+                            OpenPorts = [.. ports],
+                        }
+                    ) });
         }
 
         return $"{_prefix}{number}";
