@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Build.ClientFolders;
 using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Engine.Layers;
 using static Swarm.Engine.Archives.DirectoryCalls;
 using static Swarm.Engine.Archives.FileCalls;
 
@@ -49,7 +50,17 @@ internal sealed class BuildContext : IDisposable
         try
         {
             using var plain = new CancellableReads(Decompression.Open(archive), cancellation);
-            ArchiveExtractor.Extract(plain, folder, new ExtractOptions { KeepRoot = true, Confine = true });
+            var reserve = new DiskReserve(folder, DiskSpace.Of, "the build context");
+            ArchiveExtractor.Extract(
+                plain,
+                folder,
+                new ExtractOptions
+                {
+                    KeepRoot = true,
+                    Confine = true,
+                    Writing = reserve.Take,
+                }
+            );
             return Of(folder, "", path, text);
         }
         catch (InvalidDataException e)

@@ -172,7 +172,7 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
     {
         using var ingest = store.Blobs.Begin(MaxLayerSize);
         using var writeBack = new WriteBack(commit.LayerFolder);
-        using var stream = new IngestStream(ingest, cancellation) { Written = writeBack.Add };
+        using var stream = new IngestStream(ingest, store.Layers.CreateReserve("a layer"), cancellation) { Written = writeBack.Add };
         write(stream);
         var size = commit.LayerFolder is null ? 0 : TreeSize.OfContent(commit.LayerFolder);
         writeBack.Finish();

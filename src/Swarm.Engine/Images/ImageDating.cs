@@ -60,7 +60,7 @@ public sealed class ImageDating(ImageStore store, ImageExport content, DateTimeO
         var latest = time.ToUnixTimeSeconds();
         using var plain = Decompression.Open(store.Blobs.OpenRead(blob));
         using var ingest = store.Blobs.Begin(ImageCommitter.MaxLayerSize);
-        using var output = new IngestStream(ingest, cancellation);
+        using var output = new IngestStream(ingest, store.Layers.CreateReserve("a layer"), cancellation);
         var writer = new TarWriter(output)
         {
             Edit = entry => entry with { Modified = new TarTime(Math.Min(entry.Modified.Seconds, latest)) },

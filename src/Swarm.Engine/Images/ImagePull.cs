@@ -213,6 +213,7 @@ internal sealed class ImagePull(
             throw new InvalidDataException("invalid manifest: nested index");
         }
 
+        await EnsureProvidedAsync(repository, layers.Prepend(config), cancellation);
         List<ImageReference> names =
             DigestOnly ? [reference.WithDigest(fetched.Digest)]
             : reference.Digest is null ? [reference, reference.WithDigest(top.Digest)]
@@ -260,6 +261,20 @@ internal sealed class ImagePull(
                 // Partial downloads help the next pull. Delete them only if the content was invalid or the disk is
                 // full.
                 store.DropUnneeded(blobs);
+            }
+        }
+    }
+
+    /// <summary>
+    /// A registry does not check descriptors with URLs, so whoever may push could name a private blob that this node already has.
+    /// </summary>
+    private static async Task EnsureProvidedAsync(RegistryRepository source, IEnumerable<Descriptor> blobs, CancellationToken cancellation)
+    {
+        foreach (var blob in blobs.Where(blob => blob.Urls is { Count: > 0 }))
+        {
+            if (!await source.HasBlobAsync(Digest.Parse(blob.Digest), cancellation))
+            {
+                throw EngineException.NotFound($"the repository does not have {blob.Digest}, and layers at other URLs are not supported");
             }
         }
     }

@@ -71,7 +71,7 @@ internal static class LayerCompression
     private static async Task<Digest> WriteAsync(ImageStore store, Digest diffId, Action<Digest> lease, CancellationToken cancellation)
     {
         using var ingest = store.Blobs.Begin(ImageCommitter.MaxLayerSize);
-        using (var target = new IngestStream(ingest, cancellation))
+        using (var target = new IngestStream(ingest, store.Layers.CreateReserve("a layer"), cancellation))
         using (var plain = store.Blobs.OpenRead(diffId))
         {
             await ParallelGzip.CompressAsync(plain, target);

@@ -1,7 +1,7 @@
 namespace Swarm.Engine.Layers;
 
 /// <summary>Adapts a <see cref="BlobIngest"/> to a stream, for writing a tar archive.</summary>
-internal sealed class IngestStream(BlobIngest ingest, CancellationToken cancellation) : Stream
+internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, CancellationToken cancellation) : Stream
 {
     private bool _onlyZeros = true;
 
@@ -29,6 +29,7 @@ internal sealed class IngestStream(BlobIngest ingest, CancellationToken cancella
     {
         cancellation.ThrowIfCancellationRequested();
         _onlyZeros = _onlyZeros && buffer.IndexOfAnyExcept((byte)0) < 0;
+        reserve.Take(buffer.Length);
         ingest.Append(buffer);
         Written?.Invoke(buffer.Length);
     }

@@ -1,4 +1,5 @@
 using Swarm.Engine.Archives;
+using Swarm.Engine.Layers;
 using Swarm.Engine.UserNamespaces;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
@@ -45,6 +46,7 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
                 Sparse = true,
                 Ids = ids,
                 Limits = Limits,
+                Writing = new DiskReserve(data, DiskSpace.Of, $"volume {name}").Take,
             };
             try
             {

@@ -78,8 +78,8 @@ public sealed class VolumeMounts(VolumeStore volumes)
             var status = e.HResult is LinuxError.NoEntry or LinuxError.NoDevice or LinuxError.Invalid ? 400 : 500;
             throw new EngineException(
                 status,
-                $"error while mounting volume '{target}': failed to mount local volume: mount {device}:{target}, data: "
-                    + $"{options}: {e.Message}",
+                $"error while mounting volume '{target}': failed to mount local volume: mount {MountSecrets.Mask(device)}:{target}, data: "
+                    + $"{MountSecrets.Mask(options)}: {e.Message}",
                 e
             );
         }

@@ -102,6 +102,15 @@ public sealed class FullDiskTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Archive_of_a_volume_leaves_the_reserve()
+    {
+        await _daemon.DockerOkAsync("volume", "create", "data");
+        var send = $"curl -s --unix-socket {_daemon.Folder}/d.sock -X POST -T - http://engine/volumes/data/import";
+        var answer = await Shell.RunAsync("sh", ["-c", $"cd {_environment.Folder} && yes | head -c 100M > big && tar -c big | {send}"]);
+        Assert.Matches($"{NoSpace}: volume data needs .* MiB are reserved", answer.Output);
+    }
+
+    [Fact]
     public async Task Image_can_be_removed_from_a_full_disk()
     {
         await FillAsync();

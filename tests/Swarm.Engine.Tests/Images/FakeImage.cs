@@ -73,6 +73,16 @@ internal sealed class FakeImage
         return this;
     }
 
+    /// <summary>Gives the layers URLs, with which a registry accepts the manifest without them.</summary>
+    public FakeImage WithLayersElsewhere()
+    {
+        var manifest = Manifest.Parse(_manifest);
+        manifest.Layers!.ForEach(layer => layer.Urls = ["http://127.0.0.1:1/layer"]);
+        manifest.Layers.ForEach(layer => _blobs.Remove(layer.Digest));
+        _manifest = manifest.ToJson();
+        return this;
+    }
+
     /// <param name="hasBlobs">Whether the registry has the layers and the configuration, not only the manifest.</param>
     public ScriptedRegistry Serve(bool hasBlobs = true) =>
         new(

@@ -22,6 +22,28 @@ public sealed class HostileRegistryTests
     }
 
     [Fact]
+    public async Task Image_does_not_get_a_local_layer_that_its_repository_lacks()
+    {
+        using var fixture = await ImageFixture.OpenAsync();
+        var image = FakeImage.Of([Tar.Of(Tar.File("private", "x")).ToArray()]);
+        using var registry = image.Serve();
+        await fixture.Images.PullAsync($"{registry.Host}/private:1", null, null, default);
+        image.WithLayersElsewhere();
+        var error = await Assert.ThrowsAsync<EngineException>(() => fixture.Images.PullAsync($"{registry.Host}/a:1", null, null, default));
+        Assert.StartsWith($"the repository does not have {image.LayerDigests[0]}", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_larger_than_the_disk_leaves_the_reserve()
+    {
+        var (archive, _) = Filled(64L << 20, 64L << 20, 1, zstd: true);
+        var error = await GetErrorOnSmallDiskAsync<IOException>("32m", fixture =>
+            fixture.Images.ImportAsync(new MemoryStream(archive), new Engine.Images.ImageImport(), default)
+        );
+        Assert.EndsWith("2 MiB are reserved", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Truncated_layer_is_rejected()
     {
         using var fixture = await ImageFixture.OpenAsync();
