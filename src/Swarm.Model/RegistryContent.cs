@@ -31,6 +31,11 @@ public sealed record RegistryBlob : VersionedRecord, IStoreObject
     public TableKind Table => TableKind.RegistryBlob;
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
+
+    public RepositoryLink? LinkOf(string repository) => Repositories.FirstOrDefault(link => link.Repository == repository);
+
+    /// <summary>Returns the size as a repository knows it. Another registry may have announced any size.</summary>
+    public long SizeIn(string repository) => LinkOf(repository) is { Proof: LinkProof.Announced } link ? link.AnnouncedSize : Size;
 }
 
 [MessagePackObject]
@@ -42,6 +47,26 @@ public sealed record RepositoryLink : VersionedRecord
     /// <summary>When the content was last pushed or mounted. A push in progress needs content that no manifest uses yet.</summary>
     [Key(1)]
     public DateTimeOffset LinkedAt { get; init; }
+
+    [Key(2)]
+    public LinkProof Proof { get; init; }
+
+    /// <summary>The size in bytes that the manifest states, while the link is only <see cref="LinkProof.Announced"/>.</summary>
+    [Key(3)]
+    public long AnnouncedSize { get; init; }
+}
+
+/// <summary>Why a repository may have a blob. Knowing its digest is not enough.</summary>
+public enum LinkProof : byte
+{
+    /// <summary>An earlier version made the link.</summary>
+    Unknown = 0,
+
+    /// <summary>A manifest of another registry names the blob, which that registry has not sent yet.</summary>
+    Announced = 1,
+
+    /// <summary>The content was received for this repository, or mounted by a user who may read it.</summary>
+    Provided = 2,
 }
 
 /// <summary>A manifest or index in a repository of the cluster's registry. Its ID is REPOSITORY@DIGEST.</summary>

@@ -17,6 +17,9 @@ using Swarm.RegistryServer.Content;
 using Swarm.RegistryServer.Endpoints;
 using Swarm.RegistryServer.Http;
 using Swarm.Rpc.Hosting;
+using Swarm.Security;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
 using Swarm.Store;
 
 namespace Swarm.RegistryServer;
@@ -55,9 +58,10 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         var reader = new ContentReader(store, storage);
         var writer = new BlobWriter(store, nodeId, catalog, storage, time);
         var mirrors = new Mirrors(store, nodeId, catalog, storage, writer, time, loggers.CreateLogger<Mirrors>());
+        var audit = storage.Member?.Audit ?? AuditTrail.None;
         _uploads = new Uploads(storage, time);
-        _tokens = new TokenEndpoint(Settings, time);
-        _gate = new AccessGate(Settings, time);
+        _tokens = new TokenEndpoint(Settings, audit, time);
+        _gate = new AccessGate(Settings, audit, time);
         _search = new SearchEndpoint(store, Settings, _tokens);
         _lists = new ListEndpoints(store, _gate);
         _blobs = new BlobEndpoints(store, catalog, _gate, reader, mirrors);
@@ -68,24 +72,33 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         builder.Services.AddSingleton(loggers);
         builder.Services.AddLogging();
         builder.Services.AddSingleton<IHostLifetime, NullHostLifetime>();
+        var guard = new ListenerGuard(new FairShare(MaxConnections, FairShare.Memory / 8), time) { ReadAhead = 1 << 20 };
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
-                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
                 kestrel.Limits.MaxRequestBodySize = null;
                 kestrel.Listen(endpoint, listen =>
                 {
                     // Blobs take up to twice as long over HTTP/2, which splits them into small frames.
                     listen.Protocols = HttpProtocols.Http1;
+                    guard.CountConnections(listen);
                     listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls()) });
                 });
             });
+        guard.CountBuffers(builder);
         _application = builder.Build();
-        _application.Run(RespondAsync);
+        _application.Run(ListenerGuard.CountRequests(RespondAsync));
 
-        ClusterRegistry Settings() => store.View.Cluster?.Registry ?? new ClusterRegistry();
+        // The settings with the key that signs.
+        ClusterRegistry Settings() =>
+            store.View.Cluster is { Registry: { } registry } cluster
+                ? registry with
+                {
+                    TokenKey = SigningKey.Of(cluster, registry.TokenKey),
+                }
+                : new ClusterRegistry();
     }
 
     /// <summary>The port, also if it was chosen by the system.</summary>
@@ -132,6 +145,9 @@ public sealed partial class RegistryApplication : IAsyncDisposable
     private async Task RespondAsync(HttpContext context)
     {
         context.Response.Headers["Docker-Distribution-Api-Version"] = "registry/2.0";
+
+        // Users choose the content, and the host is also that of the web page.
+        (context.Response.Headers.XContentTypeOptions, context.Response.Headers.ContentSecurityPolicy) = ("nosniff", "sandbox");
         try
         {
             await RouteAsync(context);

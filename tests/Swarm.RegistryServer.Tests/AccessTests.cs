@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Swarm.Model;
+using Swarm.Store;
+using static Swarm.RegistryServer.Tests.Requests;
 
 namespace Swarm.RegistryServer.Tests;
 
@@ -30,7 +32,7 @@ public sealed class AccessTests
         await managers.Control.SetUserAsync("ann", Password, lifetime: null, CancellationToken.None);
         await managers.Control.GrantAsync("ann", "team/*", RegistryAccess.Push, CancellationToken.None);
         using var client = managers.Client();
-        await LogInAsync(client, "ann", Password, "repository:team/app:pull,push,delete");
+        await client.LogInAsync("ann", Password, "repository:team/app:pull,push,delete");
         await client.PushImageAsync("team/app", "v1");
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.DeleteAsync("/v2/team/app/manifests/v1")).StatusCode);
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.GetAsync("/v2/team/other/tags/list")).StatusCode);
@@ -42,7 +44,7 @@ public sealed class AccessTests
     {
         await using var managers = await Managers.StartAsync();
         using var client = managers.Client();
-        await LogInAsync(client, "", "", "repository:open/app:pull");
+        await client.LogInAsync("", "", "repository:open/app:pull");
         Assert.Equal(HttpStatusCode.OK, (await client.GetAsync("/v2/")).StatusCode);
         managers.Time.Advance(TimeSpan.FromMinutes(5));
         Assert.Equal(HttpStatusCode.Unauthorized, (await client.GetAsync("/v2/")).StatusCode);
@@ -53,7 +55,7 @@ public sealed class AccessTests
     {
         await using var managers = await Managers.StartAsync();
         using var client = managers.Client();
-        await LogInAsync(client, "", "", "repository:open/app:pull");
+        await client.LogInAsync("", "", "repository:open/app:pull");
         var token = client.DefaultRequestHeaders.Authorization!.Parameter!.Split('.');
         var claims = Encoding.UTF8.GetString(System.Buffers.Text.Base64Url.DecodeFromChars(token[1]));
         var forged = System.Buffers.Text.Base64Url.EncodeToString(
@@ -69,11 +71,68 @@ public sealed class AccessTests
         await using var managers = await Managers.StartAsync();
         await managers.Control.SetUserAsync("robot", Password, TimeSpan.FromDays(1), CancellationToken.None);
         using var client = managers.Client();
-        await LogInAsync(client, "robot", Password, "");
+        await client.LogInAsync("robot", Password, "");
         Assert.Equal(HttpStatusCode.Unauthorized, await TokenStatusAsync(client, "robot", "wrong password"));
         Assert.Equal(HttpStatusCode.Unauthorized, await TokenStatusAsync(client, "unknown", Password));
         managers.Time.Advance(TimeSpan.FromDays(1));
         Assert.Equal(HttpStatusCode.Unauthorized, await TokenStatusAsync(client, "robot", Password));
+    }
+
+    [Theory]
+    [InlineData("password")]
+    [InlineData("user")]
+    [InlineData("grant")]
+    [InlineData("disable")]
+    [InlineData("root")]
+    public async Task Token_ends_at_once_with_a_change_of(string what)
+    {
+        await using var managers = await Managers.StartAsync();
+        using var client = await managers.LogInAsync("ann", "team/app");
+        await client.PushImageAsync("team/app", "v1");
+        var cluster = managers.Store.View.Cluster!;
+        await (
+            what switch
+            {
+                "password" => managers.Control.SetUserAsync("ann", "another password", lifetime: null, default),
+                "user" => managers.Control.RemoveUserAsync("ann", default),
+                "grant" => managers.Control.RevokeAsync("ann", "team/app", default),
+                "disable" => DisableAndEnableAsync(),
+
+                // This is all that differs in a cluster that was restored from an older backup.
+                _ => managers.Store.CommitAsync(
+                    new StoreTransaction().Update(cluster with { RootCa = cluster.RootCa with { Key = "other" } }),
+                    default
+                ),
+            }
+        );
+        Assert.Equal(HttpStatusCode.Unauthorized, (await client.GetAsync("/v2/team/app/tags/list")).StatusCode);
+
+        async Task DisableAndEnableAsync()
+        {
+            await managers.Control.DisableAsync(default);
+            await managers.Control.EnableAsync(new ClusterRegistry(), default);
+        }
+    }
+
+    [Fact]
+    public async Task Wrong_passwords_are_limited_and_recorded_without_what_was_typed()
+    {
+        await using var managers = await Managers.StartAsync();
+        using var ann = await managers.LogInAsync("ann", "team/app");
+        using var stranger = managers.Client();
+        stranger.DefaultRequestHeaders.Authorization = Basic("typed-password", "wrong");
+        var answers = await Task.WhenAll(Enumerable.Range(0, 30).Select(i => stranger.GetAsync(i % 2 == 0 ? "/token" : "/v1/search")));
+        Assert.Equal(10, answers.Count(answer => answer.StatusCode == HttpStatusCode.Unauthorized));
+        Assert.Equal(20, answers.Count(answer => answer is { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter: not null }));
+
+        await ann.LogInAsync("ann", Managers.Password, "repository:team/app:pull,push");
+        var digest = await ann.PushImageAsync("team/app", "v1");
+        var records = managers
+            .Audit.Read(new AuditQuery())
+            .Select(one => $"{one.Who}|{one.From}|{one.Action}|{one.Details}|{one.Result}")
+            .ToList();
+        Assert.Equal(10, records.Count(record => record == "unknown|127.0.0.1|registry login||failed"));
+        Assert.Contains($"registry user ann|127.0.0.1|registry push|image=team/app:v1@{digest}|ok", records);
     }
 
     [Fact]
@@ -84,7 +143,7 @@ public sealed class AccessTests
         await managers.Control.GrantAsync("ann", "team/app", RegistryAccess.Push, CancellationToken.None);
         using var client = managers.Client();
         await client.PushImageAsync("open/app", "v1");
-        await LogInAsync(client, "ann", Password, "repository:team/app:pull,push");
+        await client.LogInAsync("ann", Password, "repository:team/app:pull,push");
         await client.PushImageAsync("team/app", "v1");
         client.DefaultRequestHeaders.Authorization = null;
         Assert.Equal(["open/app"], await SearchAsync(client));
@@ -98,19 +157,9 @@ public sealed class AccessTests
             .EnumerateArray()
             .Select(one => one.GetProperty("name").GetString()!);
 
-    private static async Task LogInAsync(HttpClient client, string user, string password, string scope)
-    {
-        client.DefaultRequestHeaders.Authorization = user.Length > 0 ? Basic(user, password) : null;
-        var token = (await client.JsonAsync($"/token?service=swarm-registry&scope={scope}")).GetProperty("token").GetString();
-        client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-    }
-
     private static async Task<HttpStatusCode> TokenStatusAsync(HttpClient client, string user, string password)
     {
         client.DefaultRequestHeaders.Authorization = Basic(user, password);
         return (await client.GetAsync("/token")).StatusCode;
     }
-
-    private static AuthenticationHeaderValue Basic(string user, string password) =>
-        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 }

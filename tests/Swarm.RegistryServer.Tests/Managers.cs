@@ -8,6 +8,7 @@ using Swarm.RegistryServer.Content;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;
 using Swarm.Security;
+using Swarm.Security.Audit;
 using Swarm.Store;
 
 namespace Swarm.RegistryServer.Tests;
@@ -15,6 +16,8 @@ namespace Swarm.RegistryServer.Tests;
 /// <summary>Managers of one cluster, each with its own registry and disk. They call each other within this process.</summary>
 internal sealed class Managers : IRegistryPeers, IAsyncDisposable
 {
+    internal const string Password = "correct horse";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("registry-tests-").FullName;
     private readonly RegistryClient _client;
     private readonly Dictionary<string, RegistryStorage> _storages = [];
@@ -26,11 +29,18 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
         Store = new MemoryStore(Time);
         _client = new RegistryClient(new RegistryOptions { RetryDelay = TimeSpan.Zero }, TimeProvider.System);
         _root = RootCertificate.Create(Time);
+        Audit = new AuditTrail(Path.Combine(_folder, "audit"), Time, NullLogger.Instance);
     }
 
     internal FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     internal MemoryStore Store { get; }
+
+    internal AuditTrail Audit { get; }
+
+    /// <summary>The bytes of all files of the first manager's registry.</summary>
+    internal long BytesOnDisk =>
+        new DirectoryInfo(Path.Combine(_folder, "m1")).GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
 
     internal RegistryControl Control => new(Store, Time);
 
@@ -84,6 +94,16 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
             BaseAddress = new Uri($"https://127.0.0.1:{_applications[manager - 1].Port}"),
         };
 
+    /// <summary>Creates a user who may push to one repository, and returns a client with her token.</summary>
+    internal async Task<HttpClient> LogInAsync(string user, string repository)
+    {
+        await Control.SetUserAsync(user, Password, lifetime: null, CancellationToken.None);
+        await Control.GrantAsync(user, repository, RegistryAccess.Push, CancellationToken.None);
+        var client = Client();
+        await client.LogInAsync(user, Password, $"repository:{repository}:pull,push");
+        return client;
+    }
+
     /// <summary>Returns the IDs of the managers that have a blob on their disks.</summary>
     internal IEnumerable<string> HoldersOf(string digest) => _storages.Where(one => HasFile(one.Value, digest)).Select(one => one.Key);
 
@@ -136,7 +156,7 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
     {
         var storage = new RegistryStorage(Path.Combine(_folder, id), _client, Time)
         {
-            Member = new RegistryMember(Store, this, NullLogger<RegistryMember>.Instance),
+            Member = new RegistryMember(Store, this, NullLogger<RegistryMember>.Instance) { Audit = Audit },
         };
         _storages.Add(id, storage);
         _applications.Add(

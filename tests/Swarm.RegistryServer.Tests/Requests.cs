@@ -63,6 +63,16 @@ internal static class Requests
         return client.PutAsync($"/v2/{repository}/manifests/{reference}", content);
     }
 
+    internal static async Task LogInAsync(this HttpClient client, string user, string password, string scope)
+    {
+        client.DefaultRequestHeaders.Authorization = user.Length > 0 ? Basic(user, password) : null;
+        var token = (await client.JsonAsync($"/token?service=swarm-registry&scope={scope}")).GetProperty("token").GetString();
+        client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+    }
+
+    internal static AuthenticationHeaderValue Basic(string user, string password) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+
     /// <summary>Sends a chunk of an upload.</summary>
     /// <param name="range">The Content-Range header, or <c>null</c> for none.</param>
     internal static Task<HttpResponseMessage> PatchAsync(this HttpClient client, Uri? upload, byte[] chunk, string? range)

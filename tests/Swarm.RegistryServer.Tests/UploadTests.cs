@@ -108,6 +108,42 @@ public sealed class UploadTests
     }
 
     [Fact]
+    public async Task Upload_ends_when_it_passes_the_quota_and_unfinished_ones_count()
+    {
+        await using var managers = await Managers.StartAsync();
+        await managers.Control.EnableAsync(new ClusterRegistry { Quota = 3 << 20 }, CancellationToken.None);
+        using var client = managers.Client();
+        for (var i = 0; i < 4; i++)
+        {
+            var part = await client.PatchAsync((await client.PostAsync(Uploads, null)).Headers.Location, new byte[2 << 20], range: null);
+            Assert.Equal(HttpStatusCode.Accepted, part.StatusCode);
+            Assert.Equal(2 << 20, managers.BytesOnDisk);
+        }
+
+        var upload = (await client.PostAsync(Uploads, null)).Headers.Location;
+        Assert.Equal("DENIED", await (await client.PatchAsync(upload, new byte[4 << 20], range: null)).ErrorCodeAsync());
+        Assert.Equal(0, managers.BytesOnDisk);
+        Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync(upload)).StatusCode);
+    }
+
+    [Fact]
+    public async Task Uploads_of_one_user_do_not_stop_another_and_abandoned_ones_give_way()
+    {
+        await using var managers = await Managers.StartAsync();
+        using var greedy = managers.Client();
+        for (var i = 0; i < 100; i++)
+        {
+            Assert.Equal(HttpStatusCode.Accepted, (await greedy.PostAsync(Uploads, null)).StatusCode);
+        }
+
+        Assert.Equal(HttpStatusCode.TooManyRequests, (await greedy.PostAsync(Uploads, null)).StatusCode);
+        using var bob = await managers.LogInAsync("bob", "team/app");
+        await bob.PushImageAsync("team/app", "1");
+        managers.Time.Advance(TimeSpan.FromMinutes(1));
+        await greedy.PushImageAsync("open/app", "1");
+    }
+
+    [Fact]
     public async Task Part_of_a_blob_can_be_read()
     {
         await using var managers = await Managers.StartAsync();

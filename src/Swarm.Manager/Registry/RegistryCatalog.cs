@@ -20,17 +20,51 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
     /// Returns whether a repository contains a blob. Blobs of other repositories are not visible in this one.
     /// </summary>
     public static bool Contains(StoreView view, string repository, string digest) =>
-        view.RegistryBlobs.Find(digest)?.Repositories.Any(link => link.Repository == repository) == true;
+        view.RegistryBlobs.Find(digest)?.LinkOf(repository) is not null;
+
+    /// <summary>Returns whether those who may pull from a repository may read a blob that the registry has.</summary>
+    public static bool IsReadable(StoreView view, string repository, string digest)
+    {
+        if (view.RegistryBlobs.Find(digest) is not { Holders.IsEmpty: false } blob)
+        {
+            return false;
+        }
+
+        return blob.LinkOf(repository)?.Proof switch
+        {
+            LinkProof.Provided => true,
+
+            // Earlier versions linked whatever a mirrored manifest named. What nobody has pushed came from a registry without a login.
+            LinkProof.Unknown => !RegistryMirror.Contains(repository)
+                || blob.Repositories.All(link => RegistryMirror.Contains(link.Repository)),
+            _ => false,
+        };
+    }
+
+    /// <summary>Returns whether a repository has accepted a manifest, and may read all these blobs.</summary>
+    public static bool HasImage(StoreView view, string digest, IReadOnlyList<string> blobs) =>
+        view.RegistryBlobs.Find(digest) is { } content
+        && content.Repositories.Any(link =>
+            FindManifest(view, link.Repository, digest) is not null && blobs.All(blob => IsReadable(view, link.Repository, blob))
+        );
 
     /// <summary>Returns whether a repository contains anything. The content of a manifest is a blob, too.</summary>
     public static bool Exists(StoreView view, string repository) =>
         view.RegistryBlobs.Any(blob => blob.Repositories.Any(link => link.Repository == repository));
 
     /// <summary>Returns whether a repository may grow by a blob of this size.</summary>
-    public static bool HasRoom(StoreView view, string repository, long size) =>
-        view.Cluster?.Registry is not { Quota: > 0 and var quota }
-        || view.RegistryBlobs.Where(blob => blob.Repositories.Any(link => link.Repository == repository)).Sum(blob => blob.Size)
-            <= quota - size;
+    public static bool HasRoom(StoreView view, string repository, long size) => size <= RoomOf(view, repository);
+
+    /// <summary>Returns the number of bytes by which a repository may grow.</summary>
+    public static long RoomOf(StoreView view, string repository)
+    {
+        if (view.Cluster?.Registry is not { Quota: > 0 and var quota })
+        {
+            return long.MaxValue;
+        }
+
+        return quota - view.RegistryBlobs.Where(blob => blob.LinkOf(repository) is not null).Sum(blob => blob.Size);
+    }
 
     /// <summary>Distinguishes the two kinds of references to a manifest: digests and tags.</summary>
     public static bool IsDigest(string reference) => reference.Contains(':', StringComparison.Ordinal);
@@ -49,14 +83,20 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
             .OfType<RegistryManifest>();
 
     /// <summary>Adds a blob to a repository.</summary>
-    /// <param name="holders">Node IDs of managers that store it durably.</param>
+    /// <param name="holders">Node IDs of managers that store it durably. Empty if another registry has only announced it.</param>
     public Task AddBlobAsync(string repository, string digest, long size, IReadOnlyList<string> holders, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
             {
                 var known = view.RegistryBlobs.Find(digest);
-                var blob = Linked(known ?? new RegistryBlob { Id = digest, Size = size }, repository);
-                blob = blob with { Holders = [.. blob.Holders.Union(holders, StringComparer.Ordinal)] };
+                var blob = known ?? new RegistryBlob { Id = digest, Size = size };
+                if (holders.Count > 0)
+                {
+                    blob = blob with { Size = size, Holders = [.. blob.Holders.Union(holders, StringComparer.Ordinal)] };
+                }
+
+                var added = holders.Count > 0 ? Provided(repository) : Announced(repository, size);
+                blob = Linked(blob, holders.Count > 0 ? added : blob.LinkOf(repository) ?? added);
                 var change = new StoreTransaction();
                 return (known is null ? change.Create(blob) : change.Update(blob), blob);
             },
@@ -90,7 +130,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         store.CommitAsync(
             view =>
                 view.RegistryBlobs.Find(digest) is { } blob
-                    ? (new StoreTransaction().Update(Linked(blob, repository)), true)
+                    ? (new StoreTransaction().Update(Linked(blob, blob.LinkOf(repository) ?? Provided(repository))), true)
                     : (new StoreTransaction(), false),
             nameTaken: null,
             cancellation
@@ -101,7 +141,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
     /// link could expire before the push ends.
     /// </summary>
     public bool IsLinkOld(StoreView view, string repository, string digest) =>
-        view.RegistryBlobs.Find(digest)?.Repositories.FirstOrDefault(link => link.Repository == repository) is { } link && IsOld(link);
+        view.RegistryBlobs.Find(digest)?.LinkOf(repository) is { } link && IsOld(link);
 
     /// <summary>Returns whether a push that relies on the manifest must renew it with <see cref="TryRenewAsync"/>.</summary>
     public bool IsOld(RegistryManifest manifest) => time.GetUtcNow() - manifest.Meta.UpdatedAt > RegistryGarbage.UntaggedLifetime / 2;
@@ -141,7 +181,8 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
                     // The write also conflicts with a concurrent removal of the link.
                     if (IsLinkOld(view, manifest.Repository, digest))
                     {
-                        change.Update(Linked(view.RegistryBlobs.Find(digest)!, manifest.Repository));
+                        var blob = view.RegistryBlobs.Find(digest)!;
+                        change.Update(Linked(blob, blob.LinkOf(manifest.Repository)!));
                     }
                 }
 
@@ -278,10 +319,20 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         }
     }
 
-    private RegistryBlob Linked(RegistryBlob blob, string repository)
+    private static RepositoryLink Provided(string repository) => new() { Repository = repository, Proof = LinkProof.Provided };
+
+    private static RepositoryLink Announced(string repository, long size) =>
+        new()
+        {
+            Repository = repository,
+            Proof = LinkProof.Announced,
+            AnnouncedSize = size,
+        };
+
+    /// <summary>Adds a link, or replaces that of its repository. Its lifetime starts now.</summary>
+    private RegistryBlob Linked(RegistryBlob blob, RepositoryLink link)
     {
-        var link = blob.Repositories.FirstOrDefault(one => one.Repository == repository) ?? new RepositoryLink { Repository = repository };
-        var others = blob.Repositories.RemoveAll(one => one.Repository == repository);
+        var others = blob.Repositories.RemoveAll(one => one.Repository == link.Repository);
         return blob with
         {
             Repositories =

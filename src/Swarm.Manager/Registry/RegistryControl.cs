@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Swarm.Manager.Requests;
 using Swarm.Model;
+using Swarm.Security;
 using Swarm.Store;
 
 namespace Swarm.Manager.Registry;
@@ -15,8 +15,7 @@ public sealed partial class RegistryControl(IObjectStore store, TimeProvider tim
         MaxUsers = 1000,
         MaxGrants = 100;
 
-    private const int MinPassword = 8,
-        TokenKeyBytes = 32;
+    private const int MinPassword = 8;
 
     /// <summary>Enables the registry, or changes its settings. Accounts and content are unchanged.</summary>
     /// <param name="settings">The new settings. Its users and key are ignored.</param>
@@ -49,13 +48,13 @@ public sealed partial class RegistryControl(IObjectStore store, TimeProvider tim
                     KeptTags = settings.KeptTags,
                     Quota = settings.Quota,
                     MirrorSize = settings.MirrorSize,
-                    TokenKey = registry.TokenKey.Length > 0 ? registry.TokenKey : RandomNumberGenerator.GetBytes(TokenKeyBytes),
+                    TokenKey = registry.IsEnabled ? registry.TokenKey : SigningKey.New(),
                 },
             cancellation
         );
     }
 
-    /// <summary>Stops serving the registry. Accounts and content are kept.</summary>
+    /// <summary>Stops serving the registry, which ends all tokens. Accounts and content are kept.</summary>
     public Task DisableAsync(CancellationToken cancellation) => ChangeAsync(registry => registry with { IsEnabled = false }, cancellation);
 
     /// <summary>Creates a user, or changes the password of an existing one.</summary>

@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.RegistryServer.Http;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
 
 namespace Swarm.RegistryServer.Access;
 
@@ -9,7 +11,7 @@ namespace Swarm.RegistryServer.Access;
 /// Checks the access token of each request. If the token is missing or insufficient, the response names the token endpoint,
 /// as in Docker's token specification.
 /// </summary>
-internal sealed class AccessGate(Func<ClusterRegistry> registry, TimeProvider time)
+internal sealed class AccessGate(Func<ClusterRegistry> registry, AuditTrail audit, TimeProvider time)
 {
     private const string Bearer = "Bearer ";
 
@@ -40,12 +42,35 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, TimeProvider ti
 
     internal bool IsAllowed(HttpContext context, string repository, RegistryAccess needed) =>
         RegistryRights.Of(registry(), ClusterRegistry.Anonymous, repository) >= needed
-        || TokenAllows(context, Scope.Repository, repository, Scope.ActionsOf(needed)[^1]);
+        || (
+            TokenAllows(context, Scope.Repository, repository, Scope.ActionsOf(needed)[^1])
+            && RegistryRights.Of(registry(), UserOf(context), repository) >= needed
+        );
+
+    /// <summary>Returns the user of the request's token.</summary>
+    internal string UserOf(HttpContext context) => Read(context)?.Sub ?? ClusterRegistry.Anonymous;
+
+    /// <summary>Adds a change that has succeeded to the audit trail.</summary>
+    internal void Record(HttpContext context, string action, string details) =>
+        audit.Add(
+            AuditTopic.Registry,
+            new AuditRecord
+            {
+                Who = $"registry user {UserOf(context)}",
+                From = ClientAddress.Text(context.Connection.RemoteIpAddress),
+                Action = action,
+                Details = details,
+                Result = AuditTrail.Ok,
+            }
+        );
 
     /// <summary>Requires access to the list of all repositories.</summary>
     internal void AuthorizeCatalog(HttpContext context)
     {
-        if (!TokenAllows(context, Scope.Registry, Scope.Catalog, Scope.Any))
+        if (
+            !TokenAllows(context, Scope.Registry, Scope.Catalog, Scope.Any)
+            || RegistryRights.Of(registry(), UserOf(context), "*") == RegistryAccess.None
+        )
         {
             throw Challenge(context, new Scope(Scope.Registry, Scope.Catalog, [Scope.Any]), "access to the catalog denied");
         }
@@ -54,10 +79,19 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, TimeProvider ti
     private bool TokenAllows(HttpContext context, string type, string name, string action) =>
         Read(context)?.Access.Any(one => one.Type == type && one.Name == name && one.Actions.Contains(action)) == true;
 
-    private TokenClaims? Read(HttpContext context) =>
-        context.Request.Headers.Authorization.ToString() is var header && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
-            ? AccessToken.Read(header[Bearer.Length..], registry().TokenKey, time.GetUtcNow())
-            : null;
+    /// <summary>Checks the token once for each request, so that a long upload keeps its user.</summary>
+    private TokenClaims? Read(HttpContext context)
+    {
+        var header = context.Request.Headers.Authorization.ToString();
+        if (context.Features.Get<TokenClaims>() is null && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
+        {
+            var current = registry();
+            var claims = AccessToken.Read(header[Bearer.Length..], current.TokenKey, time.GetUtcNow());
+            context.Features.Set(claims is not null && claims.Stamp == AccessToken.StampOf(current, claims.Sub) ? claims : null);
+        }
+
+        return context.Features.Get<TokenClaims>();
+    }
 
     private static RegistryError Challenge(HttpContext context, Scope? scope, string message)
     {

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Swarm.Model;
 using Swarm.RegistryServer.Http;
 
 namespace Swarm.RegistryServer.Access;
@@ -43,6 +44,13 @@ internal static class AccessToken
         {
             return null;
         }
+    }
+
+    /// <summary>Returns what ties a token to the present password of its user.</summary>
+    internal static string StampOf(ClusterRegistry registry, string user)
+    {
+        var hash = registry.Users.FirstOrDefault(one => one.Name == user)?.PasswordHash;
+        return Base64Url.EncodeToString(Sign($"stamp {hash}", registry.TokenKey));
     }
 
     private static byte[] Sign(string text, byte[] key) => HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(text));

@@ -1,8 +1,11 @@
+using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.RegistryServer.Http;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
 
 namespace Swarm.RegistryServer.Access;
 
@@ -10,7 +13,7 @@ namespace Swarm.RegistryServer.Access;
 /// Issues access tokens: GET with a password in the Authorization header, or POST with the fields of OAuth 2.0
 /// (distribution's documents "token" and "oauth"). Clients without a password get the rights of anonymous ones.
 /// </summary>
-internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, TimeProvider time) : IDisposable
+internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, AuditTrail audit, TimeProvider time) : IDisposable
 {
     internal const string Path = "/token";
     internal const string Service = "swarm-registry";
@@ -23,18 +26,19 @@ internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, TimeProvider
     /// <summary>
     /// Password hashes are slow on purpose. Verifying one at a time limits the processor time that logins can take.
     /// </summary>
-    private readonly SemaphoreSlim _verifications = new(1);
+    private readonly Turns _verifications = new(perClient: 1, total: 1);
+
+    private readonly FailedLogins _failures = new("registry login", audit, time);
 
     internal async Task RespondAsync(HttpContext context)
     {
-        var isForm = HttpMethods.IsPost(context.Request.Method);
-        if (!isForm && !HttpMethods.IsGet(context.Request.Method))
+        if (!HttpMethods.IsPost(context.Request.Method) && !HttpMethods.IsGet(context.Request.Method))
         {
             throw new RegistryError(StatusCodes.Status405MethodNotAllowed, "UNSUPPORTED", "use GET or POST to request a token");
         }
 
-        var (name, password, scopes) = isForm ? await ReadFormAsync(context) : ReadQuery(context);
-        var user = name is null ? ClusterRegistry.Anonymous : await AuthenticateAsync(name, password, context.RequestAborted);
+        var (login, scopes) = await ReadRequestAsync(context);
+        var user = await AuthenticateAsync(context, login);
         var now = time.GetUtcNow();
         var access = scopes
             .Select(Scope.Parse)
@@ -43,26 +47,43 @@ internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, TimeProvider
             .Select(scope => new TokenAccess(scope.Type, scope.Name, Allowed(user, scope)))
             .Where(granted => granted.Actions.Count > 0)
             .ToList();
-        var claims = new TokenClaims(user, now.ToUnixTimeSeconds(), (now + Lifetime).ToUnixTimeSeconds(), access);
-        var token = AccessToken.Create(claims, registry().TokenKey);
+        var current = registry();
+        var claims = new TokenClaims(
+            user,
+            now.ToUnixTimeSeconds(),
+            (now + Lifetime).ToUnixTimeSeconds(),
+            access,
+            AccessToken.StampOf(current, user)
+        );
+        var token = AccessToken.Create(claims, current.TokenKey);
         context.Response.Headers.CacheControl = "no-store";
         await context.WriteAsync(new TokenResponse(token, token, (int)Lifetime.TotalSeconds, now), RegistryJson.Default.TokenResponse);
     }
 
     /// <summary>Returns the name of the user.</summary>
-    /// <exception cref="RegistryError">401: the password is wrong or has expired.</exception>
-    internal async Task<string> AuthenticateAsync(string name, string password, CancellationToken cancellation)
+    /// <param name="login"><c>null</c> for an anonymous client.</param>
+    /// <exception cref="RegistryError">401: the password is wrong or has expired. 429: the client has failed too often.</exception>
+    internal async Task<string> AuthenticateAsync(HttpContext context, (string Name, string Password)? login)
     {
-        await _verifications.WaitAsync(cancellation);
-        try
+        if (login is not var (name, password))
         {
-            return RegistryRights.Authenticate(registry(), name, password, time.GetUtcNow())?.Name
-                ?? throw new RegistryError(StatusCodes.Status401Unauthorized, "UNAUTHORIZED", "incorrect username or password");
+            return ClusterRegistry.Anonymous;
         }
-        finally
+
+        var address = context.Connection.RemoteIpAddress;
+        var refusal = await _verifications.RunAsync(
+            address,
+            () => Task.FromResult(Verify(address, name, password)),
+            context.RequestAborted
+        );
+        if (refusal is not null)
         {
-            _verifications.Release();
+            context.Response.Headers.RetryAfter =
+                refusal.Status == StatusCodes.Status429TooManyRequests ? $"{FailedLogins.RetrySeconds}" : null;
+            throw refusal;
         }
+
+        return name;
     }
 
     /// <summary>Returns the user name and password of the request's Authorization header, or <c>null</c> if it has none.</summary>
@@ -85,30 +106,46 @@ internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, TimeProvider
 
     public void Dispose() => _verifications.Dispose();
 
-    private static (string? Name, string Password, IEnumerable<string> Scopes) ReadQuery(HttpContext context)
+    private static async Task<((string Name, string Password)? Login, IEnumerable<string> Scopes)> ReadRequestAsync(HttpContext context)
     {
-        var login = ReadPassword(context);
+        if (HttpMethods.IsGet(context.Request.Method))
+        {
+            // A client may repeat the parameter, or separate the scopes by spaces.
+            return (ReadPassword(context), context.Request.Query["scope"].SelectMany(scope => scope?.Split(' ') ?? []));
+        }
 
-        // A client may repeat the parameter, or separate the scopes by spaces.
-        var scopes = context.Request.Query["scope"].SelectMany(scope => scope?.Split(' ') ?? []);
-        return (login?.Name, login?.Password ?? "", scopes);
-    }
-
-    private static async Task<(string? Name, string Password, IEnumerable<string> Scopes)> ReadFormAsync(HttpContext context)
-    {
         if (!context.Request.HasFormContentType || context.Request.ContentLength is not <= MaxForm)
         {
             throw new RegistryError(StatusCodes.Status400BadRequest, "UNSUPPORTED", "expected a small form");
         }
 
         var form = await context.Request.ReadFormAsync(context.RequestAborted);
-        return form["grant_type"] == "password"
-            ? (form["username"].ToString(), form["password"].ToString(), form["scope"].ToString().Split(' '))
-            : throw new RegistryError(
+        if (form["grant_type"] != "password")
+        {
+            throw new RegistryError(
                 StatusCodes.Status400BadRequest,
                 "UNSUPPORTED",
                 "unsupported grant_type: this registry issues no refresh tokens, use \"password\""
             );
+        }
+
+        return ((form["username"].ToString(), form["password"].ToString()), form["scope"].ToString().Split(' '));
+    }
+
+    /// <summary>Returns why a login is refused, or <c>null</c> if it succeeds.</summary>
+    private RegistryError? Verify(IPAddress? address, string name, string password)
+    {
+        var current = registry();
+        var isChecked = _failures.Allows(address, name);
+        if (isChecked && RegistryRights.Authenticate(current, name, password, time.GetUtcNow()) is not null)
+        {
+            return null;
+        }
+
+        _failures.Add(address, name, current.Users.Any(user => user.Name == name) ? $"registry user {name}" : "unknown");
+        return isChecked
+            ? new RegistryError(StatusCodes.Status401Unauthorized, "UNAUTHORIZED", "incorrect username or password")
+            : new RegistryError(StatusCodes.Status429TooManyRequests, "TOOMANYREQUESTS", "too many failed logins: try again in a minute");
     }
 
     private List<string> Allowed(string user, Scope scope)

@@ -17,11 +17,12 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
         AddAsync(
             repository,
             Digest.Of(content),
+            content.Length,
             () =>
             {
                 storage.Reserve().Take(content.Length);
                 storage.Blobs.Write(content);
-                return Task.FromResult((long)content.Length);
+                return Task.CompletedTask;
             },
             cancellation
         );
@@ -32,29 +33,23 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
         AddAsync(
             upload.Repository,
             digest,
-            async () =>
-            {
-                await upload.CommitAsync(digest, time.GetTimestamp(), cancellation);
-                return upload.Count;
-            },
+            upload.Count,
+            () => upload.CommitAsync(digest, time.GetTimestamp(), cancellation),
             cancellation
         );
 
-    /// <param name="write">Writes the content to this manager's disk and returns its size.</param>
-    private async Task AddAsync(string repository, Digest digest, Func<Task<long>> write, CancellationToken cancellation)
+    /// <param name="write">Writes the content to this manager's disk.</param>
+    private async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)
     {
+        if (!RegistryCatalog.HasRoom(store.View, repository, size) && !RegistryCatalog.Contains(store.View, repository, digest.ToString()))
+        {
+            throw RegistryError.QuotaExceeded(repository);
+        }
+
         storage.Blobs.Lease([digest]);
         try
         {
-            var size = await write();
-            if (
-                !RegistryCatalog.HasRoom(store.View, repository, size)
-                && !RegistryCatalog.Contains(store.View, repository, digest.ToString())
-            )
-            {
-                throw new RegistryError(403, "DENIED", $"repository {repository} would exceed its quota");
-            }
-
+            await write();
             storage.Blobs.TryTouch(digest, time.GetUtcNow());
             var holders = await RegistryReplication.CopyAsync(store.View, storage.Peers, nodeId, digest.ToString(), size, cancellation);
             await catalog.AddBlobAsync(repository, digest.ToString(), size, holders, cancellation);

@@ -1,13 +1,17 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;
 
 namespace Swarm.RegistryServer.Content;
 
+/// <param name="Images">The digests of an index that clients may take for manifests. An index of a build cache also lists layers.</param>
+internal sealed record ReadManifest(RegistryManifest Record, IReadOnlyList<string> Images);
+
 /// <summary>Validates a pushed manifest and derives its record.</summary>
-internal static class ManifestReader
+internal static partial class ManifestReader
 {
     /// <summary>A push may renew all references in one transaction, and each manifest of an index has two records.</summary>
     private const int MaxLayers = 500,
@@ -15,7 +19,7 @@ internal static class ManifestReader
 
     /// <param name="mediaType">The request's Content-Type.</param>
     /// <exception cref="RegistryError">400: the manifest is malformed or not supported.</exception>
-    internal static RegistryManifest Read(string repository, byte[] content, string mediaType)
+    internal static ReadManifest Read(string repository, byte[] content, string mediaType)
     {
         var document = Parse(content);
         if (document.SchemaVersion != 2)
@@ -24,6 +28,11 @@ internal static class ManifestReader
         }
 
         var type = document.MediaType is { Length: > 0 } own ? own : mediaType;
+        if (type.Length > 0 && !IsMediaType(type))
+        {
+            throw RegistryError.ManifestInvalid("its media type must be one of JSON, such as " + MediaTypes.OciManifest);
+        }
+
         if (mediaType.Length > 0 && type != mediaType)
         {
             throw RegistryError.ManifestInvalid($"its media type is {type}, but the Content-Type is {mediaType}");
@@ -35,19 +44,20 @@ internal static class ManifestReader
             throw RegistryError.ManifestInvalid("it has the fields of both an index and an image");
         }
 
-        var references = (document.Manifests ?? [document.Config, .. document.Layers ?? []])
-            .Where(one => one?.Urls is not { Count: > 0 })
+        // Only a layer may be stored elsewhere.
+        var layers = document.Layers ?? [];
+        var references = (document.Manifests ?? [document.Config, .. layers.Where(one => one?.Urls is not { Count: > 0 })])
             .Select(DigestOf)
             .Distinct(StringComparer.Ordinal)
             .ToImmutableArray();
         var limit = document.Manifests is null ? MaxLayers : MaxManifests;
-        if (references.Length > limit)
+        if (Math.Max(references.Length, layers.Count) > limit)
         {
             throw RegistryError.ManifestInvalid($"it has more than {limit} references");
         }
 
         var digest = Digest.Of(content).ToString();
-        return new RegistryManifest
+        var record = new RegistryManifest
         {
             Id = RegistryManifest.IdOf(repository, digest),
             Repository = repository,
@@ -61,7 +71,14 @@ internal static class ManifestReader
                 ? annotations.ToImmutableSortedDictionary(StringComparer.Ordinal)
                 : new RegistryManifest().Annotations,
         };
+        return new ReadManifest(record, [.. (document.Manifests ?? []).Where(MayBeImage).Select(DigestOf)]);
     }
+
+    /// <summary>Returns whether a type can be sent as a header, and does not make a browser run the manifest.</summary>
+    internal static bool IsMediaType(string type) => JsonType().IsMatch(type);
+
+    private static bool MayBeImage(ContentDescriptor? entry) =>
+        entry is not { Platform: null, MediaType: { Length: > 0 } type } || MediaTypes.IsManifest(type) || MediaTypes.IsIndex(type);
 
     private static ManifestDocument Parse(byte[] content)
     {
@@ -76,8 +93,22 @@ internal static class ManifestReader
         }
     }
 
-    private static string DigestOf(ContentDescriptor? descriptor) =>
-        Digest.TryParse(descriptor?.Digest, out var digest)
-            ? digest.ToString()
-            : throw RegistryError.ManifestInvalid($"\"{descriptor?.Digest}\" is not a sha256 digest");
+    private static string DigestOf(ContentDescriptor? descriptor)
+    {
+        if (!Digest.TryParse(descriptor?.Digest, out var digest))
+        {
+            throw RegistryError.ManifestInvalid($"\"{descriptor?.Digest}\" is not a sha256 digest");
+        }
+
+        if (descriptor!.Size < 0)
+        {
+            throw RegistryError.ManifestInvalid($"{digest} has the size {descriptor.Size}");
+        }
+
+        return digest.ToString();
+    }
+
+    /// <summary>The characters of RFC 6838, section 4.2.</summary>
+    [GeneratedRegex(@"^application/([A-Za-z0-9!#$&^_.+-]{1,122}\+)?json\z")]
+    private static partial Regex JsonType();
 }

@@ -59,11 +59,11 @@ internal sealed partial class Mirrors(
         }
     }
 
-    /// <summary>Fetches a blob that a cached manifest refers to, if it has not been fetched yet.</summary>
+    /// <summary>Fetches a blob that a cached manifest refers to, if it has not been fetched for this repository yet.</summary>
     /// <inheritdoc cref="RefreshAsync"/>
     internal async Task<RegistryBlob> FetchAsync(string repository, RegistryBlob blob, CancellationToken cancellation)
     {
-        if (!RegistryMirror.Contains(repository) || !blob.Holders.IsEmpty)
+        if (!RegistryMirror.Contains(repository) || IsFetched())
         {
             return blob;
         }
@@ -72,8 +72,14 @@ internal sealed partial class Mirrors(
         storage.Blobs.Lease([digest]);
         try
         {
-            await storage.DownloadAsync(await ConnectAsync(repository, cancellation), digest, blob.Size, cancellation);
-            await catalog.AddBlobAsync(repository, blob.Id, blob.Size, [nodeId], cancellation);
+            var wanted = new Descriptor { Digest = blob.Id, Size = blob.SizeIn(repository) };
+            await storage.DownloadAsync(
+                await ConnectAsync(repository, cancellation),
+                wanted,
+                stop => catalog.AddBlobAsync(repository, blob.Id, wanted.Size, [nodeId], stop),
+                IsFetched,
+                cancellation
+            );
             return store.View.RegistryBlobs.Find(blob.Id) ?? blob;
         }
         catch (RegistryException e)
@@ -84,6 +90,8 @@ internal sealed partial class Mirrors(
         {
             storage.Blobs.Release([digest]);
         }
+
+        bool IsFetched() => RegistryCatalog.IsReadable(store.View, repository, blob.Id);
     }
 
     private bool IsCurrent(string repository, string reference)
@@ -107,7 +115,7 @@ internal sealed partial class Mirrors(
 
     private async Task AddAsync(string repository, string reference, FetchedManifest fetched, CancellationToken cancellation)
     {
-        var manifest = ManifestReader.Read(repository, fetched.Content, fetched.MediaType);
+        var manifest = ManifestReader.Read(repository, fetched.Content, fetched.MediaType).Record;
         await writer.WriteAsync(repository, fetched.Content, cancellation);
         var descriptors = fetched.Manifest.Manifests ?? [fetched.Manifest.Config!, .. fetched.Manifest.Layers ?? []];
         foreach (var one in descriptors.Where(one => !RegistryCatalog.Contains(store.View, repository, one.Digest)))

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Rpc.Images;
+using Swarm.Security.Audit;
 using Swarm.Store;
 
 namespace Swarm.RegistryServer.Content;
@@ -8,6 +9,9 @@ namespace Swarm.RegistryServer.Content;
 public sealed partial class RegistryMember(IObjectStore store, IRegistryPeers peers, ILogger<RegistryMember> logger)
 {
     public IObjectStore Store => store;
+
+    /// <summary>Records pushes, deletions and failed logins.</summary>
+    public AuditTrail Audit { get; init; } = AuditTrail.None;
 
     internal IRegistryPeers Peers => peers;
 

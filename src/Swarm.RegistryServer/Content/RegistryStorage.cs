@@ -81,6 +81,17 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     }
 
     /// <summary>
+    /// Returns whether nodes may load an image without a login. They then get its blobs by digest alone, so the repository that has accepted
+    /// the manifest must have them all.
+    /// </summary>
+    public bool MayShare(FetchedManifest image)
+    {
+        Descriptor?[] blobs = [image.Manifest.Config, .. image.Manifest.Layers ?? []];
+        return Member is { } member
+            && RegistryCatalog.HasImage(member.Store.View, $"{image.Digest}", [.. blobs.OfType<Descriptor>().Select(blob => blob.Digest)]);
+    }
+
+    /// <summary>
     /// Copies a blob of the registry from a manager that stores it, unless it is already here. The copy is deleted when it
     /// has not been used for some time. Does nothing if the registry has no such blob or no manager provides it.
     /// </summary>
@@ -134,24 +145,34 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     /// <summary>Returns a repository of another registry.</summary>
     internal RegistryRepository Upstream(string host, string path) => client.Repository(host, path, credentials: null);
 
-    /// <summary>Downloads a blob of another registry, unless it is already here.</summary>
+    /// <summary>
+    /// Downloads a blob of another registry. A file that is already here does not count, because it may belong to a private repository.
+    /// </summary>
+    /// <param name="record">Records the download. Concurrent calls for the blob wait for it.</param>
+    /// <param name="isRecorded">Returns whether this or a concurrent call has downloaded the blob from <paramref name="source"/>.</param>
     /// <exception cref="RegistryException">The other registry does not provide it.</exception>
-    internal Task DownloadAsync(RegistryRepository source, Digest digest, long size, CancellationToken cancellation) =>
-        _copies.RunAsync(
-            digest,
-            async (_, stop) =>
-            {
-                if (!Blobs.TryTouch(digest, time.GetUtcNow()))
-                {
-                    Reserve().Take(size);
-                    var blob = new Descriptor { Digest = digest.ToString(), Size = size };
-                    await source.DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress: null, stop);
-                    Blobs.CommitPartial(digest);
-                }
-            },
-            progress: null,
-            cancellation
-        );
+    internal async Task DownloadAsync(
+        RegistryRepository source,
+        Descriptor blob,
+        Func<CancellationToken, Task> record,
+        Func<bool> isRecorded,
+        CancellationToken cancellation
+    )
+    {
+        var digest = Digest.Parse(blob.Digest);
+        while (!isRecorded())
+        {
+            await _copies.RunAsync(digest, DownloadOnceAsync, progress: null, cancellation);
+        }
+
+        async Task DownloadOnceAsync(Action<long> progress, CancellationToken stop)
+        {
+            Reserve().Take(blob.Size);
+            await source.DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress, stop);
+            Blobs.CommitPartial(digest);
+            await record(stop);
+        }
+    }
 
     /// <summary>Verifies the digests of the next files, and deletes damaged ones. Repeated calls verify all files in turn.</summary>
     /// <param name="maxBytes">Number of bytes after which no further file is begun.</param>

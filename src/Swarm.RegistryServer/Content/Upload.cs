@@ -6,7 +6,7 @@ using Swarm.RegistryServer.Http;
 namespace Swarm.RegistryServer.Content;
 
 /// <summary>A blob that a client is sending, in one or more requests. Only one request at a time may write to it.</summary>
-internal sealed class Upload(string id, string repository, BlobIngest blob, DiskReserve reserve, long started) : IDisposable
+internal sealed class Upload(string id, string repository, string user, BlobIngest blob, DiskReserve reserve, long started) : IDisposable
 {
     private const int BufferSize = 256 << 10;
 
@@ -19,14 +19,14 @@ internal sealed class Upload(string id, string repository, BlobIngest blob, Disk
 
     internal string Repository => repository;
 
+    /// <summary>The user who began it.</summary>
+    internal string User => user;
+
     /// <summary>Number of bytes received.</summary>
     internal long Count => blob.Count;
 
     /// <summary>Timestamp of the last request.</summary>
     internal long LastUsed { get; private set; } = started;
-
-    /// <summary>Whether a request is writing to it.</summary>
-    internal bool IsBusy => _writing.CurrentCount == 0;
 
     /// <summary>Location of the upload, for the client's next request.</summary>
     internal string Location => $"/v2/{repository}/blobs/uploads/{id}";
@@ -36,8 +36,9 @@ internal sealed class Upload(string id, string repository, BlobIngest blob, Disk
 
     /// <summary>Appends the body of a request. What arrived before a lost connection is kept.</summary>
     /// <param name="from">Offset of the first byte, or <c>null</c> if the client did not send it.</param>
+    /// <param name="makeRoom">Called with the number of bytes about to be added. Throws if they do not fit.</param>
     /// <exception cref="RegistryError">416: the chunk does not follow the previous one.</exception>
-    internal Task AppendAsync(Stream body, long? from, long now, CancellationToken cancellation) =>
+    internal Task AppendAsync(Stream body, long? from, Action<int> makeRoom, long now, CancellationToken cancellation) =>
         ExclusiveAsync(
             async () =>
             {
@@ -54,6 +55,7 @@ internal sealed class Upload(string id, string repository, BlobIngest blob, Disk
                 var buffer = new byte[BufferSize];
                 for (int count; (count = await body.ReadAsync(buffer, cancellation)) > 0; )
                 {
+                    makeRoom(count);
                     reserve.Take(count);
                     blob.Append(buffer.AsSpan(0, count));
                 }
@@ -76,11 +78,10 @@ internal sealed class Upload(string id, string repository, BlobIngest blob, Disk
             cancellation
         );
 
-    public void Dispose()
-    {
-        blob.Dispose();
-        _writing.Dispose();
-    }
+    /// <summary>Takes the upload for good, so that it can be disposed. Returns false if a request is writing to it.</summary>
+    internal bool TryClose() => _writing.Wait(TimeSpan.Zero);
+
+    public void Dispose() => blob.Dispose();
 
     private static void Check(Digest actual, Digest expected)
     {

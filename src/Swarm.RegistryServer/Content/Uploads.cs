@@ -10,54 +10,93 @@ internal sealed class Uploads(RegistryStorage storage, TimeProvider time) : IDis
     /// <summary>How long an upload is kept without a request.</summary>
     private static readonly TimeSpan IdleLifetime = TimeSpan.FromHours(1);
 
+    /// <summary>After this time without a request, an upload gives way to one that needs its place. Clients leave some behind.</summary>
+    private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(1);
+
+    /// <summary>A user with fewer than <see cref="Guaranteed"/> uploads may begin another one, however many the others have.</summary>
     private const int MaxUploads = 1000,
-        IdBytes = 16;
+        MaxPerUser = 100,
+        Guaranteed = 10;
+
+    private const int IdBytes = 16;
 
     private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
 
-    internal Upload Begin(string repository)
+    /// <exception cref="RegistryError">429: the user has too many uploads.</exception>
+    internal Upload Begin(string repository, string user)
     {
-        if (_uploads.Count >= MaxUploads)
+        if (IsAtLimit(user))
+        {
+            EndIdle(Abandoned, upload => upload.User == user);
+        }
+
+        if (IsAtLimit(user))
         {
             throw new RegistryError(
                 429,
                 "TOOMANYREQUESTS",
-                $"too many uploads in progress on this manager (limit {MaxUploads}), try again later"
+                $"too many uploads in progress on this manager (limit {MaxPerUser} for each user, {MaxUploads} for all), try again later"
             );
         }
 
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
-        var upload = new Upload(id, repository, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
+        var upload = new Upload(id, repository, user, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
         _uploads[id] = upload;
         return upload;
+    }
+
+    /// <summary>Ensures that the uploads to a repository may grow, together, by some bytes.</summary>
+    /// <param name="room">The bytes that the repository's quota leaves.</param>
+    /// <exception cref="RegistryError">403: they would exceed it.</exception>
+    internal void MakeRoom(string repository, long room, int bytes)
+    {
+        if (room == long.MaxValue || Fits())
+        {
+            return;
+        }
+
+        // A client that has lost its connection sends the blob again at once.
+        EndIdle(TimeSpan.Zero, upload => upload.Repository == repository);
+        if (!Fits())
+        {
+            throw RegistryError.QuotaExceeded(repository);
+        }
+
+        bool Fits() => _uploads.Where(one => one.Value.Repository == repository).Sum(one => one.Value.Count) + bytes <= room;
     }
 
     /// <exception cref="RegistryError">404: there is no such upload.</exception>
     internal Upload Find(string repository, string id) =>
         _uploads.TryGetValue(id, out var upload) && upload.Repository == repository ? upload : throw RegistryError.UploadUnknown();
 
-    /// <summary>Ends an upload and deletes its file, unless it was committed.</summary>
-    internal void End(Upload upload)
+    /// <summary>Ends an upload and deletes its file, unless it was committed. Does nothing while a request writes to it.</summary>
+    internal bool TryEnd(Upload upload)
     {
-        if (_uploads.TryRemove(upload.Id, out _))
+        if (!upload.TryClose())
         {
-            upload.Dispose();
+            return false;
         }
+
+        _uploads.TryRemove(upload.Id, out _);
+        upload.Dispose();
+        return true;
     }
 
-    internal void EndIdle()
+    internal void EndIdle() => EndIdle(IdleLifetime, _ => true);
+
+    public void Dispose() => EndIdle(TimeSpan.Zero, _ => true);
+
+    private bool IsAtLimit(string user)
     {
-        foreach (var upload in _uploads.Values.Where(upload => !upload.IsBusy && time.GetElapsedTime(upload.LastUsed) > IdleLifetime))
-        {
-            End(upload);
-        }
+        var own = _uploads.Count(one => one.Value.User == user);
+        return own >= MaxPerUser || (own >= Guaranteed && _uploads.Count >= MaxUploads);
     }
 
-    public void Dispose()
+    private void EndIdle(TimeSpan idle, Func<Upload, bool> condition)
     {
-        foreach (var upload in _uploads.Values)
+        foreach (var upload in _uploads.Values.Where(upload => condition(upload) && time.GetElapsedTime(upload.LastUsed) >= idle))
         {
-            End(upload);
+            TryEnd(upload);
         }
     }
 }

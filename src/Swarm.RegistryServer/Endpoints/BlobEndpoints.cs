@@ -21,6 +21,7 @@ internal sealed class BlobEndpoints(IObjectStore store, RegistryCatalog catalog,
                 throw RegistryError.BlobUnknown(path.Reference);
             }
 
+            gate.Record(context, "registry delete", $"blob={path.Repository}@{path.Reference}");
             context.Response.StatusCode = StatusCodes.Status202Accepted;
             return;
         }
@@ -48,7 +49,7 @@ internal sealed class BlobEndpoints(IObjectStore store, RegistryCatalog catalog,
         }
 
         context.Response.ContentType = "application/octet-stream";
-        context.Response.ContentLength = blob.Size;
+        context.Response.ContentLength = blob.SizeIn(path.Repository);
         context.Response.Headers.AcceptRanges = "bytes";
     }
 

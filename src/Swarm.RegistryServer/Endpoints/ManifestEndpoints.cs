@@ -56,7 +56,7 @@ internal sealed class ManifestEndpoints(
 
         context.Response.Headers[Responses.DigestHeader] = manifest.Digest;
         context.Response.Headers.ETag = $"\"{manifest.Digest}\"";
-        context.Response.ContentType = manifest.MediaType;
+        context.Response.ContentType = ManifestReader.IsMediaType(manifest.MediaType) ? manifest.MediaType : "application/json";
         context.Response.ContentLength = manifest.Size;
         if (HttpMethods.IsGet(context.Request.Method))
         {
@@ -70,7 +70,7 @@ internal sealed class ManifestEndpoints(
         gate.Authorize(context, path.Repository, RegistryAccess.Push);
         var content = await ReadBodyAsync(context);
         var mediaType = context.Request.ContentType?.Split(';')[0].Trim() ?? "";
-        var manifest = ManifestReader.Read(path.Repository, content, mediaType);
+        var (manifest, images) = ManifestReader.Read(path.Repository, content, mediaType);
         var tag = RegistryCatalog.IsDigest(path.Reference) ? null : path.Reference;
         if (tag is null && manifest.Digest != path.Reference)
         {
@@ -82,16 +82,15 @@ internal sealed class ManifestEndpoints(
             throw new RegistryError(StatusCodes.Status400BadRequest, "TAG_INVALID", $"invalid tag \"{tag}\"");
         }
 
-        await writer.WriteAsync(path.Repository, content, context.RequestAborted);
-        if (await catalog.PutManifestAsync(manifest, tag, context.RequestAborted) is { } missing)
+        // Another manager may have received a part a moment ago.
+        if (FindMissing(store.View, manifest, images) is not null)
         {
-            throw new RegistryError(
-                StatusCodes.Status400BadRequest,
-                "MANIFEST_BLOB_UNKNOWN",
-                $"the manifest refers to {missing}, which repository {path.Repository} does not contain"
-            );
+            EnsureNoneMissing(path, FindMissing(await store.ReadAsync(context.RequestAborted), manifest, images));
         }
 
+        await writer.WriteAsync(path.Repository, content, context.RequestAborted);
+        EnsureNoneMissing(path, await catalog.PutManifestAsync(manifest, tag, context.RequestAborted));
+        gate.Record(context, "registry push", $"image={path.Repository}{(tag is null ? "" : $":{tag}")}@{manifest.Digest}");
         context.Response.StatusCode = StatusCodes.Status201Created;
         context.Response.Headers.Location = $"/v2/{path.Repository}/manifests/{manifest.Digest}";
         context.Response.Headers[Responses.DigestHeader] = manifest.Digest;
@@ -101,12 +100,35 @@ internal sealed class ManifestEndpoints(
         }
     }
 
+    /// <summary>An index may name only manifests that were accepted. One that is only a blob has not had its layers checked.</summary>
+    private static string? FindMissing(StoreView view, RegistryManifest manifest, IReadOnlyList<string> images) =>
+        manifest.References.FirstOrDefault(digest => !RegistryCatalog.Contains(view, manifest.Repository, digest))
+        ?? images.FirstOrDefault(digest => RegistryCatalog.FindManifest(view, manifest.Repository, digest) is null);
+
+    private static void EnsureNoneMissing(RegistryPath path, string? missing)
+    {
+        if (missing is not null)
+        {
+            throw new RegistryError(
+                StatusCodes.Status400BadRequest,
+                "MANIFEST_BLOB_UNKNOWN",
+                $"the manifest refers to {missing}, which repository {path.Repository} does not contain"
+            );
+        }
+    }
+
     /// <summary>Deletes a tag, or a manifest with all its tags.</summary>
     private async Task DeleteAsync(HttpContext context, RegistryPath path)
     {
         gate.Authorize(context, path.Repository, RegistryAccess.Delete);
-        var isDeleted = await catalog.DeleteAsync(path.Repository, path.Reference, context.RequestAborted);
-        context.Response.StatusCode = isDeleted ? StatusCodes.Status202Accepted : throw RegistryError.ManifestUnknown(path.Reference);
+        if (!await catalog.DeleteAsync(path.Repository, path.Reference, context.RequestAborted))
+        {
+            throw RegistryError.ManifestUnknown(path.Reference);
+        }
+
+        var separator = RegistryCatalog.IsDigest(path.Reference) ? '@' : ':';
+        gate.Record(context, "registry delete", $"image={path.Repository}{separator}{path.Reference}");
+        context.Response.StatusCode = StatusCodes.Status202Accepted;
     }
 
     private static async Task<byte[]> ReadBodyAsync(HttpContext context)

@@ -16,9 +16,7 @@ internal sealed class SearchEndpoint(IObjectStore store, Func<ClusterRegistry> r
 
     internal async Task RespondAsync(HttpContext context)
     {
-        var user = TokenEndpoint.ReadPassword(context) is var (name, password)
-            ? await accounts.AuthenticateAsync(name, password, context.RequestAborted)
-            : ClusterRegistry.Anonymous;
+        var user = await accounts.AuthenticateAsync(context, TokenEndpoint.ReadPassword(context));
         var term = context.Request.Query["q"].ToString();
         var limit = int.TryParse(context.Request.Query["n"], out var n) && n is > 0 and < MaxResults ? n : MaxResults;
         var current = registry();

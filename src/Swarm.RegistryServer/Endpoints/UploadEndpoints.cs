@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Swarm.Linux;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Registry;
@@ -42,7 +43,7 @@ internal sealed class UploadEndpoints(
             return;
         }
 
-        var upload = uploads.Begin(path.Repository);
+        var upload = uploads.Begin(path.Repository, gate.UserOf(context));
         if (query.TryGetValue("digest", out var digest))
         {
             try
@@ -52,7 +53,7 @@ internal sealed class UploadEndpoints(
             }
             finally
             {
-                uploads.End(upload); // the client does not know where it could continue
+                uploads.TryEnd(upload); // the client does not know where it could continue
             }
         }
 
@@ -77,8 +78,7 @@ internal sealed class UploadEndpoints(
                 await ReceiveLastAsync(context, upload, context.Request.Query["digest"].ToString());
                 break;
             case "DELETE":
-                uploads.End(upload);
-                context.Response.StatusCode = StatusCodes.Status204NoContent;
+                context.Response.StatusCode = uploads.TryEnd(upload) ? StatusCodes.Status204NoContent : StatusCodes.Status409Conflict;
                 break;
             default:
                 throw new RegistryError(StatusCodes.Status405MethodNotAllowed, "UNSUPPORTED", "unsupported method for an upload");
@@ -90,17 +90,28 @@ internal sealed class UploadEndpoints(
     {
         var view = store.View;
         return from.Length > 0
-            && RegistryCatalog.Contains(view, from, digest)
-            && !view.RegistryBlobs.Find(digest)!.Holders.IsEmpty
+            && RegistryCatalog.IsReadable(view, from, digest)
             && gate.IsAllowed(context, from, RegistryAccess.Pull)
             && await catalog.TryLinkAsync(repository, digest, context.RequestAborted);
     }
 
     private async Task ReceiveAsync(HttpContext context, Upload upload)
     {
+        var room = RoomFor(upload.Repository, context.Request.Query["digest"].ToString());
         try
         {
-            await upload.AppendAsync(context.Request.Body, FirstByte(context), time.GetTimestamp(), context.RequestAborted);
+            await upload.AppendAsync(
+                context.Request.Body,
+                FirstByte(context),
+                bytes => uploads.MakeRoom(upload.Repository, room, bytes),
+                time.GetTimestamp(),
+                context.RequestAborted
+            );
+        }
+        catch (Exception e) when (e is RegistryError { Code: RegistryError.Denied } || LinuxError.IsNoSpace(e))
+        {
+            uploads.TryEnd(upload);
+            throw;
         }
         catch (RegistryError e) when (e.Status == StatusCodes.Status416RangeNotSatisfiable)
         {
@@ -108,6 +119,14 @@ internal sealed class UploadEndpoints(
             context.Response.Headers.Range = upload.Range;
             throw;
         }
+    }
+
+    /// <summary>A blob that the repository already has may be sent again, because it adds nothing.</summary>
+    private long RoomFor(string repository, string digest)
+    {
+        var view = store.View;
+        var known = RegistryCatalog.Contains(view, repository, digest) ? view.RegistryBlobs.Find(digest) : null;
+        return Math.Max(RegistryCatalog.RoomOf(view, repository), known?.Size ?? 0);
     }
 
     /// <summary>Receives the last part, and stores the blob on as many managers as configured before it responds.</summary>
@@ -123,13 +142,13 @@ internal sealed class UploadEndpoints(
             await ReceiveAsync(context, upload);
             await writer.CommitAsync(upload, expected, context.RequestAborted);
         }
-        catch (RegistryError e) when (e.Code == RegistryError.WrongDigest)
+        catch (RegistryError e) when (e.Code is RegistryError.WrongDigest or RegistryError.Denied)
         {
-            uploads.End(upload);
+            uploads.TryEnd(upload);
             throw;
         }
 
-        uploads.End(upload);
+        uploads.TryEnd(upload);
         SendCreated(context, upload.Repository, digest);
     }
 

@@ -8,6 +8,9 @@ internal sealed class RegistryError(int status, string code, string message) : E
     /// <summary>The code for content that does not match its digest.</summary>
     internal const string WrongDigest = "DIGEST_INVALID";
 
+    /// <summary>The code for a push that would exceed a quota.</summary>
+    internal const string Denied = "DENIED";
+
     internal int Status { get; } = status;
 
     internal string Code { get; } = code;
@@ -35,6 +38,9 @@ internal sealed class RegistryError(int status, string code, string message) : E
             "BLOB_UPLOAD_UNKNOWN",
             "this manager has no such upload: it has expired, or another manager received its first part"
         );
+
+    internal static RegistryError QuotaExceeded(string repository) =>
+        new(StatusCodes.Status403Forbidden, Denied, $"repository {repository} would exceed its quota");
 
     internal static RegistryError Unavailable(string reason) => new(StatusCodes.Status503ServiceUnavailable, "UNAVAILABLE", reason);
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Swarm.RegistryServer.Http;
@@ -53,6 +54,8 @@ internal sealed record ContentDescriptor
 {
     public string? MediaType { get; set; }
     public string? Digest { get; set; }
+    public long Size { get; set; }
+    public JsonElement? Platform { get; set; }
 
     /// <summary>Addresses of content that does not belong to the registry.</summary>
     public List<string>? Urls { get; set; }
@@ -66,7 +69,8 @@ internal sealed record TokenResponse(
 );
 
 /// <summary>The claims of an access token, as in Docker's token specification. Times are in seconds since 1970.</summary>
-internal sealed record TokenClaims(string Sub, long Iat, long Exp, IReadOnlyList<TokenAccess> Access);
+/// <param name="Stamp">Changes with the user's password.</param>
+internal sealed record TokenClaims(string Sub, long Iat, long Exp, IReadOnlyList<TokenAccess> Access, string Stamp);
 
 internal sealed record TokenAccess(string Type, string Name, IReadOnlyList<string> Actions);
 

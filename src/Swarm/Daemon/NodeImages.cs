@@ -73,7 +73,7 @@ internal sealed class NodeImages : IImageContent
         }
 
         await Registry.TryFetchAsync(digest, cancellation);
-        return Registry.TryReadManifest(digest) is { } stored ? ContentOf(stored) : null;
+        return Registry.TryReadManifest(digest) is { } stored && Registry.MayShare(stored) ? ContentOf(stored) : null;
     }
 
     public async ValueTask<ImageContent?> OpenBlobAsync(string digest, CancellationToken cancellation)
