@@ -29,9 +29,15 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             new StateBackup
             {
                 // A restore keeps the keys of the new cluster, so these would only be a risk.
-                Cluster = cluster with { RootCa = new RootCa(), Lock = null },
+                Cluster = cluster with
+                {
+                    RootCa = new RootCa(),
+                    Lock = null,
+                    Ui = null,
+                    Registry = RestoredRecords.WithNewKey(cluster.Registry),
+                },
                 Nodes = [.. view.Nodes],
-                Networks = [.. view.Networks],
+                Networks = [.. view.Networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow()))],
                 Secrets = [.. view.Secrets],
                 Configs = [.. view.Configs],
                 Services = [.. services],
@@ -67,7 +73,8 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         }
 
         var hasIngress = store.View.Networks.Any(network => network.Ingress);
-        await CreateAsync(backup.Networks.Where(network => !network.Ingress || !hasIngress), 1, cancellation);
+        var networks = backup.Networks.Where(network => !network.Ingress || !hasIngress);
+        await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow())), 1, cancellation);
         await CreateAsync(backup.Secrets, 1, cancellation);
         await CreateAsync(backup.Configs, 1, cancellation);
         await CreateAsync(backup.Services.Select(service => RestoredRecords.Service(service, time.GetUtcNow())), 1, cancellation);

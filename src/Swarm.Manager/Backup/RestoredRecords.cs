@@ -1,5 +1,7 @@
+using Swarm.Manager.Networks;
 using Swarm.Manager.Rollout;
 using Swarm.Model;
+using Swarm.Security;
 
 namespace Swarm.Manager.Backup;
 
@@ -17,6 +19,7 @@ internal static class RestoredRecords
             RootCa = present.RootCa,
             Lock = present.Lock,
             Ui = present.Ui,
+            Registry = WithNewKey(saved.Registry),
 
             // A restore for practice must not take the addresses of the original cluster.
             Proxy = (saved.Proxy ?? present.Proxy) is null
@@ -36,6 +39,14 @@ internal static class RestoredRecords
                 ExternalCas = present.Spec.ExternalCas,
             },
         };
+
+    /// <summary>The key is replaced and not left out, because earlier versions would restore an empty one and sign with it.</summary>
+    internal static ClusterRegistry? WithNewKey(ClusterRegistry? registry) =>
+        registry is null ? null : registry with { TokenKey = SigningKey.New() };
+
+    /// <summary>The keys of an encrypted network protect the traffic of the original cluster.</summary>
+    internal static Network WithNewKeys(Network network, DateTimeOffset now) =>
+        network.Keys is null ? network : network with { Keys = KeyRotation.First(now) };
 
     /// <summary>Versions are positions in the old log. Published ports stay, and the allocator assigns new addresses.</summary>
     internal static Service Service(Service saved, DateTimeOffset now) =>

@@ -42,6 +42,37 @@ public sealed class BackupControlTests
     }
 
     [Fact]
+    public async Task Backup_has_no_key_that_the_cluster_signs_or_encrypts_with()
+    {
+        var key = "thirty-two bytes of a secret key"u8.ToArray();
+        var keys = new NetworkKeys
+        {
+            Current = 7,
+            All = [new NetworkKey { Number = 7, Secret = key }],
+            Since = DateTimeOffset.MaxValue,
+        };
+        var network = new Network
+        {
+            Id = "n",
+            Annotations = new Annotations { Name = "sealed" },
+            Keys = keys,
+        };
+        var cluster = _old.Loops.View.Cluster! with
+        {
+            Registry = new ClusterRegistry { TokenKey = key },
+            Ui = new ClusterUi { Key = key },
+        };
+        _old.Loops.Write(change => change.Update(cluster).Create(network));
+        var backup = await Backups(_old).SaveAsync(default);
+        Assert.Equal(-1, backup.AsSpan().IndexOf(key));
+
+        await RestoreAsync(backup);
+        var view = _new.Loops.View;
+        byte[][] restored = [view.Cluster!.Registry!.TokenKey, .. view.Networks.Find("n")!.Keys!.All.Select(one => one.Secret)];
+        Assert.All(restored, one => Assert.Equal((32, -1), (one.Length, backup.AsSpan().IndexOf(one))));
+    }
+
+    [Fact]
     public async Task Floating_addresses_stay_with_the_old_cluster()
     {
         var proxy = new ClusterProxy { HttpPort = 8080, FloatingAddresses = ["192.0.2.100"] };
