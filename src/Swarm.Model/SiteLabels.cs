@@ -12,13 +12,17 @@ public static class SiteLabels
     public const string Sticky = Name + ".sticky";
     public const string Unavailable = Name + ".unavailable";
 
+    /// <summary>The stacks that may add addresses on the site's hosts, and those that may mount their certificates.</summary>
+    public const string Share = Name + ".share",
+        ShareKey = Name + ".share-key";
+
     private const int MaxAddresses = 100;
 
     /// <summary>Limits of DNS names (RFC 1035, section 2.3.4).</summary>
     private const int MaxHostLength = 253,
         MaxLabelLength = 63;
 
-    private static readonly string[] Options = [Port, Redirect, StripPrefix, Sticky, Unavailable];
+    private static readonly string[] Options = [Port, Redirect, StripPrefix, Sticky, Unavailable, Share, ShareKey];
 
     /// <summary>Returns the site of a spec, without a service id. Returns <c>null</c> if the service is no site.</summary>
     /// <exception cref="FormatException">A label is invalid.</exception>

@@ -8,6 +8,7 @@ using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Scaling;
+using Swarm.Manager.Sites;
 using Swarm.Manager.Timing;
 
 namespace Swarm.Api.Services;
@@ -140,6 +141,11 @@ public static class ServiceEndpoints
                 (var complete, warnings) = await CompleteAsync(ServiceSpecReader.Read(spec, networks), before?.Spec, context, access);
                 var fromPrevious = context.QueryString("registryAuthFrom") == "previous-spec";
                 await control.UpdateAsync(id, version, complete, context.RequestAborted, fromPrevious);
+                if (before is not null && SiteConsent.Warnings(access.Store.View, before.Id) is { Count: > 0 } lacking)
+                {
+                    warnings = [.. warnings ?? [], .. lacking];
+                }
+
                 break;
             case "previous":
                 await control.RollbackAsync(id, version, context.RequestAborted);

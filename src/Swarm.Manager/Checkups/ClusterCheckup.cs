@@ -46,6 +46,10 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var middle = answered.Select(answer => answer.Offset).Order().ElementAtOrDefault(answered.Count / 2);
         var slowest = answered.Where(answer => answer.Offset == middle).Select(answer => answer.Uncertainty).DefaultIfEmpty().Max();
         var usual = answered.CountBy(answer => answer.Response!.Version).OrderByDescending(count => count.Value).FirstOrDefault().Key;
+        var lacking = SiteConsent
+            .Warnings(view)
+            .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
+            .ToList();
         return
         [
             .. answers.Select(answer => new NodeFindings(
@@ -58,6 +62,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Version(response.Version, usual),
                         .. Membership(answer.Node),
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
+                        .. lacking.Where(_ => ReferenceEquals(answer, answered[0])),
                     ]
                     : [Silence(answer.Node, answer.Fault!)]
             )),

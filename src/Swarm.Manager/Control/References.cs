@@ -20,6 +20,7 @@ internal static class References
         ServiceNetworks.Check(view, spec);
         EnsurePortsFree(view, spec.Endpoint, exceptService);
         SiteConflicts.Check(view, spec, exceptService);
+        SiteConsent.Check(view, spec, view.Services.Find(exceptService ?? ""));
     }
 
     /// <summary>Returns whether <see cref="Check"/> may depend on other objects for this spec.</summary>

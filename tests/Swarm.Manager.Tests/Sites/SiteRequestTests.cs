@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Requests;
@@ -12,6 +15,8 @@ namespace Swarm.Manager.Tests.Sites;
 /// <summary>Which sites and settings the managers accept, and what they send to the proxies.</summary>
 public sealed class SiteRequestTests
 {
+    private const string Stack = StackName.Label;
+
     private readonly MemoryStore _store = new(TimeProvider.System);
     private readonly IdSource _ids = new(new Random(7));
     private readonly ServiceControl _services;
@@ -175,6 +180,100 @@ public sealed class SiteRequestTests
             return hasChanged;
         }
     }
+
+    [Theory]
+    [InlineData("a.test", "a.test/login")]
+    [InlineData("a.test", "http://A.test/account")]
+    [InlineData("a.test", "b.test;swarm.http.redirect=a.test/old")]
+    [InlineData("a.test/api", "a.test")]
+    [InlineData("*.a.test", "shop.a.test")]
+    [InlineData("shop.a.test/api", "*.a.test")]
+    public async Task Another_stack_gets_a_path_only_with_consent(string owned, string wanted)
+    {
+        await _services.CreateAsync(Spec("shop", $"{Stack}=one;swarm.http={owned};swarm.http.share=friend, other"), default);
+        await RefusedAsync(() => _services.CreateAsync(Spec("x", $"{Stack}=two;swarm.http={wanted}"), default), "swarm.http.share=two");
+        await RefusedAsync(() => _services.CreateAsync(Spec("x", $"swarm.http={wanted}"), default), "swarm.http.share=*");
+        foreach (var stack in (string[])["one", "other"])
+        {
+            await _services.CreateAsync(Spec("x", $"{Stack}={stack};swarm.http={wanted}"), default);
+            Assert.Empty(SiteConsent.Warnings(_store.View));
+            await _services.RemoveAsync("x", default);
+        }
+    }
+
+    [Fact]
+    public async Task Path_that_a_service_already_has_stays_with_a_warning()
+    {
+        await _services.CreateAsync(Spec("shop", $"{Stack}=one;swarm.http=a.test"), default);
+        await CreateAsync(new Service { Id = "old", Spec = Spec("old", $"{Stack}=two;swarm.http=a.test/login") });
+        await UpdateAsync("old", $"{Stack}=two;swarm.http=a.test/login,b.test");
+        await UpdateAsync("shop", $"{Stack}=one;swarm.http=a.test,a.test/new");
+        Assert.StartsWith(
+            "service old has the address https://a.test/login without consent",
+            Assert.Single(SiteConsent.Warnings(_store.View))
+        );
+        await RefusedAsync(() => UpdateAsync("old", $"{Stack}=two;swarm.http=a.test/login,a.test/pay"), "a.test/pay without consent");
+
+        await UpdateAsync("shop", $"{Stack}=one;swarm.http=a.test;swarm.http.share=*");
+        Assert.Empty(SiteConsent.Warnings(_store.View));
+    }
+
+    [Theory]
+    [InlineData("shop.a.test", "shop.a.test")]
+    [InlineData("shop.a.test", "*.a.test")]
+    [InlineData("*.a.test", "shop.a.test")]
+    public async Task Key_reaches_only_the_proxies_and_the_stacks_that_need_it(string host, string name)
+    {
+        await CreateAsync(Certificate("used", name));
+        await CreateAsync(Certificate("unused", "b.test"));
+        await _services.CreateAsync(Spec("shop", $"{Stack}=one;swarm.http={host},http://b.test;swarm.http.share=two"), default);
+        Assert.Equal("used", Assert.Single(new ProxyFeed(_store.View).Current.Certificates).Id);
+
+        await _services.CreateAsync(Mounting("mail", "one"), default);
+        await RefusedAsync(() => _services.CreateAsync(Mounting("thief", "two"), default), "swarm.http.share-key=two");
+        await UpdateAsync("shop", $"{Stack}=one;swarm.http={host};swarm.http.share-key=two");
+        await _services.CreateAsync(Mounting("friend", "two"), default);
+
+        static ServiceSpec Mounting(string service, string stack) =>
+            Spec(service, $"{Stack}={stack}") with
+            {
+                Task = new TaskSpec
+                {
+                    Container = new ContainerSpec
+                    {
+                        Image = "busybox",
+                        Secrets =
+                        [
+                            new FileReference
+                            {
+                                Id = "used",
+                                Name = "used",
+                                TargetPath = "key",
+                            },
+                        ],
+                    },
+                },
+            };
+    }
+
+    private static Secret Certificate(string id, string host)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(host);
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        return new Secret
+        {
+            Id = id,
+            Annotations = new Annotations { Name = id, Labels = new Annotations().Labels.Add(SiteCertificate.Label, "") },
+            Data = Encoding.ASCII.GetBytes($"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}"),
+        };
+    }
+
+    private Task UpdateAsync(string name, string labels) =>
+        _services.UpdateAsync(name, _store.View.Services.FindByName(name)!.Meta.Version, Spec(name, labels), default);
 
     private async Task<IStoreObject> CreateAsync(IStoreObject record)
     {
