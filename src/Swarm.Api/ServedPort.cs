@@ -15,18 +15,26 @@ public sealed class ServedPort
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
-    private volatile Attempt _last = new(0, null);
+    private volatile Attempt _last = new("", 0, null);
 
     /// <param name="port">0 if the server has stopped.</param>
     /// <param name="failure">Why the port could not be opened; <c>null</c> if it is open.</param>
-    public void Report(int port, string? failure = null) => _last = new Attempt(port, failure);
+    public void Report(int port, string? failure = null) => Report([], port, failure);
+
+    /// <param name="addresses">Empty for all addresses.</param>
+    public void Report(IEnumerable<string> addresses, int port, string? failure) =>
+        _last = new Attempt(string.Join(' ', addresses), port, failure);
 
     /// <param name="server">The subject of the error's message.</param>
     /// <exception cref="EngineException">409: the server does not listen.</exception>
-    public async Task WaitAsync(string server, int port, TimeProvider time, CancellationToken cancellation)
+    public Task WaitAsync(string server, int port, TimeProvider time, CancellationToken cancellation) =>
+        WaitAsync(server, [], port, time, cancellation);
+
+    internal async Task WaitAsync(string server, IEnumerable<string> addresses, int port, TimeProvider time, CancellationToken cancellation)
     {
+        var wanted = new Attempt(string.Join(' ', addresses), port, null);
         var start = time.GetTimestamp();
-        while (_last is var last && last != new Attempt(port, null))
+        while (_last is var last && last != wanted)
         {
             var failure = last.Port == port ? last.Failure : null;
             if (time.GetElapsedTime(start) > (failure is null ? StartTimeout : RetryTime))
@@ -40,5 +48,5 @@ public sealed class ServedPort
         }
     }
 
-    private sealed record Attempt(int Port, string? Failure);
+    private sealed record Attempt(string Addresses, int Port, string? Failure);
 }

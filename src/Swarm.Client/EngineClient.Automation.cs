@@ -2,7 +2,7 @@ using Swarm.Api.Wire;
 
 namespace Swarm.Api.Client;
 
-/// <summary>Schedules, automatic updates and backups, which Docker does not have.</summary>
+/// <summary>Schedules, automatic updates, backups and the audit trail, which Docker does not have.</summary>
 public sealed partial class EngineClient
 {
     /// <summary>Returns all services with a schedule.</summary>
@@ -51,6 +51,16 @@ public sealed partial class EngineClient
             "/swarm/restore" + new QueryString().Add("dryRun", dryRun),
             new ByteArrayContent(state),
             AutomationJson.Default.RestoreResult,
+            cancellation
+        );
+
+    /// <summary>Returns the newest records of all managers, or of this node if it is no manager.</summary>
+    /// <param name="since">Unix seconds, a time as in RFC 3339, or a duration before now. The same for <paramref name="until"/>.</param>
+    /// <param name="node">The name or ID of the only node to ask.</param>
+    public Task<AuditList> AuditAsync(string? since, string? until, long? limit, string? node, CancellationToken cancellation) =>
+        GetAsync(
+            "/audit" + new QueryString().Add("since", since).Add("until", until).Add("limit", limit).Add("node", node),
+            AutomationJson.Default.AuditList,
             cancellation
         );
 

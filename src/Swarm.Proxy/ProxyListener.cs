@@ -13,6 +13,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Proxy.Tls;
 using Swarm.Rpc.Hosting;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Proxy;
 
@@ -24,10 +25,15 @@ internal delegate ValueTask<SslServerAuthenticationOptions> TlsChoice(string hos
 /// One port of the proxy. Each port has its own server, so that it works even if the other port is taken. Owned by one loop.
 /// </summary>
 /// <param name="tls"><c>null</c> for plain HTTP.</param>
-internal sealed partial class ProxyListener(IPAddress address, RequestDelegate respond, TlsChoice? tls, TimeProvider time, ILogger logger)
+internal sealed partial class ProxyListener(
+    IPAddress address,
+    ListenerGuard guard,
+    RequestDelegate respond,
+    TlsChoice? tls,
+    TimeProvider time,
+    ILogger logger
+)
 {
-    private const int MaxConnections = 16_384;
-
     /// <summary>Time for a client to begin its handshake.</summary>
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(10);
 
@@ -97,19 +103,19 @@ internal sealed partial class ProxyListener(IPAddress address, RequestDelegate r
                 kestrel.AddServerHeader = false;
                 kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
                 kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
-                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-                kestrel.Limits.MaxConcurrentUpgradedConnections = MaxConnections;
                 kestrel.Limits.MaxRequestBodySize = null;
                 kestrel.Listen(address, port, Configure);
             });
+        guard.CountBuffers(builder);
         var server = builder.Build();
-        server.Run(respond);
+        server.Run(ListenerGuard.CountRequests(respond));
         return server;
     }
 
     private void Configure(ListenOptions listen)
     {
         listen.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
+        guard.CountConnections(listen);
         if (tls is not null)
         {
             listen.Use(next => connection => ReadHelloAsync(connection, next));

@@ -7,6 +7,7 @@ using Swarm.Model;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Forwarding;
 using Swarm.Proxy.Tls;
+using Swarm.Security.Strangers;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Swarm.Proxy;
@@ -14,6 +15,8 @@ namespace Swarm.Proxy;
 /// <summary>The parts of the proxy that exist only while the cluster has a site. One loop updates it.</summary>
 internal sealed partial class RunningProxy : IAsyncDisposable
 {
+    private const int MaxConnections = 65_536;
+
     private readonly ServiceProvider _yarp = new ServiceCollection().AddLogging().AddHttpForwarder().BuildServiceProvider();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
@@ -36,8 +39,11 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         _hooks = host.Hooks is { } managers ? new HookHandler(managers) : null;
         _certificates = new CertificateTable(time);
         _challenges = new Challenges(time);
-        _http = new ProxyListener(host.Address, RespondAsync, tls: null, time, logger);
-        _https = new ProxyListener(host.Address, RespondAsync, ChooseTlsAsync, time, logger);
+
+        // Browsers and load balancers open connections before they need them.
+        var guard = new ListenerGuard(new FairShare(MaxConnections, host.Memory), time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
+        _http = new ProxyListener(host.Address, guard, RespondAsync, tls: null, time, logger);
+        _https = new ProxyListener(host.Address, guard, RespondAsync, ChooseTlsAsync, time, logger);
     }
 
     internal BackendPools Pools { get; }
@@ -60,6 +66,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     {
         await Task.WhenAll(_http.CloseAsync(), _https.CloseAsync());
         _clients.Dispose();
+        _hooks?.Dispose();
         await _yarp.DisposeAsync();
         _host.Traffic.Retain(new HashSet<string>());
     }
@@ -72,7 +79,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
             {
                 await context.Response.WriteAsync(keyAuthorization, context.RequestAborted);
             }
-            else if (_hooks is not null && HookHandler.IsHook(context.Request))
+            else if (_hooks is not null && HookHandler.IsHook(context.Request, _state.Routes))
             {
                 await _hooks.RespondAsync(context);
             }

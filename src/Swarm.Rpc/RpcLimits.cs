@@ -20,6 +20,12 @@ public static class RpcLimits
 
     public const int MaxConnections = 10_000;
 
+    /// <summary>Maximum number of connections of machines that have not shown the certificate of a node.</summary>
+    public const int MaxStrangers = 2000;
+
+    /// <summary>Maximum size in bytes of their requests, of which the largest has a join token and a certificate request.</summary>
+    public const int MaxStrangerCallSize = 64 << 10;
+
     /// <summary>
     /// Maximum size in bytes of consensus messages sent over a link. Larger ones are separate calls, so that they do
     /// not delay votes and heartbeats.

@@ -4,12 +4,21 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Ui;
+using Swarm.Model;
+using Swarm.Security.Strangers;
 using Swarm.Ui.Pages;
 
 namespace Swarm.Ui;
 
 /// <summary>Serves the login and the static files, and lets only browsers with a session reach the other pages.</summary>
-internal sealed partial class UiGate(UiTokens tokens, UiRoutes routes, TimeProvider time, ILogger logger)
+internal sealed partial class UiGate(
+    UiTokens tokens,
+    SpentTokens spent,
+    UiRoutes routes,
+    PageAudit audit,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private const string Cookie = "__Secure-swarm";
 
@@ -40,7 +49,7 @@ internal sealed partial class UiGate(UiTokens tokens, UiRoutes routes, TimeProvi
         (response.Headers.CacheControl, response.Headers["Referrer-Policy"]) = ("no-store", "same-origin");
 
         // Pages on other ports of this host count as the same site, so SameSite does not stop them.
-        if (request.Headers.Origin is [var origin] && origin != $"https://{request.Headers.Host}")
+        if (request.Headers.Origin is { Count: > 0 } origins && origins != $"https://{request.Headers.Host}")
         {
             response.StatusCode = StatusCodes.Status403Forbidden;
         }
@@ -56,35 +65,47 @@ internal sealed partial class UiGate(UiTokens tokens, UiRoutes routes, TimeProvi
                 request.HasFormContentType ? LogInAsync(context) : UiRoutes.SendAsync(response, Layout.Login(""), StatusCodes.Status200OK)
             );
         }
-        else if (!IsBelowHome(path) || tokens.TimeLeft(request.Cookies[Cookie]) is not { Ticks: > 0 } left)
+        else if (!IsBelowHome(path) || tokens.ReadSession(request.Cookies[Cookie]) is not { } session || spent.Contains(session))
         {
             Redirect(response, "/");
         }
         else if (HttpMethods.IsPost(request.Method) && path == tokens.Home + "logout")
         {
+            await spent.TrySpendAsync(session);
+            audit.Add(context, session, "page logout");
             response.Cookies.Delete(Cookie, CookieOptions);
             Redirect(response, "/");
         }
         else
         {
-            // The clock of this manager may be far behind the one that signed the session.
-            using var expiry = new CancellationTokenSource(left < UiTokens.SessionLifetime ? left : UiTokens.SessionLifetime, time);
-            using var session = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, context.RequestAborted);
-            await routes.RespondAsync(context, path[tokens.Home.Length..], session.Token);
+            ListenerGuard.Trust(context.Features);
+            await spent.RunAsync(session, logout => ServeAsync(context, path[tokens.Home.Length..], session, logout));
         }
+    }
+
+    private async Task ServeAsync(HttpContext context, string path, UiToken session, CancellationToken logout)
+    {
+        // The clock of this manager may be far behind the one that signed the session.
+        var left = Math.Clamp((session.Expires - time.GetUtcNow()).Ticks, 0, UiTokens.SessionLifetime.Ticks);
+        using var expiry = new CancellationTokenSource(TimeSpan.FromTicks(left), time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, logout, context.RequestAborted);
+        await routes.RespondAsync(context, path, session, end.Token);
     }
 
     private async Task LogInAsync(HttpContext context)
     {
         var link = (await context.Request.ReadFormAsync(context.RequestAborted))["code"].ToString();
-        if (!tokens.IsCode(link[(link.LastIndexOf('#') + 1)..].Trim()))
+        if (tokens.ReadCode(link[(link.LastIndexOf('#') + 1)..].Trim()) is not { } code || !await spent.TrySpendAsync(code))
         {
-            await UiRoutes.SendAsync(context.Response, Layout.Login("This link is wrong or has expired."), StatusCodes.Status403Forbidden);
+            var status = audit.AddFailedLogin(context) ? StatusCodes.Status403Forbidden : StatusCodes.Status429TooManyRequests;
+            await UiRoutes.SendAsync(context.Response, Layout.Login("This link is wrong, has been used, or has expired."), status);
             return;
         }
 
+        var session = tokens.NewSession();
         LogLogin(context.Connection.RemoteIpAddress);
-        context.Response.Cookies.Append(Cookie, tokens.NewSession(), new(CookieOptions) { MaxAge = UiTokens.SessionLifetime });
+        audit.Add(context, tokens.ReadSession(session)!, PageAudit.Login);
+        context.Response.Cookies.Append(Cookie, session, new(CookieOptions) { MaxAge = UiTokens.SessionLifetime });
         Redirect(context.Response, tokens.Home);
     }
 

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Load;
 using Swarm.Manager.Logs;
+using Swarm.Model;
 using Swarm.Store;
 using Swarm.Ui.Pages;
 using Swarm.Ui.Streams;
@@ -10,7 +11,14 @@ namespace Swarm.Ui;
 
 /// <summary>Answers the requests of a browser that has logged in.</summary>
 /// <param name="home">The path below which all these pages are.</param>
-internal sealed partial class UiRoutes(IObjectStore store, NodeTaskAccess tasks, string home, TimeProvider time, ILogger logger)
+internal sealed partial class UiRoutes(
+    IObjectStore store,
+    NodeTaskAccess tasks,
+    string home,
+    PageAudit audit,
+    TimeProvider time,
+    ILogger logger
+)
 {
     /// <summary>Whoever can create a config writes a report. The sandbox keeps it from the session, and from running scripts.</summary>
     private const string ReportPolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'";
@@ -19,8 +27,8 @@ internal sealed partial class UiRoutes(IObjectStore store, NodeTaskAccess tasks,
     private readonly TaskStreams _streams = new(tasks);
 
     /// <param name="path">The path without <c>home</c>.</param>
-    /// <param name="session">Cancelled when the browser leaves, or its session ends.</param>
-    internal Task RespondAsync(HttpContext context, string path, CancellationToken session)
+    /// <param name="end">Cancelled when the browser leaves, or its session ends.</param>
+    internal Task RespondAsync(HttpContext context, string path, UiToken session, CancellationToken end)
     {
         var view = store.View;
         return path.Split('/') switch
@@ -30,8 +38,8 @@ internal sealed partial class UiRoutes(IObjectStore store, NodeTaskAccess tasks,
             ["sites"] => ShowAsync(ClusterPages.Sites),
             ["services"] => ShowAsync(ServicePages.List),
             ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service)),
-            ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context.Response, id, session),
-            ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, session),
+            ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context.Response, id, end),
+            ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, session, end),
             ["shell", var id] when view.Tasks.Find(id) is { } task => ShowAsync(ServicePages.ShellOf(task)),
             ["reports"] => ShowAsync(ReportPages.List),
             ["reports", var name] when ReportPages.Find(view, name) is { } report => SendReportAsync(context.Response, report.Data),
@@ -40,7 +48,7 @@ internal sealed partial class UiRoutes(IObjectStore store, NodeTaskAccess tasks,
 
         Task ShowAsync(Page page, int status = StatusCodes.Status200OK) =>
             EventStream.IsRequested(context.Request)
-                ? _live.SendAsync(context.Response, page, session)
+                ? _live.SendAsync(context.Response, page, end)
                 : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), home), status);
     }
 
@@ -56,11 +64,13 @@ internal sealed partial class UiRoutes(IObjectStore store, NodeTaskAccess tasks,
         await response.Body.WriteAsync(report);
     }
 
-    private async Task RunShellAsync(HttpContext context, string taskId, CancellationToken session)
+    private async Task RunShellAsync(HttpContext context, string taskId, UiToken session, CancellationToken end)
     {
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
-        LogShell(store.View.Tasks.Find(taskId)?.Name, context.Connection.RemoteIpAddress);
-        await _streams.RunShellAsync(socket, taskId, session);
+        var task = store.View.Tasks.Find(taskId)?.Name ?? taskId;
+        LogShell(task, context.Connection.RemoteIpAddress);
+        audit.Add(context, session, "page shell", $"task={task}");
+        await _streams.RunShellAsync(socket, taskId, end);
     }
 
     [LoggerMessage(8110, LogLevel.Information, "The web page opens a shell in task {Task} for {Address}")]

@@ -15,6 +15,9 @@ using Swarm.Manager.Logs;
 using Swarm.Manager.Ui;
 using Swarm.Model;
 using Swarm.Rpc.Hosting;
+using Swarm.Security;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
 using Swarm.Store;
 
 namespace Swarm.Ui;
@@ -23,25 +26,37 @@ namespace Swarm.Ui;
 /// <param name="nodeId">This manager's node ID.</param>
 public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTaskAccess tasks, TimeProvider time, ILogger logger)
 {
-    private const int MaxConnections = 256,
+    /// <summary>Connections that have not shown a session.</summary>
+    private const int MaxStrangers = 256,
         MaxBodySize = 4096;
+
+    /// <summary>From ip(7). It works for IPv6, too.</summary>
+    private const int SolIp = 0,
+        FreeBind = 15;
+
+    /// <summary>Time after which an unused connection is closed, and one whose browser does not answer a ping.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Delay between attempts to open the port.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    private readonly SpentTokens _spent = new(store, time, logger);
     private string _failure = "";
 
-    /// <summary>The address on which the page is served. The default is all addresses.</summary>
+    /// <summary>The address on which the page is served, unless the settings have others. The default is all addresses.</summary>
     public IPAddress Address { get; init; } = Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
 
     /// <summary>Is told whether the page is served.</summary>
     public ServedPort Port { get; init; } = new();
 
+    /// <summary>Records logins and shells.</summary>
+    public AuditTrail Audit { get; init; } = AuditTrail.None;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            var settings = store.View.Cluster?.Ui;
+            var settings = SettingsOf(store.View);
             await using var server = settings is null ? null : await TryStartAsync(settings, cancellation);
             try
             {
@@ -64,12 +79,17 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         }
     }
 
+    /// <summary>Returns what a running server cannot change, with the key that signs.</summary>
+    private static ClusterUi? SettingsOf(StoreView view) =>
+        view.Cluster is { Ui: { } ui } cluster ? ui with { Key = SigningKey.Of(cluster, ui.Key), Spent = [] } : null;
+
     private async Task WaitForChangeAsync(ClusterUi? settings, CancellationToken cancellation)
     {
         while (true)
         {
             using var watch = store.Watch();
-            if (!Codec.AreEqual(watch.Start.Cluster?.Ui, settings))
+            _spent.EndRequests();
+            if (!Codec.AreEqual(SettingsOf(watch.Start), settings))
             {
                 return;
             }
@@ -80,13 +100,13 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
 
     private async Task<WebApplication?> TryStartAsync(ClusterUi settings, CancellationToken cancellation)
     {
-        var certificate = new ManagerCertificate(store, nodeId, cluster => cluster.Ui?.Names, time);
+        var certificate = new ManagerCertificate(store, nodeId, _ => settings.Names.Concat(settings.Addresses), time);
         var server = Build(settings, certificate);
         try
         {
             certificate.Options();
             await server.StartAsync(cancellation);
-            Port.Report(settings.Port);
+            Port.Report(settings.Addresses, settings.Port, failure: null);
             LogStarted(settings.Port);
             _failure = "";
             return server;
@@ -94,7 +114,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         catch (Exception e) when (e is IOException or SocketException or CryptographicException)
         {
             await server.DisposeAsync();
-            Port.Report(settings.Port, e.Message);
+            Port.Report(settings.Addresses, settings.Port, e.Message);
             if (e.Message != _failure)
             {
                 LogNotStarted(settings.Port, _failure = e.Message);
@@ -108,22 +128,56 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, NullHostLifetime>();
+        var guard = new ListenerGuard(new FairShare(MaxStrangers, FairShare.Memory / 32), time);
         builder
             .WebHost.UseKestrelCore()
+            .UseSockets(sockets => sockets.CreateBoundListenSocket = Bind)
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
-                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-                kestrel.Limits.MaxConcurrentUpgradedConnections = MaxConnections;
+                kestrel.Limits.KeepAliveTimeout = IdleTimeout;
                 kestrel.Limits.MaxRequestBodySize = MaxBodySize;
                 var tls = new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.Options()) };
-                kestrel.Listen(Address, settings.Port, listen => listen.UseHttps(tls));
+                foreach (var address in settings.Addresses.Select(IPAddress.Parse).DefaultIfEmpty(Address))
+                {
+                    kestrel.Listen(address, settings.Port, listen =>
+                    {
+                        guard.CountConnections(listen);
+                        listen.UseHttps(tls);
+                    });
+                }
             });
+        guard.CountBuffers(builder);
         var tokens = new UiTokens(settings.Key, time);
-        var gate = new UiGate(tokens, new UiRoutes(store, tasks, tokens.Home, time, logger), time, logger);
+        var audit = new PageAudit(Audit, time);
+        var gate = new UiGate(tokens, _spent, new UiRoutes(store, tasks, tokens.Home, audit, time, logger), audit, time, logger);
         var server = builder.Build();
-        server.UseWebSockets().Run(context => RespondAsync(gate, context));
+        server.Use(ListenerGuard.CountRequests);
+        server.UseWebSockets(new WebSocketOptions { KeepAliveInterval = IdleTimeout, KeepAliveTimeout = IdleTimeout });
+        server.Run(context => RespondAsync(gate, context));
         return server;
+    }
+
+    /// <summary>An address may be that of another manager, or of a tunnel that comes up later.</summary>
+    private static Socket Bind(EndPoint endpoint)
+    {
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (endpoint is IPEndPoint { Address: var address } && address.Equals(IPAddress.IPv6Any))
+            {
+                socket.DualMode = true;
+            }
+
+            socket.SetRawSocketOption(SolIp, FreeBind, BitConverter.GetBytes(1));
+            socket.Bind(endpoint);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private async Task RespondAsync(UiGate gate, HttpContext context)

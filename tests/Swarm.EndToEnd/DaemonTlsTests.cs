@@ -49,6 +49,10 @@ public sealed class DaemonTlsTests : IAsyncLifetime
         Assert.NotEqual(0, (await CurlAsync("--tls-max", "1.1")).ExitCode);
         Assert.Equal("OK", (await CurlAsync("--tlsv1.2", "--tls-max", "1.2")).Output);
         Assert.Equal("OK", (await CurlAsync("--tlsv1.3")).Output);
+
+        var audit = (await Shell.RunAsync(LabFixture.Binary, ["-H", daemon.Host, "audit"])).Output;
+        Assert.Matches(@"certificate client +127\.0\.0\.1 +ok +POST /containers/web/exec", audit);
+        Assert.Matches(@"no certificate +127\.0\.0\.1 +failed +API login", audit);
     }
 
     [Theory]

@@ -28,9 +28,14 @@ internal sealed class ProxyRig : IAsyncDisposable
     };
     private volatile ImmutableDictionary<string, NetworkTable> _tables = ImmutableDictionary<string, NetworkTable>.Empty;
 
-    internal ProxyRig(TimeProvider time, Rpc.Images.IUpdateHooks? hooks = null)
+    internal ProxyRig(TimeProvider time, Rpc.Images.IUpdateHooks? hooks = null, long memory = 1L << 30)
     {
-        Host = new ProxyHost(() => _tables, _ => { }, new ProxyTraffic()) { Address = NextAddress(), Hooks = hooks };
+        Host = new ProxyHost(() => _tables, _ => { }, new ProxyTraffic())
+        {
+            Address = NextAddress(),
+            Hooks = hooks,
+            Memory = memory,
+        };
         Proxy = new RunningProxy(Host, time, NullLogger.Instance);
         Client = new HttpClient(Handler());
     }
@@ -88,19 +93,22 @@ internal sealed class ProxyRig : IAsyncDisposable
         }
     }
 
-    internal SocketsHttpHandler Handler() =>
+    /// <param name="from">The client's own address.</param>
+    internal SocketsHttpHandler Handler(IPAddress? from = null) =>
         new()
         {
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
             SslOptions = { RemoteCertificateValidationCallback = (_, own, chain, _) => Remember(own!, chain!) },
-            ConnectCallback = async (context, _) => await ConnectAsync(context.DnsEndPoint.Port is 80 or HttpPort ? HttpPort : HttpsPort),
+            ConnectCallback = async (context, _) =>
+                await ConnectAsync(context.DnsEndPoint.Port is 80 or HttpPort ? HttpPort : HttpsPort, from),
         };
 
-    internal async Task<NetworkStream> ConnectAsync(int port)
+    internal async Task<NetworkStream> ConnectAsync(int port, IPAddress? from = null)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.Bind(new IPEndPoint(from ?? IPAddress.Loopback, 0));
         await socket.ConnectAsync(Host.Address, port);
         return new NetworkStream(socket, ownsSocket: true);
     }

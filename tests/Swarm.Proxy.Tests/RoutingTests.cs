@@ -89,10 +89,15 @@ public sealed class RoutingTests : IAsyncLifetime
             context.Response.WriteAsync(string.Join('\n', context.Request.Headers.Select(one => $"{one.Key}: {one.Value}").Order()))
         );
         using var request = new HttpRequestMessage(HttpMethod.Get, "https://shop.test/api/");
-        foreach (var name in (string[])["X-Forwarded-For", "x_forwarded_for", "X-Forwarded-Port", "Forwarded", "X-Real-Ip", "Own"])
+        foreach (
+            var name in (string[])
+                ["X-Forwarded-For", "x_forwarded_for", "X-Forwarded-Port", "Forwarded", "X-Real-Ip", "Own", "Proxy", "Hop"]
+        )
         {
             request.Headers.TryAddWithoutValidation(name, "192.0.2.1");
         }
+
+        request.Headers.TryAddWithoutValidation("Connection", "hop, Host, X-Forwarded-For");
 
         Assert.Equal(
             """

@@ -68,6 +68,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/Exec"] = [Manager],
         ["/swarm.NodeWork/Networks"] = [Manager],
         ["/swarm.NodeWork/Checkup"] = [Manager],
+        ["/swarm.NodeWork/Audit"] = [Manager],
         ["/swarm.NodeWork/FindImage"] = [Manager],
         ["/swarm.NodeWork/Prune"] = [Manager],
         ["/swarm.NodeWork/Load"] = [Manager],
@@ -169,6 +170,24 @@ public sealed class AuthorizationTests : IAsyncLifetime
             channels.CallAsync(_address, RpcMethods.Heartbeat, new(), RpcLimits.CallTimeout, _cluster.Token)
         );
         Assert.Contains("m2 was removed", fault.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Machine_without_a_certificate_cannot_send_a_large_request()
+    {
+        var channel = new PeerChannel(
+            _address,
+            TlsOf(Unauthenticated),
+            TimeProvider.System,
+            RpcLimits.ConnectTimeout,
+            RpcLimits.MaxCallSize
+        );
+        var request = new Certificates.IssueCertificateRequest { JoinToken = new string('x', RpcLimits.MaxStrangerCallSize) };
+        await Assert.ThrowsAsync<RpcException>(async () =>
+            await channel.Channel.CreateCallInvoker().AsyncUnaryCall(RpcMethods.IssueCertificate, null, default, request)
+        );
+        Assert.Empty(_services.Calls);
+        channel.Release();
     }
 
     [Fact]

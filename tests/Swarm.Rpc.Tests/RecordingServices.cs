@@ -185,6 +185,12 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return Task.FromResult(new CheckupResponse());
     }
 
+    public Task<AuditResponse> AuditAsync(NodeIdentity caller, Model.AuditQuery query, CancellationToken cancellation)
+    {
+        Calls.Enqueue(("Audit", caller.NodeId));
+        return Task.FromResult(new AuditResponse());
+    }
+
     public Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation)
     {
         Calls.Enqueue(("FindImage", caller.NodeId));

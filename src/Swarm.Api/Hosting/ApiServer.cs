@@ -8,8 +8,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Swarm.Api.Audit;
 using Swarm.Api.Authorization;
 using Swarm.Api.Http;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Api.Hosting;
 
@@ -22,6 +24,9 @@ public sealed class ApiServer : IAsyncDisposable
     /// Maximum number of concurrent clients. <c>docker run</c> and <c>logs -f</c> hold a connection for as long as they run.
     /// </summary>
     public const int MaxConnections = 16_384;
+
+    /// <summary>Maximum number of TCP connections that have not passed TLS yet, or of all on a public server.</summary>
+    private const int MaxStrangers = 256;
 
     /// <summary>
     /// Limits of one request, in bytes. The request line contains filters, and the headers of a build contain credentials
@@ -51,12 +56,23 @@ public sealed class ApiServer : IAsyncDisposable
         builder.Services.AddLogging();
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore();
-        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, options));
+        var guard = new ListenerGuard(new FairShare(MaxStrangers, FairShare.Memory / 32), options.Time);
+        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, guard, options));
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = endpoint => Bind(endpoint, options));
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(new ConnectionBuffers());
+        if (options.IsPublic)
+        {
+            guard.CountBuffers(builder);
+        }
 
         var application = builder.Build();
+        if (options.IsPublic)
+        {
+            application.Use(ListenerGuard.CountRequests);
+        }
+
+        application.UseMiddleware(new AuditMiddleware(options.Audit, options.NameOf).InvokeAsync);
         application.UseMiddleware(new ErrorMiddleware(loggers.CreateLogger<ErrorMiddleware>()).InvokeAsync);
         if (options.Authorization.Count > 0)
         {
@@ -78,20 +94,15 @@ public sealed class ApiServer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _application.DisposeAsync();
 
-    private static void Listen(KestrelServerOptions kestrel, ApiServerOptions options)
+    private static void Listen(KestrelServerOptions kestrel, ListenerGuard guard, ApiServerOptions options)
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-        kestrel.Limits.MaxRequestLineSize = MaxRequestLine;
-        kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaders;
         kestrel.Limits.MaxConcurrentUpgradedConnections = MaxConnections;
-
-        // Images and archives are streamed and have no size limit. JSON bodies are limited where they are read.
-        kestrel.Limits.MaxRequestBodySize = null;
-
-        // A build context may arrive slowly, and a client that follows logs may read nothing for hours.
-        kestrel.Limits.MinRequestBodyDataRate = null;
-        kestrel.Limits.MinResponseDataRate = null;
+        if (!options.IsPublic)
+        {
+            AllowLargeAndSlowRequests(kestrel.Limits);
+        }
 
         // Endpoints are bound in this order, so a client that waits for the unix socket finds the TCP ports open.
         foreach (var endpoint in options.TcpEndpoints)
@@ -111,9 +122,14 @@ public sealed class ApiServer : IAsyncDisposable
 
         void Tcp(ListenOptions listen)
         {
+            if (options.IsPublic || options.Tls is not null)
+            {
+                guard.CountConnections(listen);
+            }
+
             if (options.Tls is { } tls)
             {
-                listen.UseHttps(tls.Options());
+                listen.UseHttps(tls.Options(new FailedLogins("API login", options.Audit, options.Time))).Use(Trusting);
             }
 
             Http1(listen);
@@ -125,6 +141,26 @@ public sealed class ApiServer : IAsyncDisposable
             listen.UseHijack(options.Time);
         }
     }
+
+    private static void AllowLargeAndSlowRequests(KestrelServerLimits limits)
+    {
+        limits.MaxRequestLineSize = MaxRequestLine;
+        limits.MaxRequestHeadersTotalSize = MaxHeaders;
+
+        // Images and archives are streamed and have no size limit. JSON bodies are limited where they are read.
+        limits.MaxRequestBodySize = null;
+
+        // A build context may arrive slowly, and a client that follows logs may read nothing for hours.
+        limits.MinRequestBodyDataRate = null;
+        limits.MinResponseDataRate = null;
+    }
+
+    private static ConnectionDelegate Trusting(ConnectionDelegate next) =>
+        connection =>
+        {
+            ListenerGuard.Trust(connection.Features);
+            return next(connection);
+        };
 
     /// <summary>
     /// Binds a socket. A unix socket gets its mode between bind and listen, when no client can connect, so it is never open to everyone.

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Swarm.Api.Authorization;
+using Swarm.Security.Audit;
 
 namespace Swarm.Api.Hosting;
 
@@ -27,6 +28,15 @@ public sealed record ApiServerOptions
 
     /// <summary>Plugins that authorize every request. The caller disposes them.</summary>
     public IReadOnlyList<AuthorizationPlugin> Authorization { get; init; } = [];
+
+    /// <summary>Records what clients change, and the certificates that are refused.</summary>
+    public AuditTrail Audit { get; init; } = AuditTrail.None;
+
+    /// <summary>Returns the name of the object with an ID, or <c>null</c>, for the audit trail.</summary>
+    public Func<string, string?> NameOf { get; init; } = static _ => null;
+
+    /// <summary>Whether anybody may call the endpoints, as those of the metrics. No client is then trusted.</summary>
+    public bool IsPublic { get; init; }
 
     /// <summary>The product version that <c>docker version</c> prints.</summary>
     public string EngineVersion { get; init; } = "";

@@ -1,7 +1,10 @@
+using System.Net;
+using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Api.Hosting;
 
@@ -56,16 +59,32 @@ public sealed class ApiTls : IDisposable
 
     public void Dispose() => _certificate.Dispose();
 
-    internal HttpsConnectionAdapterOptions Options() =>
-        new()
+    internal TlsHandshakeCallbackOptions Options(FailedLogins failures)
+    {
+        var certificate = SslStreamCertificateContext.Create(_certificate, _intermediates, offline: true);
+        return new() { OnConnection = context => new(OptionsFor((context.Connection.RemoteEndPoint as IPEndPoint)?.Address)) };
+
+        SslServerAuthenticationOptions OptionsFor(IPAddress? address) =>
+            new()
+            {
+                ServerCertificateContext = certificate,
+                EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+                ClientCertificateRequired = _authorities is not null,
+                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                RemoteCertificateValidationCallback = (_, client, chain, _) => Admits(client as X509Certificate2, chain, address),
+            };
+
+        bool Admits(X509Certificate2? client, X509Chain? chain, IPAddress? address)
         {
-            ServerCertificate = _certificate,
-            ServerCertificateChain = _intermediates,
-            SslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-            ClientCertificateMode = _authorities is null ? ClientCertificateMode.NoCertificate : ClientCertificateMode.RequireCertificate,
-            ClientCertificateValidation = (client, chain, _) => IsTrusted(client, chain),
-            CheckCertificateRevocation = false,
-        };
+            if (_authorities is null || (client is not null && IsTrusted(client, chain)))
+            {
+                return true;
+            }
+
+            failures.Add(address, "", client is null ? "no certificate" : $"certificate with SHA-1 {client.Thumbprint}");
+            return false;
+        }
+    }
 
     private static string EnsureExists(string path) =>
         File.Exists(path)

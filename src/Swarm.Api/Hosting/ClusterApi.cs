@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Routing;
+using Swarm.Api.Audit;
 using Swarm.Api.ClusterRegistry;
 using Swarm.Api.Daemon;
 using Swarm.Api.Membership;
@@ -9,6 +10,7 @@ using Swarm.Api.Services;
 using Swarm.Api.Sites;
 using Swarm.Api.Tasks;
 using Swarm.Api.Ui;
+using Swarm.Security.Audit;
 
 namespace Swarm.Api.Hosting;
 
@@ -22,8 +24,12 @@ public sealed record ClusterApi(
     TimeProvider Time
 )
 {
+    /// <summary>This node's own records.</summary>
+    public AuditTrail Audit { get; init; } = AuditTrail.None;
+
     public void Map(IEndpointRouteBuilder routes)
     {
+        AuditEndpoint.Map(routes, Access, Audit, Time);
         SystemEndpoints.Map(routes, Facts, System, Node, Time);
         SwarmEndpoints.Map(routes, Node, Access);
         ManagerEndpoints.Map(routes, Node, Access);

@@ -40,7 +40,9 @@ public static class JsonBody
 
         try
         {
-            return JsonSerializer.Deserialize(body.Span, NullAsZero.In(type));
+            var value = JsonSerializer.Deserialize(body.Span, NullAsZero.In(type));
+            context.Features.Get<RequestDetails>()?.AddFields(body.Span);
+            return value;
         }
         catch (JsonException e)
         {

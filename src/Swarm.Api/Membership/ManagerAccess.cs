@@ -75,13 +75,13 @@ public sealed class ManagerAccess(
 
     internal TimeProvider Time => time;
 
-    /// <inheritdoc cref="ServedPort.WaitAsync"/>
+    /// <inheritdoc cref="ServedPort.WaitAsync(string, int, TimeProvider, CancellationToken)"/>
     internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>
         node.RegistryPort?.WaitAsync("the registry", port, time, cancellation) ?? Task.CompletedTask;
 
-    /// <inheritdoc cref="ServedPort.WaitAsync"/>
-    internal Task WaitForUiAsync(int port, CancellationToken cancellation) =>
-        node.UiPort?.WaitAsync("the web page", port, time, cancellation) ?? Task.CompletedTask;
+    /// <inheritdoc cref="WaitForRegistryAsync"/>
+    internal Task WaitForUiAsync(ClusterUi ui, CancellationToken cancellation) =>
+        node.UiPort?.WaitAsync("the web page", ui.Addresses, ui.Port, time, cancellation) ?? Task.CompletedTask;
 
     /// <summary>Returns why a node in this state has no store.</summary>
     public static string NoManagerText(NodeSwarmState state) =>

@@ -73,9 +73,11 @@ public sealed record RestoreResult
     public IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
-/// <summary>JSON types of schedules, automatic updates and backups.</summary>
+/// <summary>JSON types of schedules, automatic updates, backups and the audit trail.</summary>
 [JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(IReadOnlyList<CronInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<AutoUpdateInfo>))]
 [JsonSerializable(typeof(RestoreResult))]
+[JsonSerializable(typeof(AuditList))]
+[JsonSerializable(typeof(AuditEntry))]
 public sealed partial class AutomationJson : JsonSerializerContext;

@@ -7,6 +7,9 @@ public sealed record UiSpec
 
     /// <summary>Host names and IP addresses for the TLS certificate, in addition to those of each manager.</summary>
     public IReadOnlyList<string>? Names { get; init; }
+
+    /// <summary>IP addresses to listen on. Each manager serves those that it has. Empty, or 0.0.0.0, for all.</summary>
+    public IReadOnlyList<string>? Addresses { get; init; }
 }
 
 /// <summary>How to log in to the web page.</summary>

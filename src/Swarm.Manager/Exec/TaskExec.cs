@@ -66,7 +66,7 @@ public sealed class TaskExec
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(closed);
         try
         {
-            await foreach (var output in _client.ExecAsync(_address, Task.NodeId, InputAsync(client, linked.Token), linked.Token))
+            await foreach (var output in _client.ExecAsync(_address, Task.NodeId, InputAsync(client, linked, linked.Token), linked.Token))
             {
                 (_pid, _isRunning) = (output.Pid, output.ExitCode is null);
                 _exitCode = output.ExitCode ?? -1;
@@ -88,7 +88,11 @@ public sealed class TaskExec
         }
     }
 
-    private async IAsyncEnumerable<ExecInput> InputAsync(Stream client, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<ExecInput> InputAsync(
+        Stream client,
+        CancellationTokenSource call,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         yield return new ExecInput { Command = ToWire() };
         var buffer = new byte[ChunkSize];
@@ -104,6 +108,12 @@ public sealed class TaskExec
             }
 
             var count = await read;
+            if (count == 0 && Command.EndsWithClient)
+            {
+                // Cancelling waits for the end of this enumeration.
+                call.CancelAfter(TimeSpan.Zero);
+            }
+
             yield return new ExecInput { Stdin = buffer[..count], IsStdinOver = count == 0 };
             read = count == 0 ? null : client.ReadAsync(buffer, cancellation).AsTask();
         }
@@ -125,6 +135,7 @@ public sealed class TaskExec
             Stdout = Command.Stdout,
             Stderr = Command.Stderr,
             DetachKeys = Command.DetachKeys,
+            EndsWithClient = Command.EndsWithClient,
             Size = Command.Size is { } size ? new TerminalSize { Rows = size.Rows, Columns = size.Columns } : null,
         };
 }

@@ -16,6 +16,9 @@ public sealed record TaskExecCommand
     public bool Stderr { get; init; } = true;
     public string DetachKeys { get; init; } = "";
 
+    /// <summary>Whether the command, and all that it has started in its terminal, is killed when the client's stream ends.</summary>
+    public bool EndsWithClient { get; init; }
+
     /// <summary>Rows and columns of the terminal, or <c>null</c> if unknown.</summary>
     public (int Rows, int Columns)? Size { get; init; }
 }

@@ -24,6 +24,8 @@ public sealed class NodeTaskAccess(
 
     public Checkups.ClusterCheckup Checkup => new(store, client, time);
 
+    public Monitoring.ClusterAudit Audit => new(store, client);
+
     public Sites.FloatingControl Floating => new(store, client, time);
 
     public NetworkCheck Networks => new(store, client);

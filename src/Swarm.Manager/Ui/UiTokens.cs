@@ -2,12 +2,13 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using Swarm.Model;
 
 namespace Swarm.Manager.Ui;
 
 /// <summary>
-/// Creates and checks the login codes and sessions of the web page. A token is its expiry with a signature, so every manager can check
-/// it, also without a leader.
+/// Creates and checks the login codes and sessions of the web page. A token is its expiry and a random ID with a signature, so every
+/// manager can check it, also without a leader.
 /// </summary>
 public sealed class UiTokens(byte[] key, TimeProvider time)
 {
@@ -15,46 +16,56 @@ public sealed class UiTokens(byte[] key, TimeProvider time)
         SessionLifetime = TimeSpan.FromHours(12);
 
     private const int SignatureSize = 16,
-        TokenSize = sizeof(long) + SignatureSize;
+        SignedSize = 2 * sizeof(long),
+        TokenSize = SignedSize + SignatureSize;
 
     /// <summary>
     /// The path below which the page is served after the login. Browsers send a cookie to all ports of a host, including those of
     /// containers. A cookie for a path that containers cannot guess does not reach them.
     /// </summary>
-    public string Home { get; } = $"/{Base64Url.EncodeToString(Sign(key, "home", 0))}/";
+    public string Home { get; } = $"/{Base64Url.EncodeToString(Sign(key, "home", []))}/";
 
     public string NewCode() => Create("code", CodeLifetime);
 
     public string NewSession() => Create("session", SessionLifetime);
 
-    public bool IsCode(string? token) => TimeLeft("code", token) > TimeSpan.Zero;
+    public bool IsCode(string? token) => ReadCode(token) is not null;
 
     /// <summary>Returns how long a session is still valid. The result is not positive for an invalid one.</summary>
-    public TimeSpan TimeLeft(string? session) => TimeLeft("session", session);
+    public TimeSpan TimeLeft(string? session) => ReadSession(session)?.Expires - time.GetUtcNow() ?? TimeSpan.Zero;
+
+    /// <summary>Returns <c>null</c> if the code is forged or has expired.</summary>
+    public UiToken? ReadCode(string? code) => Read("code", code);
+
+    /// <summary>Returns <c>null</c> if the session is forged or has expired.</summary>
+    public UiToken? ReadSession(string? session) => Read("session", session);
 
     private string Create(string purpose, TimeSpan lifetime)
     {
-        var expiry = (time.GetUtcNow() + lifetime).ToUnixTimeSeconds();
-        var token = new byte[TokenSize];
-        BinaryPrimitives.WriteInt64LittleEndian(token, expiry);
-        Sign(key, purpose, expiry).CopyTo(token, sizeof(long));
+        var token = RandomNumberGenerator.GetBytes(TokenSize);
+        BinaryPrimitives.WriteInt64LittleEndian(token, (time.GetUtcNow() + lifetime).ToUnixTimeSeconds());
+        Sign(key, purpose, token.AsSpan(0, SignedSize)).CopyTo(token, SignedSize);
         return Base64Url.EncodeToString(token);
     }
 
-    private TimeSpan TimeLeft(string purpose, string? text)
+    private UiToken? Read(string purpose, string? text)
     {
         if (!Base64Url.IsValid(text, out var length) || length != TokenSize)
         {
-            return TimeSpan.Zero;
+            return null;
         }
 
-        var token = Base64Url.DecodeFromChars(text);
-        var expiry = BinaryPrimitives.ReadInt64LittleEndian(token);
-        return CryptographicOperations.FixedTimeEquals(Sign(key, purpose, expiry), token.AsSpan(sizeof(long)))
-            ? DateTimeOffset.FromUnixTimeSeconds(expiry) - time.GetUtcNow()
-            : TimeSpan.Zero;
+        var token = Base64Url.DecodeFromChars(text).AsSpan();
+        if (!CryptographicOperations.FixedTimeEquals(Sign(key, purpose, token[..SignedSize]), token[SignedSize..]))
+        {
+            return null;
+        }
+
+        var expires = DateTimeOffset.FromUnixTimeSeconds(BinaryPrimitives.ReadInt64LittleEndian(token));
+        var id = BinaryPrimitives.ReadInt64LittleEndian(token[sizeof(long)..]);
+        return expires > time.GetUtcNow() ? new UiToken { Id = id, Expires = expires } : null;
     }
 
-    private static byte[] Sign(byte[] key, string purpose, long expiry) =>
-        HMACSHA256.HashData(key, Encoding.ASCII.GetBytes($"{purpose} {expiry}"))[..SignatureSize];
+    private static byte[] Sign(byte[] key, string purpose, ReadOnlySpan<byte> content) =>
+        HMACSHA256.HashData(key, (byte[])[.. Encoding.ASCII.GetBytes(purpose), .. content])[..SignatureSize];
 }

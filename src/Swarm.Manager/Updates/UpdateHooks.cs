@@ -1,12 +1,23 @@
+using System.Net;
 using Swarm.Manager.Requests;
+using Swarm.Model;
 using Swarm.Rpc.Images;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
 using Swarm.Store;
 
 namespace Swarm.Manager.Updates;
 
 /// <summary>Answers the webhooks that nodes pass on.</summary>
-public sealed class UpdateHooks(ImageFollower follower) : IUpdateHooks
+public sealed class UpdateHooks(ImageFollower follower, AuditTrail audit, TimeProvider time) : IUpdateHooks
 {
+    private const string Action = "webhook";
+
+    private readonly FailedLogins _failures = new(Action, audit, time);
+
+    public UpdateHooks(ImageFollower follower)
+        : this(follower, AuditTrail.None, TimeProvider.System) { }
+
     /// <summary>Returns the HTTP status with which a webhook reports a check.</summary>
     public static int StatusOf(TagCheck check) =>
         check.Outcome switch
@@ -22,7 +33,23 @@ public sealed class UpdateHooks(ImageFollower follower) : IUpdateHooks
         {
             var check = await follower.CallHookAsync(request.Service, request.Token, cancellation);
             var outcome = check.Outcome.ToString().ToLowerInvariant();
+            audit.Add(
+                AuditTopic.Registry,
+                new AuditRecord
+                {
+                    Who = "holder of the token",
+                    From = request.Address,
+                    Action = Action,
+                    Details = $"service={request.Service}",
+                    Result = outcome,
+                }
+            );
             return new() { Status = StatusOf(check), Text = check.Reason.Length > 0 ? $"{outcome}: {check.Reason}" : outcome };
+        }
+        catch (ControlException wrong) when (wrong.Status == 403)
+        {
+            var hadAttempts = _failures.Add(IPAddress.TryParse(request.Address, out var address) ? address : null, "", "unknown");
+            return new() { Status = hadAttempts ? wrong.Status : 429, Text = wrong.Message };
         }
         catch (Exception e) when (e is ControlException or NoLeaderException)
         {

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Swarm.Proxy.Backends;
+using Swarm.Security.Strangers;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Swarm.Proxy.Forwarding;
@@ -9,6 +10,8 @@ namespace Swarm.Proxy.Forwarding;
 internal sealed class SiteTransformer(Route route, string target, Backend backend) : HttpTransformer
 {
     private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    private static readonly string[] Needed = ["Host", "Connection", "Upgrade", "TE"];
 
     internal static string CookieOf(Route route) => "swarm-" + route.Site.ServiceName;
 
@@ -22,18 +25,13 @@ internal sealed class SiteTransformer(Route route, string target, Backend backen
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         proxyRequest.RequestUri = new Uri(destinationPrefix + target, Verbatim);
         var headers = proxyRequest.Headers;
-        foreach (var (name, _) in httpContext.Request.Headers)
+        var forThisHop = httpContext.Request.Headers.GetCommaSeparatedValues("Connection");
+        foreach (var (name, _) in headers.NonValidated.Where(header => IsWithheld(header.Key, forThisHop)).ToList())
         {
-            if (DescribesClient(name))
-            {
-                headers.Remove(name);
-            }
+            headers.Remove(name);
         }
 
-        var client = httpContext.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped
-            ? mapped.MapToIPv4()
-            : httpContext.Connection.RemoteIpAddress;
-        headers.TryAddWithoutValidation("X-Forwarded-For", client?.ToString());
+        headers.TryAddWithoutValidation("X-Forwarded-For", ClientAddress.Text(httpContext.Connection.RemoteIpAddress));
         headers.TryAddWithoutValidation("X-Forwarded-Proto", httpContext.Request.Scheme);
         headers.TryAddWithoutValidation("X-Forwarded-Host", httpContext.Request.Headers.Host.ToString());
         if (route.Site.StripsPrefix && route.Address.Prefix.Length > 0)
@@ -62,6 +60,15 @@ internal sealed class SiteTransformer(Route route, string target, Backend backen
 
         return hasBody;
     }
+
+    /// <summary>
+    /// CGI turns the header Proxy into the variable HTTP_PROXY (CVE-2016-5385). The headers that Connection names are not for the task
+    /// (RFC 9110, section 7.6.1), except those that the forwarded request needs itself.
+    /// </summary>
+    private static bool IsWithheld(string header, string[] forThisHop) =>
+        DescribesClient(header)
+        || header.Equals("Proxy", StringComparison.OrdinalIgnoreCase)
+        || (forThisHop.Contains(header, StringComparer.OrdinalIgnoreCase) && !Needed.Contains(header, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>Returns whether tasks trust a header to come from the proxy. CGI treats `_` and `-` alike.</summary>
     private static bool DescribesClient(string header) =>

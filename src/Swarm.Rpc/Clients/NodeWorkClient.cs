@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Membership;
 using Swarm.Rpc.Wire;
@@ -32,6 +33,10 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
     /// <inheritdoc/>
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, RpcMethods.Checkup, request, RpcLimits.CheckupTimeout, cancellation);
+
+    /// <inheritdoc/>
+    public Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
+        channels.CallNodeAsync(address, nodeId, RpcMethods.Audit, query, RpcLimits.CheckupTimeout, cancellation);
 
     /// <inheritdoc/>
     public Task<FindImageResponse> FindImageAsync(

@@ -13,6 +13,10 @@ internal sealed class CallGate(TimeProvider time, Func<NodeIdentity, long, NodeS
 
     internal bool HasExpired(Caller caller) => caller.NotAfter <= time.GetUtcNow();
 
+    /// <summary>Returns whether the caller is a node that has not been removed.</summary>
+    internal bool IsMember(Caller caller) =>
+        caller.Identity is { } identity && standing(identity, caller.StoreIndex) != NodeStanding.Removed;
+
     /// <exception cref="RpcFault">The caller is not authorized.</exception>
     internal NodeIdentity Authorize(Caller caller, CallPolicy policy, string method)
     {

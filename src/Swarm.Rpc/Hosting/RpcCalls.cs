@@ -17,6 +17,7 @@ internal sealed class RpcCalls(
     Func<RpcServices> services,
     string nodeId,
     RpcServerOptions options,
+    JoinAudit joins,
     ILogger<LinkServer> logger,
     CancellationToken stopping
 )
@@ -80,8 +81,10 @@ internal sealed class RpcCalls(
             )
             .AddMethod(
                 RpcMethods.IssueCertificate,
-                Unary(RpcMethods.IssueCertificate, CallPolicy.Joining, (_, request, _, cancellation) =>
-                    Available(services().NodeCa).IssueCertificateAsync(request, cancellation)
+                Unary(RpcMethods.IssueCertificate, CallPolicy.Joining, (_, request, context, cancellation) =>
+                    joins.RecordAsync(Caller.Of(context).Address, () =>
+                        Available(services().NodeCa).IssueCertificateAsync(request, cancellation)
+                    )
                 )
             )
             .AddMethod(
@@ -130,6 +133,12 @@ internal sealed class RpcCalls(
                 RpcMethods.Checkup,
                 Unary(RpcMethods.Checkup, CallPolicy.Manager, (caller, request, _, cancellation) =>
                     Available(services().Work).CheckupAsync(caller, request, cancellation)
+                )
+            )
+            .AddMethod(
+                RpcMethods.Audit,
+                Unary(RpcMethods.Audit, CallPolicy.Manager, (caller, request, _, cancellation) =>
+                    Available(services().Work).AuditAsync(caller, request, cancellation)
                 )
             )
             .AddMethod(

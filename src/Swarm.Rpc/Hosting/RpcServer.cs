@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -13,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Rpc.Links;
 using Swarm.Security;
+using Swarm.Security.Strangers;
 
 namespace Swarm.Rpc.Hosting;
 
@@ -47,14 +49,20 @@ public sealed class RpcServer : IAsyncDisposable
             grpc.MaxReceiveMessageSize = RpcLimits.MaxCallSize;
             grpc.MaxSendMessageSize = RpcLimits.MaxStreamMessageSize;
         });
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, options.Listen, credentials, time));
-        _app = builder.Build();
         var gate = new CallGate(time, options.Standing);
+        var guard = new ListenerGuard(new FairShare(RpcLimits.MaxStrangers, FairShare.Memory / 16), time) { ReadAhead = 1 << 20 };
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => Configure(kestrel, options.Listen, guard, gate.IsMember, credentials, time));
+        guard.CountBuffers(builder);
+        _app = builder.Build();
+        _app.Use(ListenerGuard.CountRequests).Use(LimitStrangers);
         var calls = new RpcCalls(
             gate,
             () => _services,
             credentials.Identity.NodeId,
             options,
+            new JoinAudit(options.Audit, time),
             loggers.CreateLogger<LinkServer>(),
             _stopping.Token
         );
@@ -116,7 +124,26 @@ public sealed class RpcServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static void Configure(KestrelServerOptions kestrel, IPEndPoint endpoint, NodeCredentials credentials, TimeProvider time)
+    /// <summary>gRPC reads a request before its caller is checked.</summary>
+    private static RequestDelegate LimitStrangers(RequestDelegate next) =>
+        context =>
+        {
+            if (Caller.Of(context).Identity is null)
+            {
+                context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = RpcLimits.MaxStrangerCallSize;
+            }
+
+            return next(context);
+        };
+
+    private static void Configure(
+        KestrelServerOptions kestrel,
+        IPEndPoint endpoint,
+        ListenerGuard guard,
+        Func<Caller, bool> isMember,
+        NodeCredentials credentials,
+        TimeProvider time
+    )
     {
         const int streamWindow = 2 << 20;
         const int connectionWindow = 8 << 20;
@@ -132,6 +159,7 @@ public sealed class RpcServer : IAsyncDisposable
         kestrel.Listen(endpoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
+            guard.CountConnections(listen);
             listen.UseHttps(
                 new TlsHandshakeCallbackOptions
                 {
@@ -143,7 +171,13 @@ public sealed class RpcServer : IAsyncDisposable
                 connection =>
                 {
                     var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
-                    connection.Features.Set(Caller.Of(certificate, (connection.RemoteEndPoint as IPEndPoint)?.Address));
+                    var caller = Caller.Of(certificate, (connection.RemoteEndPoint as IPEndPoint)?.Address);
+                    connection.Features.Set(caller);
+                    if (isMember(caller))
+                    {
+                        ListenerGuard.Trust(connection.Features);
+                    }
+
                     return next(connection);
                 }
             );

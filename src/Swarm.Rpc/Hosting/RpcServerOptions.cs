@@ -1,5 +1,6 @@
 using System.Net;
 using Swarm.Security;
+using Swarm.Security.Audit;
 
 namespace Swarm.Rpc.Hosting;
 
@@ -12,6 +13,9 @@ public sealed record RpcServerOptions
     /// (<see cref="StoreIndexName"/>). Called for every request, so it must be fast.
     /// </summary>
     public Func<NodeIdentity, long, NodeStanding> Standing { get; init; } = static (_, _) => NodeStanding.Good;
+
+    /// <summary>Records the machines that join, and those that are refused.</summary>
+    public AuditTrail Audit { get; init; } = AuditTrail.None;
 
     /// <summary>Called with the node id and the advertised host:port of a calling manager.</summary>
     public Action<string, string> PeerSeen { get; init; } = static (_, _) => { };

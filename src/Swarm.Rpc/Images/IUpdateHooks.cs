@@ -19,6 +19,10 @@ public sealed record UpdateHookRequest
     [Key(1)]
     public string Token { get; init; } = "";
 
+    /// <summary>The caller's IP address. Empty from nodes of earlier versions.</summary>
+    [Key(2)]
+    public string Address { get; init; } = "";
+
     public override string ToString() => $"UpdateHookRequest {{ Service = {Service} }}";
 }
 

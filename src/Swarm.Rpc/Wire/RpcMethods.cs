@@ -1,5 +1,6 @@
 using Grpc.Core;
 using MessagePack;
+using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Consensus;
 using Swarm.Rpc.Dispatch;
@@ -130,6 +131,8 @@ internal static class RpcMethods
         "swarm.NodeWork",
         "Checkup"
     );
+
+    internal static readonly Method<AuditQuery, AuditResponse> Audit = Unary<AuditQuery, AuditResponse>("swarm.NodeWork", "Audit");
 
     internal static readonly Method<FindImageRequest, FindImageResponse> FindImage = Unary<FindImageRequest, FindImageResponse>(
         "swarm.NodeWork",

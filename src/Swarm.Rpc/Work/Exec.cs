@@ -61,6 +61,10 @@ public sealed record ExecCommand
 
     [Key(11)]
     public bool Stderr { get; init; } = true;
+
+    /// <summary>Whether the command, and all that it has started in its terminal, is killed when the call ends.</summary>
+    [Key(12)]
+    public bool EndsWithClient { get; init; }
 }
 
 [MessagePackObject]

@@ -1,3 +1,4 @@
+using Swarm.Model;
 using Swarm.Security;
 
 namespace Swarm.Rpc.Work;
@@ -28,6 +29,10 @@ public interface INodeWork
     /// <summary>Checks this node's machine and its connections to other nodes.</summary>
     Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot check its machine");
+
+    /// <summary>Returns records of this node's audit trail.</summary>
+    Task<AuditResponse> AuditAsync(NodeIdentity caller, AuditQuery query, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no audit trail");
 
     /// <summary>Returns what this node does with floating addresses.</summary>
     Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
@@ -72,6 +77,10 @@ public interface INodeWorkClient
     /// <inheritdoc cref="INodeWork.CheckupAsync"/>
     Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to check their machines");
+
+    /// <inheritdoc cref="INodeWork.AuditAsync"/>
+    Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot read the audit trails of nodes");
 
     /// <inheritdoc cref="INodeWork.FloatingAsync"/>
     Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation) =>

@@ -99,8 +99,6 @@ function runShell(form) {
     input.value = "";
   };
   document.getElementById("interrupt").onclick = () => send("\x03");
-  // A shell outlives its connection. Ctrl-C and Ctrl-D end it.
-  addEventListener("pagehide", () => socket.readyState === WebSocket.OPEN && socket.send("\x03\x04"));
 }
 
 for (const [id, start] of Object.entries({ login: logIn, live: follow, log: followLog, shell: runShell })) {

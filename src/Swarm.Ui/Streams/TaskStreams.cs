@@ -22,6 +22,7 @@ internal sealed class TaskStreams(NodeTaskAccess tasks)
         Env = ["TERM=dumb"],
         Tty = true,
         Stdin = true,
+        EndsWithClient = true,
         Size = (24, 120),
     };
 

@@ -134,6 +134,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
                     : StandingOnWorker(book, caller),
             IsOutdated = (id, recoveries) =>
                 Volatile.Read(ref member)?.Manager is { } manager && ClusterRecovery.IsOutdated(manager.Store.View, id, recoveries),
+            Audit = parts.Tasks.Audit,
             PeerSeen = book.SetReported,
             Peers = () => book.Addresses,
         };

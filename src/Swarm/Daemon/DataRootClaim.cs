@@ -6,14 +6,7 @@ internal static class DataRootClaim
     /// <exception cref="IOException">Another daemon uses the data root.</exception>
     internal static IDisposable Take(string dataRoot)
     {
-        Directory.CreateDirectory(
-            dataRoot,
-            UnixFileMode.UserRead
-                | UnixFileMode.UserWrite
-                | UnixFileMode.UserExecute
-                | UnixFileMode.GroupExecute
-                | UnixFileMode.OtherExecute
-        );
+        Directory.CreateDirectory(dataRoot);
         try
         {
             return new FileStream(Path.Combine(dataRoot, "daemon.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);

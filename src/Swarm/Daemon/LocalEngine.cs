@@ -26,6 +26,7 @@ using Swarm.Networking.Overlay;
 using Swarm.Proxy;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
+using Swarm.Security.Audit;
 using ContainerStatus = Swarm.Engine.Records.ContainerStatus;
 using NodeDescription = Swarm.Model.NodeDescription;
 
@@ -171,6 +172,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             Proxies = options.Registry.Proxies,
         };
         var use = new ImageUse(containers);
+        var audit = new AuditTrail(Path.Combine(options.DataRoot, "audit"), time, loggers.CreateLogger<AuditTrail>());
         var traffic = new ProxyTraffic();
         var floating = new FloatingAddresses(bridgeName, NodeDaemon.Random, time, loggers.CreateLogger<FloatingAddresses>());
         return new LocalEngine(registry, host, bridge, local.Images, containers, configuration, engineOptions.Runtimes)
@@ -197,6 +199,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 {
                     Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time),
                     Floating = floating,
+                    Audit = audit,
                 },
                 events,
                 networks,
@@ -209,6 +212,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 Images = images,
                 Containers = containers.Networking,
                 Traffic = traffic,
+                Audit = audit,
                 Monitoring = new NodeMonitoring(options.Metrics is not null, time, loggers),
             },
         };

@@ -148,7 +148,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         if (registry is not null)
         {
             var peers = new RegistryPeers(channels);
-            var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>());
+            var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>()) { Audit = parts.Tasks.Audit };
             var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>());
             loops.Run("registry", new RegistryService(member, nodeId, registry, registryPort, parts.Time, parts.Loggers).RunAsync);
             loops.Run("registry copies", token => WhileLeadingAsync(store, replication.RunAsync, token));
@@ -184,7 +184,7 @@ internal sealed class ManagerRole : IAsyncDisposable
                 },
                 Consensus = store.HandleAsync,
                 ImageDirectory = images,
-                UpdateHooks = new UpdateHooks(follower),
+                UpdateHooks = new UpdateHooks(follower, parts.Tasks.Audit, parts.Time),
                 RegistryStorage = registry,
             },
         };
@@ -288,6 +288,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         )
         {
             Port = uiPort,
+            Audit = parts.Tasks.Audit,
         };
         loops.Run("web page", page.RunAsync);
     }

@@ -34,8 +34,10 @@ internal static partial class NodeDaemon
             await Checkups.OldestVersions.RequireAsync(stop);
             using var pid = options.PidFile is { } pidFile ? PidFile.Write(pidFile) : null;
             using var claim = DataRootClaim.Take(options.DataRoot);
-            options = options with { DataRoot = RealDirectory.Create(options.DataRoot), ExecRoot = RealDirectory.Create(options.ExecRoot) };
+            var dataRoot = RealDirectory.Create(options.DataRoot);
+            options = options with { DataRoot = dataRoot, ExecRoot = RealDirectory.Create(options.ExecRoot) };
             options = await RemappedRoot.ApplyAsync(options, new SubordinateIds("/etc"), stop);
+            ClosedRoots.Close(dataRoot, options.ExecRoot, options.Ids);
             AdjustOomScore(options, logger);
             using var tls = options.Tls is { } files ? ApiTls.Load(files.Certificate, files.Key, files.Authority) : null;
             using var plugins = await AuthorizationPlugins.OpenAsync(options.AuthorizationPlugins, stop);
@@ -58,6 +60,7 @@ internal static partial class NodeDaemon
                 time,
                 loggers
             );
+            listen = listen with { Audit = engine.Tasks.Audit, NameOf = id => NameOf(membership.Store?.View, id) };
             await using var api = ApiServer.Create(listen, loggers, routes => Map(routes, options, engine, membership, time));
             await using var signals = new DaemonSignals(
                 () => Reload(configuration, engine, levels, logger),
@@ -69,6 +72,7 @@ internal static partial class NodeDaemon
                     new ApiServerOptions
                     {
                         TcpEndpoints = [address],
+                        IsPublic = true,
                         EngineVersion = EngineVersion.Text,
                         Time = time,
                     },
@@ -139,8 +143,16 @@ internal static partial class NodeDaemon
         );
         engine.Map(routes, () => membership.Tasks?.Images.AreShared == true, time);
         Checkups.CheckupEndpoint.Map(routes, membership, ((NodeWork)engine.Tasks.Work).Checkup);
-        new ClusterApi(membership, access, facts, engine, engine.Networks, time).Map(routes);
+        new ClusterApi(membership, access, facts, engine, engine.Networks, time) { Audit = engine.Tasks.Audit }.Map(routes);
     }
+
+    private static string? NameOf(Store.StoreView? view, string id) =>
+        view?.Services.Find(id)?.UniqueName
+        ?? view?.Secrets.Find(id)?.UniqueName
+        ?? view?.Configs.Find(id)?.UniqueName
+        ?? view?.Networks.Find(id)?.UniqueName
+        ?? view?.Nodes.Find(id)?.Description.Hostname
+        ?? view?.Tasks.Find(id)?.Name;
 
     private static DaemonFacts FactsOf(DaemonOptions options, LocalEngine engine) =>
         new()

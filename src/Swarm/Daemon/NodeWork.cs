@@ -10,10 +10,12 @@ using Swarm.Engine.Events;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Shim;
+using Swarm.Linux;
 using Swarm.Networking.Floating;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Security;
+using Swarm.Security.Audit;
 using ProxyTraffic = Swarm.Model.ProxyTraffic;
 
 namespace Swarm.Daemon;
@@ -36,6 +38,8 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
 
     /// <inheritdoc cref="Images"/>
     internal ContainerNetworking? Containers { get; init; }
+
+    internal AuditTrail Audit { get; init; } = AuditTrail.None;
 
     /// <summary>The requests that this node's HTTP proxy has answered.</summary>
     internal ProxyTraffic Traffic { get; init; } = new();
@@ -147,6 +151,20 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         Checkup.RunAsync(request, cancellation);
 
+    internal required AuditTrail Audit { get; init; }
+
+    public Task<AuditResponse> AuditAsync(NodeIdentity caller, Model.AuditQuery query, CancellationToken cancellation)
+    {
+        try
+        {
+            return Task.FromResult(new AuditResponse { Records = [.. Audit.Read(query)] });
+        }
+        catch (IOException e)
+        {
+            throw new RpcFault(RpcStatus.Unavailable, e.Message, inner: e);
+        }
+    }
+
     internal required FloatingAddresses Floating { get; init; }
 
     public Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
@@ -183,13 +201,13 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
             yield break;
         }
 
-        // Report the start immediately.
-        yield return new ExecOutput { Pid = exec.Pid };
         var stream = new ExecStream();
         var feeding = stream.FeedAsync(inputs, command.Stdin, size => ResizeAsync(exec, size, linked.Token), linked.Token);
         var running = RunAsync(session, stream, linked.Token);
         try
         {
+            // Report the start immediately.
+            yield return new ExecOutput { Pid = exec.Pid };
             await foreach (var bytes in stream.Output.ReadAllAsync(cancellation))
             {
                 yield return new ExecOutput { Bytes = bytes, Pid = exec.Pid };
@@ -204,6 +222,11 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
         }
         finally
         {
+            if (command.EndsWithClient && exec.ExitCode is null)
+            {
+                ProcessSession.Kill(exec.Pid);
+            }
+
             await linked.CancelAsync();
             await Task.WhenAll(feeding, running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -40,7 +40,6 @@ internal static class RemappedRoot
 
         Probe(Path.Combine(options.ExecRoot, "userns", "probe"), ids);
         var root = Path.Combine(options.DataRoot, string.Create(CultureInfo.InvariantCulture, $"{uid}.{gid}"));
-        File.SetUnixFileMode(options.DataRoot, OwnerOnly | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         Directory.CreateDirectory(root, OwnerOnly);
         FileOwner.SetGroup(root, gid);
         File.SetUnixFileMode(root, OwnerOnly | UnixFileMode.GroupExecute);

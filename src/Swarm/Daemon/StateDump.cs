@@ -43,7 +43,14 @@ internal static class StateDump
 
         var path = Path.Combine(folder, $"threads-{time.GetUtcNow():yyyy-MM-ddTHHmmss.fffZ}.log");
         Directory.CreateDirectory(folder);
-        File.WriteAllText(path, text.ToString());
+        var creating = new FileStreamOptions
+        {
+            Mode = FileMode.Create,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        using var file = new StreamWriter(path, creating);
+        file.Write(text);
         return path;
     }
 

@@ -15,8 +15,19 @@ internal static class UiCommand
             Description = "Additional host name or IP address for the TLS certificate",
             HelpName = "host",
         };
+        var addresses = new Option<string[]?>("--address")
+        {
+            Description = "Listen only on this IP address, on the managers that have it (default: 0.0.0.0, for all)",
+            HelpName = "ip",
+        };
         var off = new Option<bool>("--off") { Description = "Stop serving the page, and end all sessions" };
-        var command = new Command("ui", "Serve the web page on all managers, and print a link that logs in") { port, names, off };
+        var command = new Command("ui", "Serve the web page on all managers, and print a link that logs in")
+        {
+            port,
+            addresses,
+            names,
+            off,
+        };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
             if (parsed.GetValue(off))
@@ -25,7 +36,12 @@ internal static class UiCommand
                 return;
             }
 
-            var spec = new UiSpec { Port = parsed.GetValue(port), Names = parsed.GetValue(names) is [_, ..] given ? given : null };
+            var spec = new UiSpec
+            {
+                Port = parsed.GetValue(port),
+                Names = parsed.GetValue(names) is [_, ..] given ? given : null,
+                Addresses = parsed.GetValue(addresses) is [_, ..] chosen ? chosen : null,
+            };
             var login = await client.EnableUiAsync(spec, cancellation);
             foreach (var url in login.Urls)
             {
@@ -33,7 +49,7 @@ internal static class UiCommand
             }
 
             await cli.Error.WriteLineAsync(
-                $"Open a link within {UiTokens.CodeLifetime.TotalMinutes} minutes. "
+                $"Open one link within {UiTokens.CodeLifetime.TotalMinutes} minutes. "
                     + "The browser warns unless it trusts the cluster's root, which `swarm ca` prints."
             );
         });

@@ -1,0 +1,30 @@
+using Microsoft.AspNetCore.Http;
+using Swarm.Model;
+using Swarm.Security.Audit;
+using Swarm.Security.Strangers;
+
+namespace Swarm.Ui;
+
+/// <summary>Records what the browsers of the page do. The page has no accounts, so a record names the session.</summary>
+internal sealed class PageAudit(AuditTrail audit, TimeProvider time)
+{
+    internal const string Login = "page login";
+
+    private readonly FailedLogins _failures = new(Login, audit, time);
+
+    internal void Add(HttpContext context, UiToken session, string action, string details = "") =>
+        audit.Add(
+            AuditTopic.Cluster,
+            new AuditRecord
+            {
+                Who = $"session {session.Id:x16}",
+                From = ClientAddress.Text(context.Connection.RemoteIpAddress),
+                Action = action,
+                Details = details,
+                Result = AuditTrail.Ok,
+            }
+        );
+
+    /// <inheritdoc cref="FailedLogins.Add"/>
+    internal bool AddFailedLogin(HttpContext context) => _failures.Add(context.Connection.RemoteIpAddress, "", "unknown");
+}
