@@ -35,6 +35,20 @@ public sealed partial class DocumentsTests
                 )
         );
 
+    [Fact]
+    public void Each_rule_of_the_security_guide_names_tests_that_exist()
+    {
+        var sources = Repository.Files("*Tests.cs").Select(File.ReadAllText).ToList();
+        var rules = File.ReadLines(Path.Combine(Repository.Root, "docs/guide/security.md"))
+            .Select(line => line.Split(" | "))
+            .Where(cells => cells is [_, not "test |"])
+            .ToList();
+        Assert.NotEmpty(rules);
+        Assert.All(rules.SelectMany(cells => cells[1].Split(", ")), test =>
+            Assert.True(sources.Exists(source => source.Contains($" {test.Trim('`', '|', ' ')}(", StringComparison.Ordinal)), test)
+        );
+    }
+
     /// <summary>A path from the top of the repository, or from a folder that is not there.</summary>
     [GeneratedRegex(@"(?<![\w/.:-])[\w-]+/[\w/.-]*\.md\b")]
     private static partial Regex NamedDocument();
