@@ -204,6 +204,10 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
     }
 
     [Fact]
+    public void Only_root_can_read_the_image_of_a_disk() =>
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path.Combine(Lab.Paths("w1").Home, "disk.img")));
+
+    [Fact]
     public async Task Writes_to_a_broken_disk_fail_until_the_node_restarts()
     {
         var file = Path.Combine(Lab.Paths("w1").Data, "probe");

@@ -61,6 +61,8 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
             File.Move(Image + ".new", Image, overwrite: true);
         }
 
+        // The image contains the node's whole data root.
+        File.SetUnixFileMode(Image, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         if (!WaitReleased(ReleaseLimit))
         {
             var devices = LoopDevice.Over(Image);
