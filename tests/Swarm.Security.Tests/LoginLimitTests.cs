@@ -35,7 +35,7 @@ public sealed class LoginLimitTests : IDisposable
 
         var results = _audit.Read(new AuditQuery()).CountBy(record => record.Result).ToDictionary();
         Assert.Equal(10, results["failed"]);
-        Assert.Equal(1, results["refused: too many failures (1000 refused so far)"]);
+        Assert.Equal(1, results["blocked (1000 so far)"]);
         Assert.Equal(5, results.Count);
 
         _time.Advance(TimeSpan.FromSeconds(FailedLogins.RetrySeconds));

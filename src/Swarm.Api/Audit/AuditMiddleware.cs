@@ -58,7 +58,7 @@ internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, str
     private static string ResultOf(HttpContext context) =>
         context switch
         {
-            { Response.StatusCode: >= StatusCodes.Status400BadRequest and var status } => $"failed with status {status}",
+            { Response.StatusCode: >= StatusCodes.Status400BadRequest and var status } => $"failed ({status})",
             _ when context.Features.Get<HijackConnection>() is { IsTaken: true } => AuditTrail.Ok,
             { RequestAborted.IsCancellationRequested: true, Response.HasStarted: false } => "interrupted",
             _ => AuditTrail.Ok,

@@ -21,6 +21,10 @@ internal sealed class RequestDetails
         "signal",
         "rollback",
         "dryRun",
+        "force",
+        "rotateWorkerToken",
+        "rotateManagerToken",
+        "rotateManagerUnlockKey",
     ];
 
     private static readonly string[] Fields = ["name", "image", "container", "repositories", "access", "role", "availability"];

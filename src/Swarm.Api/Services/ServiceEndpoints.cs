@@ -69,8 +69,14 @@ public static class ServiceEndpoints
         );
     }
 
-    private static async Task<ServiceSpec> ReadAsync(HttpContext context) =>
-        LegacyServiceClients.Adapt(await context.ReadJsonAsync(SwarmJson.Default.ServiceSpec) ?? new ServiceSpec(), context.ApiVersion());
+    private static async Task<ServiceSpec> ReadAsync(HttpContext context)
+    {
+        var spec = await context.ReadJsonAsync(SwarmJson.Default.ServiceSpec) ?? new ServiceSpec();
+        var details = context.Features.Get<RequestDetails>();
+        details?.Add("image", spec.TaskTemplate?.ContainerSpec?.Image);
+        details?.Add("replicas", $"{spec.Mode?.Replicated?.Replicas}");
+        return LegacyServiceClients.Adapt(spec, context.ApiVersion());
+    }
 
     /// <summary>Adds the digest of the image and the credentials for it. The warnings are <c>null</c> if there are none.</summary>
     private static async Task<(Model.ServiceSpec, string[]?)> CompleteAsync(

@@ -53,7 +53,7 @@ public sealed class FailedLogins(string action, AuditTrail audit, TimeProvider t
                     Who = who,
                     From = ClientAddress.Text(address),
                     Action = action,
-                    Result = wasAllowed ? "failed" : $"refused: too many failures ({refusals} refused so far)",
+                    Result = wasAllowed ? "failed" : $"blocked ({refusals} so far)",
                 }
             );
         }

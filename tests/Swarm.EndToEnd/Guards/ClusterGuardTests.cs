@@ -111,12 +111,12 @@ public sealed class ClusterGuardTests(LabFixture lab) : IAsyncLifetime
         }
 
         var audit = await SwarmAsync("m1", "audit", since);
-        Assert.Matches(@"m1 +user root.* socket, pid \d+ +ok +POST /services/create name=audited\n", audit);
+        Assert.Matches(@"m1 +user root.* socket, pid \d+ +ok +POST /services/create name=audited image=busybox", audit);
         Assert.Matches(@"m2 .* ok +POST /tasks/.*/exec", audit);
         Assert.Matches($@"m3 .* ok +DELETE /services/{task.ServiceID} name=audited\n", audit);
-        Assert.Matches(@"m3 .* failed with status 404 +DELETE /secrets/missing\n", audit);
+        Assert.Matches(@"m3 .* failed \(404\) +DELETE /secrets/missing\n", audit);
         Assert.Matches(@"m2 .* ok +POST /swarm/backup\n", audit);
-        Assert.Matches(@"m2 .* failed with status 403 +POST /hooks/update/x$", audit);
+        Assert.Matches(@"m2 .* failed \(403\) +POST /hooks/update/x$", audit);
         Assert.DoesNotContain(marker, audit);
         Assert.DoesNotContain("/volumes", audit);
         Assert.Contains("\"Action\":\"POST /volumes/create\"", await SwarmAsync("m1", "audit", since, "--node=w1", "--format=json"));
