@@ -16,8 +16,8 @@ public sealed record ProxyHost(Func<ImmutableDictionary<string, NetworkTable>> T
     /// <summary>The address on which the proxy listens. The default is all addresses.</summary>
     public IPAddress Address { get; init; } = Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
 
-    /// <summary>The bytes that the connections of all visitors may use.</summary>
-    public long Memory { get; init; } = FairShare.Memory / 4;
+    /// <summary>What the connections of all visitors may use.</summary>
+    public FairShare Share { get; init; } = FairShare.OfNode(maxConnections: 65_536, parts: 4);
 
     /// <summary>Receives the webhooks of automatic updates. Without it, their path belongs to the sites.</summary>
     public IUpdateHooks? Hooks { get; init; }

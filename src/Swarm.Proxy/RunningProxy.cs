@@ -15,8 +15,6 @@ namespace Swarm.Proxy;
 /// <summary>The parts of the proxy that exist only while the cluster has a site. One loop updates it.</summary>
 internal sealed partial class RunningProxy : IAsyncDisposable
 {
-    private const int MaxConnections = 65_536;
-
     private readonly ServiceProvider _yarp = new ServiceCollection().AddLogging().AddHttpForwarder().BuildServiceProvider();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
@@ -41,7 +39,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         _challenges = new Challenges(time);
 
         // Browsers and load balancers open connections before they need them.
-        var guard = new ListenerGuard(new FairShare(MaxConnections, host.Memory), time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
+        var guard = new ListenerGuard(host.Share, time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
         _http = new ProxyListener(host.Address, guard, RespondAsync, tls: null, time, logger);
         _https = new ProxyListener(host.Address, guard, RespondAsync, ChooseTlsAsync, time, logger);
     }

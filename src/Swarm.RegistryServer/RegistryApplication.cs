@@ -35,6 +35,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly ILogger _logger;
     private readonly Uploads _uploads;
+    private readonly Mirrors _mirrors;
     private readonly TokenEndpoint _tokens;
     private readonly AccessGate _gate;
     private readonly SearchEndpoint _search;
@@ -57,22 +58,22 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         var catalog = new RegistryCatalog(store, time);
         var reader = new ContentReader(store, storage);
         var writer = new BlobWriter(store, nodeId, catalog, storage, time);
-        var mirrors = new Mirrors(store, nodeId, catalog, storage, writer, time, loggers.CreateLogger<Mirrors>());
+        _mirrors = new Mirrors(store, nodeId, catalog, storage, writer, time, loggers.CreateLogger<Mirrors>());
         var audit = storage.Member?.Audit ?? AuditTrail.None;
         _uploads = new Uploads(storage, time);
         _tokens = new TokenEndpoint(Settings, audit, time);
         _gate = new AccessGate(Settings, audit, time);
         _search = new SearchEndpoint(store, Settings, _tokens);
         _lists = new ListEndpoints(store, _gate);
-        _blobs = new BlobEndpoints(store, catalog, _gate, reader, mirrors);
+        _blobs = new BlobEndpoints(store, catalog, _gate, reader, _mirrors);
         _uploading = new UploadEndpoints(store, catalog, _gate, writer, _uploads, time);
-        _manifests = new ManifestEndpoints(store, catalog, _gate, reader, writer, mirrors);
+        _manifests = new ManifestEndpoints(store, catalog, _gate, reader, writer, _mirrors);
 
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.Services.AddLogging();
         builder.Services.AddSingleton<IHostLifetime, NullHostLifetime>();
-        var guard = new ListenerGuard(new FairShare(MaxConnections, FairShare.Memory / 8), time) { ReadAhead = 1 << 20 };
+        var guard = new ListenerGuard(FairShare.OfNode(MaxConnections, parts: 8), time) { ReadAhead = 1 << 20 };
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
@@ -140,6 +141,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         await _application.DisposeAsync();
         _uploads.Dispose();
         _tokens.Dispose();
+        _mirrors.Dispose();
     }
 
     private async Task RespondAsync(HttpContext context)

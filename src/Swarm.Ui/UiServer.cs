@@ -128,7 +128,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, NullHostLifetime>();
-        var guard = new ListenerGuard(new FairShare(MaxStrangers, FairShare.Memory / 32), time);
+        var guard = new ListenerGuard(FairShare.OfNode(MaxStrangers, parts: 32), time);
         builder
             .WebHost.UseKestrelCore()
             .UseSockets(sockets => sockets.CreateBoundListenSocket = Bind)

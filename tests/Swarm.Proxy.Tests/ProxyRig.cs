@@ -34,7 +34,7 @@ internal sealed class ProxyRig : IAsyncDisposable
         {
             Address = NextAddress(),
             Hooks = hooks,
-            Memory = memory,
+            Share = new(maxConnections: 10_000, memory),
         };
         Proxy = new RunningProxy(Host, time, NullLogger.Instance);
         Client = new HttpClient(Handler());

@@ -128,6 +128,17 @@ public sealed class PrivateLayerTests : IAsyncLifetime
         Assert.Equal(["nosniff"], response.Headers.GetValues("X-Content-Type-Options"));
     }
 
+    [Theory]
+    [InlineData(3 << 20, HttpStatusCode.Created)]
+    [InlineData(5 << 20, HttpStatusCode.RequestEntityTooLarge)]
+    public async Task Large_manifest_is_read_up_to_its_limit(int padding, HttpStatusCode status)
+    {
+        var manifest = await ManifestAsync(_client, Elsewhere + new string(' ', padding));
+        Assert.Equal(status, (await _client.PutManifestAsync("open/app", "1", manifest)).StatusCode);
+        _client.DefaultRequestHeaders.TransferEncodingChunked = true;
+        Assert.Equal(status, (await _client.PutManifestAsync("open/app", "2", manifest)).StatusCode);
+    }
+
     /// <summary>Pushes a configuration, and returns a manifest with it and the private layer.</summary>
     private static async Task<byte[]> ManifestAsync(HttpClient client, string layerFields) =>
         Bytes(

@@ -4,6 +4,8 @@ namespace Swarm.Security.Tests;
 
 public sealed class FairShareTests
 {
+    private const int Megabyte = 1 << 20;
+
     private readonly List<string> _evicted = [];
 
     [Fact]
@@ -37,17 +39,29 @@ public sealed class FairShareTests
     [Fact]
     public void Client_with_the_most_memory_goes_although_another_has_more_connections()
     {
-        var share = new FairShare(maxConnections: 100, maxBytes: 100);
+        var share = new FairShare(maxConnections: 100, maxBytes: 10 * Megabyte);
         Enter(share, "idle.1");
         Enter(share, "idle.2");
-        Enter(share, "busy.1").Charge(71);
+        Enter(share, "busy.1").Charge(8 * Megabyte);
         Assert.Equal(["busy.1"], _evicted);
+    }
+
+    [Fact]
+    public void Request_of_a_visitor_survives_idle_connections_from_many_addresses()
+    {
+        var share = new FairShare(maxConnections: 3, long.MaxValue);
+        foreach (var (client, kilobytes) in ((string, int)[])[("a", 48), ("b", 48), ("visitor", 144), ("c", 48), ("d", 48)])
+        {
+            share.Enter(client, kilobytes << 10, () => _evicted.Add(client));
+        }
+
+        Assert.Equal(["a", "b"], _evicted);
     }
 
     [Fact]
     public void Exempt_and_ended_connections_neither_count_nor_are_evicted()
     {
-        var share = new FairShare(maxConnections: 1, maxBytes: 10);
+        var share = new FairShare(maxConnections: 1, maxBytes: Megabyte);
         Enter(share, "node.1").Exempt();
         var ended = Enter(share, "stranger.1");
         ended.Dispose();
@@ -59,22 +73,21 @@ public sealed class FairShareTests
     [Fact]
     public async Task Buffers_evict_only_as_many_connections_as_needed()
     {
-        const int megabyte = 1 << 20;
-        var share = new FairShare(maxConnections: 100, maxBytes: (3 * megabyte) + 100);
+        var share = new FairShare(maxConnections: 100, maxBytes: (3 * Megabyte) + 100);
         var evicted = new TaskCompletionSource<int>();
         var places = Enumerable.Range(1, 4).Select(number => share.Enter("a", 10, () => evicted.SetResult(number))).ToList();
         using var pool = new CountedBuffers(share);
-        var buffers = places.ConvertAll(_ => pool.Rent(megabyte));
+        var buffers = places.ConvertAll(_ => pool.Rent(Megabyte));
         Assert.Equal(1, await evicted.Task.WaitAsync(TimeSpan.FromMinutes(1)));
 
         // A second eviction would throw.
         buffers[0].Dispose();
         places[0].Dispose();
-        Enter(share, "b.1");
+        share.Enter("b", 10, () => _evicted.Add("b"));
         Assert.Empty(_evicted);
     }
 
     /// <param name="connection">CLIENT.NUMBER.</param>
     private FairShare.Place Enter(FairShare share, string connection) =>
-        share.Enter(connection.Split('.')[0], bytes: 10, () => _evicted.Add(connection));
+        share.Enter(connection.Split('.')[0], Megabyte, () => _evicted.Add(connection));
 }

@@ -56,7 +56,7 @@ public sealed class ApiServer : IAsyncDisposable
         builder.Services.AddLogging();
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore();
-        var guard = new ListenerGuard(new FairShare(MaxStrangers, FairShare.Memory / 32), options.Time);
+        var guard = new ListenerGuard(FairShare.OfNode(MaxStrangers, parts: 32), options.Time);
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, guard, options));
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = endpoint => Bind(endpoint, options));

@@ -16,7 +16,7 @@ internal sealed partial class NameServers(INameSource names, NetworkNamespace ho
     /// <summary>Maximum number of open queries and TCP connections of all containers.</summary>
     private const int MaxQueries = 4096;
 
-    private readonly FairShare _share = new(MaxQueries, FairShare.Memory / 32);
+    private readonly FairShare _share = FairShare.OfNode(MaxQueries, parts: 32);
     private readonly Dictionary<string, (NameServer Server, bool IsForwarding)> _servers = [];
 
     /// <summary>Starts, replaces or stops a container's server, as its networks need it.</summary>

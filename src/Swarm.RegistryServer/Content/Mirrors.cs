@@ -1,8 +1,10 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;
+using Swarm.Security.Strangers;
 using Swarm.Store;
 
 namespace Swarm.RegistryServer.Content;
@@ -20,16 +22,19 @@ internal sealed partial class Mirrors(
     BlobWriter writer,
     TimeProvider time,
     ILogger<Mirrors> logger
-)
+) : IDisposable
 {
     /// <summary>How long a cached tag is served before it is looked up in the upstream registry again.</summary>
     private static readonly TimeSpan TagLifetime = TimeSpan.FromMinutes(10);
+
+    /// <summary>Anonymous clients may ask for manifests, and each is held in memory while it arrives.</summary>
+    private readonly Turns _lookups = new(perClient: 4, total: 8);
 
     /// <summary>Fetches a manifest if it is not cached, or if its tag may have moved.</summary>
     /// <exception cref="RegistryError">
     /// There is no cached copy, and the upstream registry returned an error or did not respond.
     /// </exception>
-    internal async Task RefreshAsync(string repository, string reference, CancellationToken cancellation)
+    internal async Task RefreshAsync(string repository, string reference, IPAddress? client, CancellationToken cancellation)
     {
         if (!RegistryMirror.Contains(repository) || IsCurrent(repository, reference))
         {
@@ -45,8 +50,7 @@ internal sealed partial class Mirrors(
 
         try
         {
-            var upstream = await ConnectAsync(repository, cancellation);
-            var fetched = await upstream.GetManifestAsync(reference, cancellation);
+            var fetched = await _lookups.RunAsync(client, LookUpAsync, cancellation);
             await AddAsync(repository, reference, fetched, cancellation);
         }
         catch (RegistryException e)
@@ -57,7 +61,15 @@ internal sealed partial class Mirrors(
                 throw Translate(e);
             }
         }
+
+        async Task<FetchedManifest> LookUpAsync()
+        {
+            var upstream = await ConnectAsync(repository, cancellation);
+            return await upstream.GetManifestAsync(reference, cancellation);
+        }
     }
+
+    public void Dispose() => _lookups.Dispose();
 
     /// <summary>Fetches a blob that a cached manifest refers to, if it has not been fetched for this repository yet.</summary>
     /// <inheritdoc cref="RefreshAsync"/>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -31,7 +32,7 @@ internal sealed class ManifestEndpoints(
     private async Task GetAsync(HttpContext context, RegistryPath path)
     {
         gate.Authorize(context, path.Repository, RegistryAccess.Pull);
-        await mirrors.RefreshAsync(path.Repository, path.Reference, context.RequestAborted);
+        await mirrors.RefreshAsync(path.Repository, path.Reference, context.Connection.RemoteIpAddress, context.RequestAborted);
 
         // Another manager may have moved the tag or received the manifest a moment ago. A known digest never changes.
         var view = store.View;
@@ -131,23 +132,31 @@ internal sealed class ManifestEndpoints(
         context.Response.StatusCode = StatusCodes.Status202Accepted;
     }
 
+    /// <summary>An incomplete body stays in the connection's buffers, where it counts against the client's share.</summary>
     private static async Task<byte[]> ReadBodyAsync(HttpContext context)
     {
-        var body = new MemoryStream();
-        var buffer = new byte[64 << 10];
-        for (int count; (count = await context.Request.Body.ReadAsync(buffer, context.RequestAborted)) > 0; )
+        var reader = context.Request.BodyReader;
+        while (true)
         {
-            body.Write(buffer, 0, count);
-            if (body.Length > Manifest.MaxSize)
+            var read = await reader.ReadAsync(context.RequestAborted);
+            if (read.Buffer.Length > Manifest.MaxSize)
             {
+                reader.AdvanceTo(read.Buffer.End);
                 throw new RegistryError(
                     StatusCodes.Status413PayloadTooLarge,
                     "MANIFEST_INVALID",
                     $"the manifest exceeds {Manifest.MaxSize} bytes"
                 );
             }
-        }
 
-        return body.ToArray();
+            if (read.IsCompleted)
+            {
+                var body = read.Buffer.ToArray();
+                reader.AdvanceTo(read.Buffer.End);
+                return body;
+            }
+
+            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
     }
 }

@@ -50,7 +50,7 @@ public sealed class RpcServer : IAsyncDisposable
             grpc.MaxSendMessageSize = RpcLimits.MaxStreamMessageSize;
         });
         var gate = new CallGate(time, options.Standing);
-        var guard = new ListenerGuard(new FairShare(RpcLimits.MaxStrangers, FairShare.Memory / 16), time) { ReadAhead = 1 << 20 };
+        var guard = new ListenerGuard(FairShare.OfNode(RpcLimits.MaxStrangers, parts: 16), time) { ReadAhead = 1 << 20 };
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel => Configure(kestrel, options.Listen, guard, gate.IsMember, credentials, time));

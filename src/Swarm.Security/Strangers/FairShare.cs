@@ -9,10 +9,12 @@ namespace Swarm.Security.Strangers;
 /// </summary>
 public sealed class FairShare(int maxConnections, long maxBytes)
 {
-    /// <summary>One listener may use an eighth of the process's file descriptors.</summary>
-    private const ulong DescriptorShares = 8;
+    /// <summary>
+    /// Clients with up to this many bytes count as equal. Otherwise a flood of idle connections from many addresses would evict each
+    /// visitor who makes a request.
+    /// </summary>
+    private const long ModestBytes = 512 << 10;
 
-    private readonly int _maxConnections = (int)Math.Min((ulong)maxConnections, ResourceLimits.Hard("nofile") / DescriptorShares);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Client> _clients = new(StringComparer.Ordinal);
     private int _connections;
@@ -25,12 +27,19 @@ public sealed class FairShare(int maxConnections, long maxBytes)
     private long _buffered;
     private int _isTrimQueued;
 
-    /// <summary>The memory of the machine, or that which the cgroup of this process allowed at its start.</summary>
-    public static long Memory => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     /// <summary>Buffers do not tell whose they are, so each connection answers for a part in proportion to its charge.</summary>
     private bool IsOverfull =>
-        _connections > _maxConnections || (_evictable > 0 && _evictable + ((double)_buffered * _evictable / _open) > maxBytes);
+        _connections > maxConnections || (_evictable > 0 && _evictable + ((double)_buffered * _evictable / _open) > maxBytes);
+
+    /// <summary>Returns a share of the node's memory and of this process's file descriptors.</summary>
+    /// <param name="parts">4 for a quarter.</param>
+    public static FairShare OfNode(int maxConnections, int parts)
+    {
+        // That of the machine, or three quarters of the limit that the cgroup had when this process started.
+        var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var descriptors = ResourceLimits.Hard("nofile") / (ulong)parts;
+        return new FairShare((int)Math.Min((ulong)maxConnections, descriptors), memory / parts);
+    }
 
     /// <summary>Adds a connection. Dispose the result when its memory is free.</summary>
     /// <param name="bytes">The memory that it needs without its buffers.</param>
@@ -84,7 +93,7 @@ public sealed class FairShare(int maxConnections, long maxBytes)
                 return null;
             }
 
-            var greediest = _clients.Values.MaxBy(client => (client.Bytes, -client.Stalest.LastUse))!;
+            var greediest = _clients.Values.MaxBy(client => (Math.Max(client.Bytes, ModestBytes), -client.Stalest.LastUse))!;
             var victim = greediest.Stalest;
             victim.Exempt();
             return victim;
@@ -126,7 +135,10 @@ public sealed class FairShare(int maxConnections, long maxBytes)
                 }
             }
 
-            _share.Trim();
+            if (_share.IsOverfull)
+            {
+                _share.Trim();
+            }
         }
 
         /// <summary>Takes the connection out of the competition. Idempotent.</summary>

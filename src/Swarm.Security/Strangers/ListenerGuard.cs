@@ -43,7 +43,14 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
             visit.Place.Charge(RequestBytes);
             try
             {
-                await next(context);
+                var responding = next(context);
+                if (responding.IsCompleted)
+                {
+                    // A client that sends many requests at once would keep this thread, until the node's heartbeats find none.
+                    await Task.Yield();
+                }
+
+                await responding;
             }
             finally
             {
