@@ -24,7 +24,12 @@ public sealed partial class ManagerLoops(
     ILoggerFactory loggers
 )
 {
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
     private readonly ILogger<ManagerLoops> _logger = loggers.CreateLogger<ManagerLoops>();
+
+    /// <summary>The leader's loops that need more than the store, such as other nodes or a CA.</summary>
+    public IReadOnlyList<LeaderLoop> Others { get; init; } = [];
 
     /// <summary>Follows changes of leadership until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -70,7 +75,7 @@ public sealed partial class ManagerLoops(
     private Task LeadAsync(CancellationToken leading)
     {
         var runner = new ControlLoopRunner(store, time, loggers.CreateLogger<ControlLoopRunner>());
-        return Task.WhenAll(
+        return Task.WhenAll([
             runner.RunAsync(new OrchestrationLoop(random), leading),
             runner.RunAsync(new AllocationLoop(random), leading),
             runner.RunAsync(new SchedulingLoop(), leading),
@@ -78,8 +83,30 @@ public sealed partial class ManagerLoops(
             runner.RunAsync(new RebalancingLoop(), leading),
             runner.RunAsync(new CronLoop(), leading),
             runner.RunAsync(new KeyRotationLoop(), leading),
-            dispatcher.LeadAsync(leading)
-        );
+            dispatcher.LeadAsync(leading),
+            .. Others.Select(loop => KeepRunningAsync(loop, leading)),
+        ]);
+    }
+
+    private async Task KeepRunningAsync(LeaderLoop loop, CancellationToken leading)
+    {
+        while (!leading.IsCancellationRequested)
+        {
+            try
+            {
+                await loop.RunAsync(leading);
+            }
+            catch (OperationCanceledException) when (leading.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception failure)
+            {
+                LogFailed(loop.Name, failure);
+            }
+
+            await Task.Delay(RestartDelay, time, leading);
+        }
     }
 
     private static async Task StopAsync(CancellationTokenSource leading, Task loops)

@@ -5,6 +5,7 @@ using Swarm.Manager.Certificates;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Images;
 using Swarm.Manager.Logs;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
 using Swarm.Manager.Registry;
 using Swarm.Manager.Scaling;
@@ -111,15 +112,15 @@ internal sealed class ManagerRole : IAsyncDisposable
         loops.Run("log failure", async token => parts.Fatal(await consensus!.Failed.WaitAsync(token)));
         var changes = new MembershipQueue();
         var dispatcher = new Dispatcher(store, parts.Time, NodeDaemon.Random, parts.Loggers, book.Find);
-        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers);
+        List<LeaderLoop> leading = [];
         var reconciler = new RoleReconciler(store, store.Consensus, changes, parts.Time, parts.Loggers.CreateLogger<RoleReconciler>());
         var externalAuthority = new CfsslClient(() => parts.Credentials.Current, parts.Time);
         var rotation = new RootRotationLoop(store, parts.Time, parts.Loggers.CreateLogger<RootRotationLoop>());
         loops.Run("unlock key", token => LockLoop.RunAsync(store, parts.Keys, consensus!.RewrapAsync, token));
-        loops.Run("root rotation", token => WhileLeadingAsync(store, rotation.RunAsync, token));
+        leading.Add(new("root rotation", rotation.RunAsync));
         loops.Run("manager addresses", new ManagerAddressSync(store, book).RunAsync);
         loops.Run("membership changes", changes.RunAsync);
-        loops.Run("roles", token => WhileLeadingAsync(store, reconciler.RunAsync, token));
+        leading.Add(new("roles", reconciler.RunAsync));
         var nodes = new NodeWorkClient(channels);
         var lostLog = parts.Loggers.CreateLogger<LostNodes>();
         var lostNodes = new LostNodes(
@@ -129,7 +130,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Time,
             lostLog
         );
-        loops.Run("lost nodes", token => WhileLeadingAsync(store, lostNodes.RunAsync, token));
+        leading.Add(new("lost nodes", lostNodes.RunAsync));
         var lostManagers = new LostNodes(
             store,
             node => node.Manager is null && store.Leadership.LeaderId is null,
@@ -138,12 +139,11 @@ internal sealed class ManagerRole : IAsyncDisposable
             lostLog
         );
         loops.Run("lost managers", lostManagers.RunAsync);
-        loops.Run("control loops", controlLoops.RunAsync);
         loops.Run("cluster events", new ClusterEvents(store, parts.Tasks.Events).RunAsync);
         var images = new ClusterImages(store, nodes, parts.Time);
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
         var (uiPort, registryPort) = (new ServedPort(), new ServedPort());
-        StartServiceLoops(parts, store, nodes, follower, uiPort, loops);
+        StartServiceLoops(parts, store, nodes, follower, uiPort, loops, leading);
         var registry = parts.Tasks.Images?.Registry;
         if (registry is not null)
         {
@@ -151,10 +151,12 @@ internal sealed class ManagerRole : IAsyncDisposable
             var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>()) { Audit = parts.Tasks.Audit };
             var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>());
             loops.Run("registry", new RegistryService(member, nodeId, registry, registryPort, parts.Time, parts.Loggers).RunAsync);
-            loops.Run("registry copies", token => WhileLeadingAsync(store, replication.RunAsync, token));
-            loops.Run("registry garbage", token => WhileLeadingAsync(store, new RegistryGarbage(store, parts.Time).RunAsync, token));
+            leading.Add(new("registry copies", replication.RunAsync));
+            leading.Add(new("registry garbage", new RegistryGarbage(store, parts.Time).RunAsync));
         }
 
+        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers) { Others = leading };
+        loops.Run("control loops", controlLoops.RunAsync);
         var authority = new NodeCertificateAuthority(
             store,
             parts.Time,
@@ -267,17 +269,18 @@ internal sealed class ManagerRole : IAsyncDisposable
         NodeWorkClient nodes,
         ImageFollower follower,
         ServedPort uiPort,
-        BackgroundLoops loops
+        BackgroundLoops loops,
+        List<LeaderLoop> leading
     )
     {
         var certificates = new CertificateLoop(store, parts.Time, NodeDaemon.Random, parts.Loggers.CreateLogger<CertificateLoop>())
         {
             Proxy = parts.Tasks.WebProxy,
         };
-        loops.Run("site certificates", token => WhileLeadingAsync(store, certificates.RunAsync, token));
+        leading.Add(new("site certificates", certificates.RunAsync));
         var updates = new ImageUpdateLoop(store, follower, parts.Time, parts.Loggers.CreateLogger<ImageUpdateLoop>());
-        loops.Run("image updates", token => WhileLeadingAsync(store, updates.RunAsync, token));
-        loops.Run("autoscaler", new Autoscaler(store, nodes, parts.Time).RunAsync);
+        leading.Add(new("image updates", updates.RunAsync));
+        leading.Add(new("autoscaler", new Autoscaler(store, nodes, parts.Time).RunAsync));
         parts.Tasks.Monitoring?.Start(loops, store);
         var page = new UiServer(
             store,
@@ -291,54 +294,5 @@ internal sealed class ManagerRole : IAsyncDisposable
             Audit = parts.Tasks.Audit,
         };
         loops.Run("web page", page.RunAsync);
-    }
-
-    private static async Task WhileLeadingAsync(ReplicatedStore store, Func<CancellationToken, Task> loop, CancellationToken cancellation)
-    {
-        CancellationTokenSource? leaderTerm = null;
-        var running = Task.CompletedTask;
-        try
-        {
-            await foreach (var leadership in store.WatchLeadershipAsync(cancellation))
-            {
-                if (leadership.IsLeader == (leaderTerm is not null))
-                {
-                    continue;
-                }
-
-                if (leaderTerm is not null)
-                {
-                    await EndAsync(leaderTerm, running);
-                    leaderTerm = null;
-                }
-                else
-                {
-                    leaderTerm = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                    running = loop(leaderTerm.Token);
-                }
-            }
-        }
-        finally
-        {
-            if (leaderTerm is not null)
-            {
-                await EndAsync(leaderTerm, running);
-            }
-        }
-    }
-
-    private static async Task EndAsync(CancellationTokenSource leaderTerm, Task running)
-    {
-        await leaderTerm.CancelAsync();
-        try
-        {
-            await running;
-        }
-        catch (OperationCanceledException) when (leaderTerm.IsCancellationRequested)
-        {
-            // Expected after the cancellation.
-        }
-
-        leaderTerm.Dispose();
     }
 }
