@@ -127,7 +127,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         };
         var options = new RpcServerOptions
         {
-            Listen = IPEndPoint.Parse(parts.Record.ListenAddress),
+            Listen = NodeAddresses.OfBothFamilies(IPEndPoint.Parse(parts.Record.ListenAddress)),
             Standing = (caller, issuedAt) =>
                 Volatile.Read(ref member)?.Manager is { } manager
                     ? NodeStandings.Of(manager.Store.View, caller, issuedAt)

@@ -22,6 +22,10 @@ internal static class NodeAddresses
         return new IPEndPoint(host.Length == 0 ? IPAddress.Any : Resolve(host), port);
     }
 
+    /// <summary>Docker's client sends 0.0.0.0 by default, which includes IPv6 for Docker's daemon.</summary>
+    internal static IPEndPoint OfBothFamilies(IPEndPoint listen) =>
+        listen.Address.Equals(IPAddress.Any) && Socket.OSSupportsIPv6 ? new IPEndPoint(IPAddress.IPv6Any, listen.Port) : listen;
+
     /// <summary>
     /// Returns the address that other nodes connect to. Without a requested one, that is the listen address, or this
     /// machine's only address, or the one from which it reaches a manager.

@@ -74,7 +74,7 @@ internal static class RegistryCommands
             var managers = (await client.NodesAsync(cancellation)).Where(node => node.ManagerStatus is not null);
             foreach (var host in managers.Select(node => node.Status?.Addr).Concat(spec.Names))
             {
-                await cli.Out.WriteLineAsync($"{host}:{spec.Port}");
+                await cli.Out.WriteLineAsync(Rpc.Clients.PeerAddress.Join(host ?? "", spec.Port));
             }
 
             if (info.Users.Count == 0)
