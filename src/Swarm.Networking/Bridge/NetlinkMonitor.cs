@@ -6,7 +6,7 @@ using static Swarm.Networking.Netlink.RouteConstants;
 namespace Swarm.Networking.Bridge;
 
 /// <summary>
-/// Listens to the kernel's notifications about deleted links and firewall rules in one namespace. We may have deleted
+/// Listens to the kernel's notifications about deleted links, routing rules and firewall rules in one namespace. We may have deleted
 /// them, or another program: a firewall that reloads flushes all tables. Uses one thread, which only waits.
 /// </summary>
 internal sealed class NetlinkMonitor : IDisposable
@@ -22,7 +22,7 @@ internal sealed class NetlinkMonitor : IDisposable
     {
         _onDeletion = onDeletion;
         (_links, _rules) = ns.Run(() => (new NetlinkSocket(NetlinkRoute), new NetlinkSocket(NetlinkNetfilter)));
-        _links.Subscribe(GroupLinks);
+        _links.Subscribe(GroupLinks, GroupPolicies, GroupPolicies6);
         _rules.Subscribe(GroupRules);
         const int stackBytes = 256 * 1024;
         _thread = new Thread(Loop, stackBytes) { IsBackground = true, Name = "netlink monitor" };
@@ -65,5 +65,5 @@ internal sealed class NetlinkMonitor : IDisposable
         }
     }
 
-    private static bool IsDeletion(ushort type) => type is DeleteLink or DeleteTable or DeleteChain or DeleteRule;
+    private static bool IsDeletion(ushort type) => type is DeleteLink or DeletePolicy or DeleteTable or DeleteChain or DeleteRule;
 }

@@ -34,9 +34,9 @@ internal sealed unsafe partial class NetlinkSocket
         }
 
         /// <summary>
-        /// Subscribes to a multicast group. The socket needs an address, which bind assigns, to receive notifications.
+        /// Subscribes to multicast groups. The socket needs an address, which bind assigns once, to receive notifications.
         /// </summary>
-        public static void Join(SafeFileHandle handle, int group)
+        public static void Join(SafeFileHandle handle, int[] groups)
         {
             const int addressBytes = 12; // struct sockaddr_nl: family, two bytes of padding, port 0 (any), groups 0
             var address = stackalloc byte[addressBytes];
@@ -47,9 +47,12 @@ internal sealed unsafe partial class NetlinkSocket
                 throw new NetlinkException("bind a netlink socket", Marshal.GetLastPInvokeError());
             }
 
-            if (setsockopt(handle, SolNetlink, NetlinkAddMembership, &group, sizeof(int)) != 0)
+            foreach (var group in groups)
             {
-                throw new NetlinkException($"subscribe to group {group} of a netlink socket", Marshal.GetLastPInvokeError());
+                if (setsockopt(handle, SolNetlink, NetlinkAddMembership, &group, sizeof(int)) != 0)
+                {
+                    throw new NetlinkException($"subscribe to group {group} of a netlink socket", Marshal.GetLastPInvokeError());
+                }
             }
         }
 

@@ -35,7 +35,7 @@ internal sealed unsafe partial class NetlinkSocket(int protocol, int receiveByte
     public int Descriptor => (int)_socket.DangerousGetHandle();
 
     /// <summary>Subscribes to notifications about changes (netlink(7), NETLINK_ADD_MEMBERSHIP).</summary>
-    public void Subscribe(int group) => Native.Join(_socket, group);
+    public void Subscribe(params int[] groups) => Native.Join(_socket, groups);
 
     /// <summary>
     /// Reads one datagram of notifications. Returns the message types, or `null` if the kernel dropped some.

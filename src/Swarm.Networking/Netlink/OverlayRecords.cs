@@ -32,4 +32,8 @@ public sealed record TableRoute(int Table, IPNetwork Destination, IPAddress? Gat
 
 /// <summary>A policy routing rule (ip-rule(8)): packets with the mark use another routing table.</summary>
 /// <param name="Mask">The bits of a packet's mark to compare.</param>
-public sealed record MarkRule(bool IPv6, int Priority, int Mark, int Mask, int Table);
+public sealed record MarkRule(bool IPv6, int Priority, int Mark, int Mask, int Table)
+{
+    /// <summary>Whether it names the kernel as its origin. systemd-networkd deletes all other rules when it configures a link.</summary>
+    public bool IsOfKernel { get; init; }
+}

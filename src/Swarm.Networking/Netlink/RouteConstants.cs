@@ -103,7 +103,9 @@ internal static class RouteConstants
         GetRule = (RulesSubsystem << 8) | 7,
         DeleteRule = (RulesSubsystem << 8) | 8;
     public const int GroupRules = 7,
-        GroupLinks = 1; // NFNLGRP_NFTABLES, RTNLGRP_LINK
+        GroupLinks = 1,
+        GroupPolicies = 8,
+        GroupPolicies6 = 19; // NFNLGRP_NFTABLES, RTNLGRP_LINK, RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE
     public const byte FamilyInetTables = 1; // NFPROTO_INET: tables of both families
 
     // nf_tables.h: sets, maps and other parts of service rules
@@ -159,7 +161,10 @@ internal static class RouteConstants
         MetaFamily = 15,
         TrackState = 0,
         TrackMark = 3,
+        TrackProtocol = 10,
+        TrackDestinationPort = 12,
         TrackZone = 17,
+        TrackStateRelated = 4,
         TrackStateNew = 8;
     public const int HookPreRouting = 0,
         PriorityMangle = -150,
@@ -229,8 +234,10 @@ internal static class RouteConstants
     public const ushort PolicyPriority = 6,
         PolicyMark = 10,
         PolicyTable = 15,
-        PolicyMask = 16; // linux/fib_rules.h
-    public const byte PolicyToTable = 1;
+        PolicyMask = 16,
+        PolicyProtocol = 21; // linux/fib_rules.h
+    public const byte PolicyToTable = 1,
+        PolicyOfKernel = 2; // FR_ACT_TO_TBL, RTPROT_KERNEL
     public const uint RouteOnLink = 4; // RTNH_F_ONLINK: the gateway is reached directly through the link
 
     // linux/if_link.h, linux/veth.h, linux/if_addr.h

@@ -187,6 +187,11 @@ public sealed partial class RouteSocket
         var request = new NetlinkRequest(type, (ushort)flags, PolicyHeaderBytes, SmallRequestBytes);
         request.Fixed[0] = rule.IPv6 ? FamilyInet6 : FamilyInet;
         request.Fixed[7] = PolicyToTable;
+        if (rule.IsOfKernel)
+        {
+            request.Add(PolicyProtocol, [PolicyOfKernel]);
+        }
+
         return request
             .Add(PolicyPriority, rule.Priority)
             .Add(PolicyMark, rule.Mark)

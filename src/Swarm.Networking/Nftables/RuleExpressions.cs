@@ -39,6 +39,17 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     /// <summary>Matches the first packet of a connection.</summary>
     public RuleExpressions IsNew() => Track(TrackState).And(BitConverter.GetBytes(TrackStateNew)).Is(new byte[sizeof(int)], not: true);
 
+    /// <summary>Matches ICMP errors about a connection.</summary>
+    public RuleExpressions IsRelated() =>
+        Track(TrackState).And(BitConverter.GetBytes(TrackStateRelated)).Is(new byte[sizeof(int)], not: true);
+
+    /// <summary>Loads the protocol of the connection and the port that its client has called, as two words.</summary>
+    public RuleExpressions TrackCalledPort(int register) =>
+        Add("ct", () => rule.AddBigEndian(TrackDestination, register).AddBigEndian(TrackKey, TrackProtocol))
+            .Add("ct", () =>
+                rule.AddBigEndian(TrackDestination, register + 1).AddBigEndian(TrackKey, TrackDestinationPort).Add(TrackDirection, [0])
+            );
+
     /// <summary>Loads metadata of the packet into a register.</summary>
     public RuleExpressions Meta(int key, int register = First) =>
         Add("meta", () => rule.AddBigEndian(MetaRegister, register).AddBigEndian(MetaKey, key));

@@ -98,7 +98,9 @@ internal sealed partial class Ingress(
 
         host.Run(() => _rules.Delete().Apply("withdraw published ports"));
         Release(_claimed.ToList());
-        route.Remove([], MarkRules());
+
+        // Earlier versions wrote the rules without an origin.
+        route.Remove([], [.. MarkRules(), .. MarkRules().Select(rule => rule with { IsOfKernel = false })]);
         DeleteLink();
         _applied = null;
     }
@@ -118,6 +120,7 @@ internal sealed partial class Ingress(
             Reload(_applied);
         }
 
+        route.Put([], MarkRules());
         return route.FindLink(_link) is null;
     }
 
@@ -239,7 +242,7 @@ internal sealed partial class Ingress(
         _applied = now;
         flows.QueuePublished([
             .. now
-                .Ports.Where(pair => before?.Ports.ContainsKey(pair.Key) != true)
+                .Ports.Where(pair => before?.Ports.GetValueOrDefault(pair.Key) is not { Backends.Length: > 0 })
                 .SelectMany(pair =>
                     pair.Value.Backends.Select(backend => new PortForward(
                         new PortMapping(pair.Key.Protocol, pair.Value.Port, null, pair.Key.Number),
@@ -255,7 +258,7 @@ internal sealed partial class Ingress(
     /// <summary>A kernel that was started with ipv6.disable=1 refuses rules of that family, and also their deletion.</summary>
     private List<MarkRule> MarkRules()
     {
-        var rule = new MarkRule(false, RoutePriority, _rules.Mark, IngressRules.Mask, _rules.RoutingTable);
+        var rule = new MarkRule(false, RoutePriority, _rules.Mark, IngressRules.Mask, _rules.RoutingTable) { IsOfKernel = true };
         return Socket.OSSupportsIPv6 ? [rule, rule with { IPv6 = true }] : [rule];
     }
 

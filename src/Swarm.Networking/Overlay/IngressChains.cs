@@ -75,6 +75,12 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
                 .Rule(translating, rule => LoadPort(IsToThisNode(rule, family)).GotoByMap("ports" + family.Suffix, Port));
         }
 
+        // A router's "fragmentation needed" must reach the task, or its large packets are lost (RFC 1191).
+        batch.Rule("arrive", rule =>
+        {
+            IsToThisNode(rule.IsRelated(), family).TrackCalledPort(Port).IsIn("published" + family.Suffix, Port);
+            SetMark(rule.Track(TrackOwnDirection).Is([OriginalDirection]));
+        });
         batch
             .Rule("input", rule => LoadPort(IsToThisNode(rule, family).IsProtocol(Tcp)).IsIn("empty" + family.Suffix, Port).Reset())
             .Rule("input", rule => LoadPort(IsToThisNode(rule, family)).IsIn("empty" + family.Suffix, Port).Unreachable());

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Ipam;
@@ -56,6 +57,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         var tunnel = _underlay.TunnelOf(nodeId, table);
         try
         {
+            EnsureFamilies(table, tunnel);
             if (table.Keys is not null)
             {
                 sealedPath.Enter(_underlay.SealedEndpointOf(nodeId, table));
@@ -77,7 +79,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
                 error
             );
         }
-        catch (Exception error) when (error is NetlinkException or InvalidDataException)
+        catch (Exception error) when (error is IOException or InvalidDataException)
         {
             throw new NetworkFault(NetworkFaultKind.Refused, $"cannot create network {name} on this node: {error.Message}", error);
         }
@@ -215,6 +217,24 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         _route?.Dispose();
         _namespace?.Dispose();
         (_route, _namespace) = (null, null);
+    }
+
+    private static void EnsureFamilies(NetworkTable table, VxlanLink tunnel)
+    {
+        const int minimumMtu6 = 1280; // RFC 8200, section 5
+        if (table.Network.EnableIPv6 && !Socket.OSSupportsIPv6)
+        {
+            throw new NetworkFault(NetworkFaultKind.Unsupported, "it has IPv6, which is switched off in this node's kernel");
+        }
+
+        if (table.Network.EnableIPv6 && tunnel.Mtu < minimumMtu6)
+        {
+            throw new NetworkFault(
+                NetworkFaultKind.Unsupported,
+                $"IPv6 needs an MTU of {minimumMtu6}, and this network has {tunnel.Mtu} here: "
+                    + "create it without --ipv6, or give the nodes' link a larger MTU"
+            );
+        }
     }
 
     private void Enter()

@@ -1,0 +1,92 @@
+using System.Net;
+using System.Net.Sockets;
+using Swarm.Model;
+
+namespace Swarm.Networking.Tests.Overlay;
+
+/// <summary>Published ports on hosts and paths that are not ideal.</summary>
+public sealed class HostNetworkTests : IAsyncLifetime
+{
+    private const int Port = 8080;
+
+    private Cluster _net = null!;
+
+    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2);
+
+    public async Task DisposeAsync() => await _net.DisposeAsync();
+
+    [Fact]
+    public async Task Routing_rule_is_one_that_networkd_spares_and_returns_if_it_is_deleted()
+    {
+        await PublishAsync();
+        var host = _net.Hosts["h1"];
+        Assert.Contains("proto kernel", Rules());
+        Assert.Equal("", Cluster.Shell(host, "ip rule del pref 900"));
+        await Waiting.UntilAsync("the rule is restored", () => Rules().Length > 0);
+        Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
+
+        string Rules() => Cluster.Shell(host, "ip -d rule show pref 900");
+    }
+
+    [Fact]
+    public async Task Large_answer_reaches_a_client_behind_a_narrow_link()
+    {
+        await PublishAsync();
+
+        // Answers to this address of h2 take a detour through a router whose next link has 1,300 bytes.
+        const string far = "198.18.0.2";
+        Assert.Equal("", Cluster.Shell(_net.Hosts["h2"], $"ip address add {far}/32 dev up0"));
+        Assert.Equal("", Cluster.Shell(_net.Hosts["h1"], $"ip route add {far} via {Cluster.ClientAddress}"));
+        Assert.Equal("", Cluster.Shell(_net.Client, $"ip route add {far} via 192.0.2.2 mtu lock 1300"));
+        _net.Client.Run(() => Sysctl.Set("net/ipv4/ip_forward", "1"));
+
+        var echo = $"head -c 100000 /dev/zero | timeout 20 socat -t20 - TCP:192.0.2.1:{Port},bind={far} | tr -cd '\\0' | wc -c";
+        Assert.Equal("100000\n", Cluster.Shell(_net.Hosts["h2"], echo));
+    }
+
+    [Fact]
+    public async Task Sender_that_began_before_its_service_is_served()
+    {
+        using var sender = _net.Client.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp));
+        var node = new IPEndPoint(IPAddress.Parse("192.0.2.1"), Port);
+        sender.SendTo("early\n"u8, node);
+        _net.Tables.AddService(
+            "log",
+            new PortConfig
+            {
+                Protocol = PortProtocol.Udp,
+                TargetPort = 514,
+                PublishedPort = Port,
+            }
+        );
+        await _net.RunAsync("h2", "log", "log", serves: false);
+        _net.ServeDatagrams("h2", "log", 514);
+        _net.Tables.SetServing("log", serves: true);
+        await _net.ApplyAsync();
+        await Waiting.UntilAsync("the sender gets an answer", () => sender.SendTo("again\n"u8, node) > 0 && sender.Available > 0);
+    }
+
+    [Fact]
+    public async Task IPv6_network_on_a_narrow_link_holds_up_neither_other_networks_nor_the_daemon()
+    {
+        Assert.Equal("", Cluster.Shell(_net.Hosts["h1"], "ip link set up0 mtu 1280"));
+        await _net.RestartAsync("h1");
+        _net.Tables.AddService("web", new PortConfig { TargetPort = 80, PublishedPort = Port });
+        _net.Tables.AddTask("h2", "web", "web", serves: true);
+        await _net.ApplyAsync("h2");
+        await _net.AttachAsync("h2", "web");
+        _net.Serve("h2", "web", 80);
+
+        var fault = await Assert.ThrowsAsync<NetworkFault>(() => _net.ApplyAsync("h1"));
+        Assert.Equal(NetworkFaultKind.Unsupported, fault.Kind);
+        Assert.Contains("IPv6 needs an MTU of 1280, and this network has 1230 here", fault.Message);
+        Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
+    }
+
+    private async Task PublishAsync()
+    {
+        _net.Tables.AddService("web", new PortConfig { TargetPort = 80, PublishedPort = Port });
+        await _net.RunAsync("h1", "web", "web");
+        _net.Serve("h1", "web", 80);
+    }
+}
