@@ -71,7 +71,12 @@ public sealed class VolumeMounts(VolumeStore volumes)
         );
         try
         {
-            MountNamespace.MountWith(type, device, target, options.Split(',', StringSplitOptions.RemoveEmptyEntries));
+            MountNamespace.MountWith(
+                type,
+                device,
+                target,
+                FileServers.Resolve(type, device, options.Split(',', StringSplitOptions.RemoveEmptyEntries))
+            );
         }
         catch (IOException e)
         {
