@@ -122,6 +122,16 @@ public sealed class ContainerCommandTests(LabFixture lab) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Top_lists_processes_in_cgroups_of_the_container_itself()
+    {
+        const string nest = "cd /sys/fs/cgroup; cd pids 2>/dev/null; mkdir inner && echo 1 > inner/cgroup.procs && exec sleep 4711";
+        await RunAsync("nested", ["--privileged", "--cgroupns=private"], "sh", "-c", nest);
+        await lab.UntilAsync("top shows the moved process", async () =>
+            await lab.DockerOkAsync(Node, "top", "nested") is var top && top.EndsWith(" sleep 4711") && !top.Contains("mkdir") ? top : null
+        );
+    }
+
+    [Fact]
     public async Task Containers_can_share_namespaces_and_volumes()
     {
         await RunAsync("donor", ["-v", "/shared", "--ipc", "shareable"], "sleep", "1000");

@@ -46,9 +46,7 @@ public sealed partial class ContainerProcesses
 
         _cgroups.Require("list the processes of containers");
 
-        // The cgroup is gone if the container has just ended.
-        var listed = KernelCounters.Text(_cgroups.ProcessesFile(_specs.CgroupPath(container.Record)));
-        var pids = listed?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var pids = ProcessesBelow(Path.GetDirectoryName(_cgroups.ProcessesFile(_specs.CgroupPath(container.Record)))!);
         var given = arguments.Length > 0 ? arguments : DefaultPsArguments;
         if (
             PsAssignment().Match(given) is { Success: true } assignment
@@ -68,6 +66,21 @@ public sealed partial class ContainerProcesses
         }
 
         return Parse(await PsAsync(program, given, cancellation), pids.ToHashSet());
+    }
+
+    /// <summary>Includes the cgroups that a container makes for itself, as systemd and nested engines do.</summary>
+    private static List<string> ProcessesBelow(string cgroup)
+    {
+        var own = KernelCounters.Text(Path.Combine(cgroup, "cgroup.procs"))?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        try
+        {
+            return [.. own, .. Directory.GetDirectories(cgroup).SelectMany(ProcessesBelow)];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The cgroup is gone if its processes have just ended.
+            return [];
+        }
     }
 
     private async Task<string> PsAsync(string program, string arguments, CancellationToken cancellation)
