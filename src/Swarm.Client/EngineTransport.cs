@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Swarm.Linux;
 
 namespace Swarm.Api.Client;
 
@@ -39,19 +40,7 @@ public abstract class EngineTransport
 
     private sealed class TcpTransport(string host, int port) : EngineTransport
     {
-        public override async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
-        {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                await socket.ConnectAsync(host, port, cancellation);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        }
+        public override async ValueTask<Stream> OpenAsync(CancellationToken cancellation) =>
+            new NetworkStream(await TcpDialer.ConnectAsync(host, port, cancellation), ownsSocket: true);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
+using Swarm.Linux;
 
 namespace Swarm.Registry;
 
@@ -32,6 +33,7 @@ internal sealed class HostClients(Func<X509Certificate2Collection> additionalRoo
     {
         var handler = new SocketsHttpHandler
         {
+            ConnectCallback = TcpDialer.OpenAsync,
             ConnectTimeout = options.ConnectTimeout,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
             AllowAutoRedirect = false,

@@ -18,7 +18,7 @@ public sealed class ArrowsTests
         ["Swarm.Store"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Security"] = ["Swarm.Model", "Swarm.Linux"],
         ["Swarm.Rpc"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security"],
-        ["Swarm.Manager"] = ["Swarm.Model", "Swarm.Store", "Swarm.Security", "Swarm.Rpc"],
+        ["Swarm.Manager"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Security", "Swarm.Rpc"],
         ["Swarm.Agent"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security", "Swarm.Rpc"],
         ["Swarm.Proxy"] = ["Swarm.Model", "Swarm.Security", "Swarm.Rpc", "Swarm.Agent"],
         ["Swarm.Registry"] = ["Swarm.Linux"],

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Http;
+using Swarm.Linux;
 
 namespace Swarm.Api.Authorization;
 
@@ -90,7 +91,12 @@ internal sealed record PluginAddress
 
         return Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
             ? new HttpClient(
-                new SocketsHttpHandler { UseProxy = false, SslOptions = TLSConfig?.ToOptions() ?? new SslClientAuthenticationOptions() }
+                new SocketsHttpHandler
+                {
+                    UseProxy = false,
+                    ConnectCallback = TcpDialer.OpenAsync,
+                    SslOptions = TLSConfig?.ToOptions() ?? new SslClientAuthenticationOptions(),
+                }
             )
             {
                 BaseAddress = uri,

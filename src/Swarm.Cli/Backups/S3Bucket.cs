@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Backups;
 
@@ -47,7 +48,17 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
             : bucket.Contains('.', StringComparison.Ordinal) ? $"https://s3.{region}.amazonaws.com/{bucket}"
             : $"https://{bucket}.s3.{region}.amazonaws.com";
         return Uri.TryCreate(root, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
-            ? new S3Bucket(root, signature, time, new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout })
+            ? new S3Bucket(
+                root,
+                signature,
+                time,
+                new SocketsHttpHandler
+                {
+                    AllowAutoRedirect = false,
+                    ConnectTimeout = ConnectTimeout,
+                    ConnectCallback = TcpDialer.OpenAsync,
+                }
+            )
             : throw new IOException("the bucket has no valid address: AWS_ENDPOINT_URL has the form https://HOST[:PORT]");
 
         string? Value(string name)

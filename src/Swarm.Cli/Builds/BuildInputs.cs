@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Builds;
 
@@ -149,7 +150,7 @@ internal sealed class BuildInputs : IDisposable
     {
         try
         {
-            using var http = new HttpClient();
+            using var http = new HttpClient(new SocketsHttpHandler { ConnectCallback = TcpDialer.OpenAsync });
             await using var content = await http.GetStreamAsync(new Uri(address), cancellation);
             await ReadDockerfileAsync(content, cancellation);
         }

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Cli.Sessions;
@@ -37,7 +38,7 @@ internal sealed class ProxiedTransport(EngineTransport direct, Uri address, Prox
 
     public override SocketsHttpHandler NewHandler()
     {
-        var handler = new SocketsHttpHandler { Proxy = proxies.Proxy };
+        var handler = new SocketsHttpHandler { Proxy = proxies.Proxy, ConnectCallback = TcpDialer.OpenAsync };
         if (tls is not null)
         {
             handler.SslOptions = tls.Options(Address.Host);

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Security;
 
@@ -118,6 +119,7 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         using var handler = new SocketsHttpHandler
         {
+            ConnectCallback = TcpDialer.OpenAsync,
             UseProxy = false,
             AllowAutoRedirect = false,
             SslOptions = new SslClientAuthenticationOptions

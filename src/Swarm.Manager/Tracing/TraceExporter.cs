@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Swarm.Linux;
 using Swarm.Store;
 
 namespace Swarm.Manager.Tracing;
@@ -62,7 +63,10 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
     public async Task SendAsync(CancellationToken cancellation)
     {
         // A redirect would take the headers to another host.
-        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false }) { Timeout = settings.Timeout };
+        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectCallback = TcpDialer.OpenAsync })
+        {
+            Timeout = settings.Timeout,
+        };
         var isFailing = false;
         while (await _queue.Reader.WaitToReadAsync(cancellation))
         {

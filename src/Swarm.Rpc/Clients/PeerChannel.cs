@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
-using System.Net.Sockets;
 using Grpc.Net.Client;
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Rpc.Clients;
@@ -37,26 +37,19 @@ internal sealed class PeerChannel
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
             ConnectCallback = async (context, cancellation) =>
             {
-                var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
                 var (limit, started) = (waitTimeout, time.GetTimestamp());
                 using var timeout = new CancellationTokenSource(limit, time);
                 using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
                 try
                 {
-                    await socket.ConnectAsync(context.DnsEndPoint, linked.Token);
+                    var stream = await TcpDialer.OpenAsync(context, linked.Token);
                     waitTimeout = time.GetElapsedTime(started) < connectTimeout ? connectTimeout : limit;
-                    return new NetworkStream(socket, ownsSocket: true);
+                    return stream;
                 }
                 catch (OperationCanceledException) when (timeout.IsCancellationRequested)
                 {
-                    socket.Dispose();
                     waitTimeout = Backoff.Next(limit, RpcLimits.MaxConnectTimeout);
                     throw new IOException(string.Create(CultureInfo.InvariantCulture, $"no connection within {limit.TotalSeconds:0.#} s"));
-                }
-                catch
-                {
-                    socket.Dispose();
-                    throw;
                 }
             },
         };

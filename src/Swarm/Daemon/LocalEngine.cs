@@ -164,7 +164,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             steps,
             Path.Combine(options.DataRoot, "build"),
             new HttpClient(
-                new SocketsHttpHandler { Proxy = options.Registry.Proxies.Proxy, UseProxy = options.Registry.Proxies.Proxy is not null }
+                new SocketsHttpHandler
+                {
+                    Proxy = options.Registry.Proxies.Proxy,
+                    UseProxy = options.Registry.Proxies.Proxy is not null,
+                    ConnectCallback = TcpDialer.OpenAsync,
+                }
             ),
             loggers.CreateLogger<ImageBuilder>()
         )

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Logs.Forwarding;
 
@@ -55,9 +56,13 @@ internal sealed class LogConnection(LogAddress address, Func<SslClientAuthentica
             _socket = new Socket(AddressFamily.Unix, address.IsStream ? SocketType.Stream : SocketType.Dgram, ProtocolType.Unspecified);
             await _socket.ConnectAsync(new UnixDomainSocketEndPoint(address.Host), cancellation);
         }
+        else if (address.IsStream)
+        {
+            _socket = await TcpDialer.ConnectAsync(address.Host, address.Port, cancellation);
+        }
         else
         {
-            _socket = address.IsStream ? new Socket(SocketType.Stream, ProtocolType.Tcp) : new Socket(SocketType.Dgram, ProtocolType.Udp);
+            _socket = new Socket(SocketType.Dgram, ProtocolType.Udp);
             await _socket.ConnectAsync(address.Host, address.Port, cancellation);
         }
 

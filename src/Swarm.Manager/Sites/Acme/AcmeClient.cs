@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Manager.Sites.Acme;
@@ -39,7 +40,12 @@ internal sealed class AcmeClient : IDisposable
     {
         (_settings, _time) = (settings, time);
         _key.ImportPkcs8PrivateKey(settings.AccountKey, out _);
-        var handler = new SocketsHttpHandler { Proxy = proxy, UseProxy = proxy is not null };
+        var handler = new SocketsHttpHandler
+        {
+            Proxy = proxy,
+            UseProxy = proxy is not null,
+            ConnectCallback = TcpDialer.OpenAsync,
+        };
         if (settings.AcmeRoots.Length > 0)
         {
             var policy = new X509ChainPolicy
