@@ -28,9 +28,7 @@ public static class SiteConsent
         [
             .. concerned.SelectMany(one =>
                 Claims(view, owners, one.Spec)
-                    .Where(claim =>
-                        claim.Label == SiteLabels.ShareKey || !new HostUser(one, claim.Owner.Address).Admits(claim.Owner.Stack, claim.Label)
-                    )
+                    .Where(claim => !HasInvited(one, claim))
                     .Select(claim => $"service {one.Spec.Annotations.Name} has {claim.Text(one.Spec)}")
             ),
         ];
@@ -48,14 +46,16 @@ public static class SiteConsent
         var owners = new HostOwners(view);
         var had = current is not null && StackOf(current.Spec) == StackOf(spec) ? current.Spec : new ServiceSpec();
         var kept = Claims(view, owners, had).Select(claim => claim.Subject).ToHashSet(StringComparer.Ordinal);
-        if (
-            Claims(view, owners, spec).FirstOrDefault(claim => claim.Owner.Service.Id != current?.Id && !kept.Contains(claim.Subject)) is
-            { } refused
-        )
+        var added = Claims(view, owners, spec).Where(claim => claim.Owner.Service.Id != current?.Id && !kept.Contains(claim.Subject));
+        if (added.FirstOrDefault() is { } refused)
         {
             throw ControlException.Invalid($"service {spec.Annotations.Name} cannot have {refused.Text(spec)}");
         }
     }
+
+    /// <summary>A guest with a shorter prefix becomes the owner. The service that has let it in needs no consent in return.</summary>
+    private static bool HasInvited(Service service, Claim claim) =>
+        claim.Label == SiteLabels.Share && (claim.Owner with { Service = service }).Admits(claim.Owner.Stack, SiteLabels.Share);
 
     private static string StackOf(ServiceSpec spec) => StackName.Of(spec.Annotations.Labels);
 
@@ -88,7 +88,8 @@ public static class SiteConsent
     private sealed record Claim(string Subject, HostUser Owner, string Label)
     {
         public string Text(ServiceSpec spec) =>
-            $"{Subject} without consent: {Owner.Address.Host} belongs to service {Owner.Service.Spec.Annotations.Name}, which is not in its stack. "
-            + $"To consent, give that service the label {Label}={(StackOf(spec) is { Length: > 0 } stack ? stack : "*")}";
+            $"{Subject} without consent: {Owner.Address.Host} belongs to service {Owner.Service.Spec.Annotations.Name}, "
+            + $"which is not in its stack. To consent, give that service the label {Label}="
+            + (StackOf(spec) is { Length: > 0 } stack ? stack : "*");
     }
 }

@@ -81,8 +81,8 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     }
 
     /// <summary>
-    /// Returns whether nodes may load an image without a login. They then get its blobs by digest alone, so the repository that has accepted
-    /// the manifest must have them all.
+    /// Returns whether nodes may load an image without a login. They then get its blobs by digest alone, so the repository that has
+    /// accepted the manifest must have them all.
     /// </summary>
     public bool MayShare(FetchedManifest image)
     {

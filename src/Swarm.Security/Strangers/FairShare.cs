@@ -57,9 +57,10 @@ public sealed class FairShare(int maxConnections, long maxBytes)
             place = new Place(this, owner, evict);
             owner.Places.AddLast(place.Node);
             _connections++;
+            place.Use(bytes);
         }
 
-        place.Charge(bytes);
+        Trim();
         return place;
     }
 
@@ -71,14 +72,19 @@ public sealed class FairShare(int maxConnections, long maxBytes)
         // The caller holds the lock of a pipe, which closing a connection needs too.
         if (bytes > 0 && IsOverfull && Interlocked.Exchange(ref _isTrimQueued, 1) == 0)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(static share => share.Trim(), this, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(static share => share.TrimAsQueued(), this, preferLocal: false);
         }
+    }
+
+    private void TrimAsQueued()
+    {
+        Volatile.Write(ref _isTrimQueued, 0);
+        Trim();
     }
 
     private void Trim()
     {
-        Volatile.Write(ref _isTrimQueued, 0);
-        while (TakeVictim() is { } victim)
+        while (IsOverfull && TakeVictim() is { } victim)
         {
             victim.Evict();
         }
@@ -122,23 +128,10 @@ public sealed class FairShare(int maxConnections, long maxBytes)
         {
             lock (_share._gate)
             {
-                // A request of HTTP/2 may outlive its connection, whose whole charge was taken back.
-                bytes = Math.Max(bytes, -_bytes);
-                (_bytes, LastUse) = (_bytes + bytes, ++_share._uses);
-                _share._open += bytes;
-                if (_client is { } client)
-                {
-                    client.Bytes += bytes;
-                    _share._evictable += bytes;
-                    client.Places.Remove(Node);
-                    client.Places.AddLast(Node);
-                }
+                Use(bytes);
             }
 
-            if (_share.IsOverfull)
-            {
-                _share.Trim();
-            }
+            _share.Trim();
         }
 
         /// <summary>Takes the connection out of the competition. Idempotent.</summary>
@@ -167,6 +160,22 @@ public sealed class FairShare(int maxConnections, long maxBytes)
         {
             Exempt();
             Charge(long.MinValue);
+        }
+
+        /// <summary>The caller holds the share's lock.</summary>
+        internal void Use(long bytes)
+        {
+            // A request of HTTP/2 may outlive its connection, whose whole charge was taken back.
+            bytes = Math.Max(bytes, -_bytes);
+            (_bytes, LastUse) = (_bytes + bytes, ++_share._uses);
+            _share._open += bytes;
+            if (_client is { } client)
+            {
+                client.Bytes += bytes;
+                _share._evictable += bytes;
+                client.Places.Remove(Node);
+                client.Places.AddLast(Node);
+            }
         }
     }
 

@@ -14,7 +14,7 @@ namespace Swarm.Security.Strangers;
 /// </summary>
 public sealed class ListenerGuard(FairShare share, TimeProvider time)
 {
-    /// <summary>Estimates of what the buffers do not include: the state of TLS, and of a request that is copied to a file or a task.</summary>
+    /// <summary>Estimates of what the buffers do not include: the state of TLS, and that of a request in progress.</summary>
     private const int ConnectionBytes = 48 << 10,
         RequestBytes = 96 << 10;
 

@@ -11,7 +11,9 @@ internal static class ClosedRoots
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>The exec root itself stays open, because the API's socket is usually there. <see cref="PrivateFolders"/> close their own.</summary>
+    /// <summary>
+    /// The exec root itself stays open, because the API's socket is usually there. <see cref="PrivateFolders"/> close their own.
+    /// </summary>
     private static readonly string[] BelowExecRoot = ["network", "runtime", "seccomp", "shims", "shm", "subpaths", "userns"];
 
     internal static void Close(string dataRoot, string execRoot, IdMap ids)

@@ -32,9 +32,10 @@ public sealed class IngressFilterTests : IAsyncLifetime
         await _net.RunAsync(host, "blog", "blog");
         using var blog = _net.Open(host, "blog");
         Assert.StartsWith("shop", Cluster.Ask(_net.Client, "192.0.2.2", Published));
-        Assert.All(ShopAddresses(), address =>
-            Assert.Contains("Connection refused", Cluster.Shell(blog, $"socat /dev/null TCP:{new IPEndPoint(IPAddress.Parse(address), 80)}"))
-        );
+        foreach (var site in ShopAddresses().Select(address => new IPEndPoint(IPAddress.Parse(address), 80)))
+        {
+            Assert.Contains("Connection refused", Cluster.Shell(blog, $"socat /dev/null TCP:{site}"));
+        }
 
         Assert.Equal("", Cluster.Shell(blog, "nft delete table inet swarm_ingress_filter"));
         var answers = ShopAddresses()
