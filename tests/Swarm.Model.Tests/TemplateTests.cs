@@ -87,7 +87,7 @@ public sealed class TemplateTests
     [InlineData("{{.Service.Name .Task.Slot}}", "can't give argument to non-function .Service.Name")]
     [InlineData("{{$x}}", "undefined variable \"$x\"")]
     [InlineData("{{define \"a\"}}{{template \"a\"}}{{end}}{{template \"a\"}}", "maximum depth")]
-    [InlineData("{{range 100000000}}{{range 100000000}}{{end}}{{end}}", "loops ran more than")]
+    [InlineData("{{range 100000000}}{{range 100000000}}{{end}}{{end}}", "limit of 2500000 steps")]
     [InlineData("{{$x := \"ab\"}}{{range 64}}{{$x = print $x $x}}{{end}}", "too large")]
     public void An_invalid_template_is_rejected_with_a_reason(string template, string reason) =>
         Assert.Contains(reason, Assert.Throws<TemplateException>(() => Expander.Expand(template)).Message, StringComparison.Ordinal);

@@ -44,7 +44,7 @@ internal static partial class Functions
     public static bool MayUse(string source, string field) =>
         source.Contains("." + field, StringComparison.OrdinalIgnoreCase) || WholeObject().IsMatch(source);
 
-    [GeneratedRegex(@"\{\{(?:[^}]*[\s(])?[.$][\s)|}]")]
+    [GeneratedRegex(@"[{\s(][.$][\s)|}]")]
     private static partial Regex WholeObject();
 
     private static object? One(string name, IReadOnlyList<object?> arguments) =>

@@ -15,13 +15,13 @@ internal static class GoFormat
 
     internal static string Sprintf(string format, IReadOnlyList<object?> arguments)
     {
-        var result = new StringBuilder();
+        var result = new BoundedText();
         var next = 0;
         for (var i = 0; i < format.Length; i++)
         {
             if (format[i] != '%')
             {
-                result.Append(format[i]);
+                result.Append(format.AsSpan(i, 1));
                 continue;
             }
 
@@ -31,7 +31,7 @@ internal static class GoFormat
                 i++;
             }
 
-            var flags = format[start..i];
+            var flags = string.Concat(format[start..i].Distinct());
             var width = ReadNumber(format, ref i);
             int? precision = null;
             if (i < format.Length && format[i] == '.')
@@ -46,11 +46,11 @@ internal static class GoFormat
             }
             else if (format[i] == '%')
             {
-                result.Append('%');
+                result.Append("%");
             }
             else if (next == arguments.Count)
             {
-                result.Append("%!").Append(format[i]).Append("(MISSING)");
+                result.Append("%!").Append(format.AsSpan(i, 1)).Append("(MISSING)");
             }
             else
             {
@@ -61,7 +61,7 @@ internal static class GoFormat
         if (next < arguments.Count)
         {
             var extra = arguments.Skip(next).Select(one => $"{TemplateValue.TypeName(one)}={TemplateValue.Print(one)}");
-            result.Append("%!(EXTRA ").AppendJoin(", ", extra).Append(')');
+            result.Append("%!(EXTRA ").Append(BoundedText.Join(", ", extra)).Append(")");
         }
 
         return result.ToString();
@@ -109,12 +109,13 @@ internal static class GoFormat
             case not ('v' or 's' or 'q') when value is TemplateScalar scalar:
                 return Format(verb, flags, precision, scalar.Value);
             case not 'v' when value is IReadOnlyList<object?> or byte[] or JsonElement { ValueKind: JsonValueKind.Array }:
-                return $"[{string.Join(' ', TemplateValue.Entries(value).Select(item => Format(verb, flags, precision, item.Value)))}]";
+                var items = TemplateValue.Entries(value).Select(item => Format(verb, flags, precision, item.Value));
+                return $"[{BoundedText.Join(" ", items)}]";
             case not 'v' when value is TemplateMap:
                 var entries = TemplateValue
                     .Entries(value)
                     .Select(entry => $"{Format(verb, flags, precision, entry.Key)}:{Format(verb, flags, precision, entry.Value)}");
-                return $"map[{string.Join(' ', entries)}]";
+                return $"map[{BoundedText.Join(" ", entries)}]";
             case 'v' or 's':
                 var text = value is null ? "<nil>" : TemplateValue.Print(value);
                 return precision is { } length && length < text.Length ? text[..length] : text;
@@ -148,7 +149,7 @@ internal static class GoFormat
 
     private static string Pad(string text, string flags, int width)
     {
-        var missing = width - text.EnumerateRunes().Count();
+        var missing = width - text.EnumerateRunes().Take(width).Count();
         if (missing <= 0)
         {
             return text;
@@ -164,7 +165,7 @@ internal static class GoFormat
             return new string(' ', missing) + text;
         }
 
-        var sign = text[0] is '-' or '+' ? 1 : 0;
+        var sign = text is ['-' or '+', ..] ? 1 : 0;
         return text[..sign] + new string('0', missing) + text[sign..];
     }
 }

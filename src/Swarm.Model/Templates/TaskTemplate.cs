@@ -3,7 +3,10 @@ using System.Text;
 
 namespace Swarm.Model.Templates;
 
-/// <summary>Expands templates with the properties of a task.</summary>
+/// <summary>
+/// Expands templates with the properties of a task. All expansions of an instance share one budget, so that a service cannot
+/// multiply it by the number of its variables. An instance is for one thread.
+/// </summary>
 public sealed class TaskTemplate
 {
     /// <summary>Functions that only the templates of secrets and configs can call.</summary>
@@ -11,6 +14,7 @@ public sealed class TaskTemplate
 
     private readonly SwarmTask _task;
     private readonly Dictionary<string, object> _dot;
+    private TemplateBudget _budget = new();
 
     public TaskTemplate(SwarmTask task, NodeDescription node)
     {
@@ -39,7 +43,15 @@ public sealed class TaskTemplate
     }
 
     /// <exception cref="TemplateException">The template is invalid or cannot be expanded.</exception>
-    public string Expand(string text) => text.Contains("{{", StringComparison.Ordinal) ? Template.Parse(text).Execute(_dot) : text;
+    public string Expand(string text)
+    {
+        if (!text.Contains("{{", StringComparison.Ordinal))
+        {
+            return text;
+        }
+
+        return Execute(Template.Parse(text), functions: null);
+    }
 
     /// <summary>
     /// Returns the content of a secret or config, expanded if it is a template. Such templates can also read the task's
@@ -47,41 +59,55 @@ public sealed class TaskTemplate
     /// themselves.
     /// </summary>
     /// <inheritdoc cref="Expand(string)"/>
-    public byte[] ExpandPayload(
-        IPayload payload,
-        IReadOnlyDictionary<string, Secret> secrets,
-        IReadOnlyDictionary<string, Config> configs
-    ) =>
-        payload.Templating is null
-            ? payload.Data
-            : Encoding.UTF8.GetBytes(
-                Template
-                    .Parse(Template.TextOf(payload.Data), PayloadFunctions.Contains)
-                    .Execute(
-                        _dot,
-                        new Dictionary<string, TemplateFunction>
-                        {
-                            ["env"] = arguments => Variable(Name("env", arguments)),
-                            ["secret"] = arguments => Value("secret", _task.Spec.Container.Secrets, secrets, Name("secret", arguments)),
-                            ["config"] = arguments => Value("config", _task.Spec.Container.Configs, configs, Name("config", arguments)),
-                        }
-                    )
-            );
+    public byte[] ExpandPayload(IPayload payload, IReadOnlyDictionary<string, Secret> secrets, IReadOnlyDictionary<string, Config> configs)
+    {
+        if (payload.Templating is null)
+        {
+            return payload.Data;
+        }
+
+        var container = _task.Spec.Container;
+        var variables = container.Env.Select(one => one.Split('=', 2)).Where(pair => pair.Length == 2).ToLookup(pair => pair[0]);
+        var functions = new Dictionary<string, TemplateFunction>
+        {
+            ["env"] = arguments => variables[Name("env", arguments)].FirstOrDefault()?[1] ?? "",
+            ["secret"] = Reader("secret", container.Secrets, secrets),
+            ["config"] = Reader("config", container.Configs, configs),
+        };
+        var template = Template.Parse(Template.TextOf(payload.Data), PayloadFunctions.Contains);
+        return Encoding.UTF8.GetBytes(Execute(template, functions));
+    }
+
+    private string Execute(Template template, Dictionary<string, TemplateFunction>? functions)
+    {
+        try
+        {
+            return template.Execute(_dot, functions, _budget);
+        }
+        catch (TemplateException)
+        {
+            // The failure ends the task. A caller that goes on must not get the same error for another template.
+            _budget = new TemplateBudget();
+            throw;
+        }
+    }
 
     private static string Name(string function, IReadOnlyList<object?> arguments) =>
         arguments is [string name] ? name : throw new FormatException($"{function} takes a single string");
 
-    private static string Value<T>(
-        string kind,
-        ImmutableArray<FileReference> references,
-        IReadOnlyDictionary<string, T> values,
-        string target
-    )
-        where T : IPayload =>
-        references.FirstOrDefault(one => one.TargetPath == target) is { } reference && values.TryGetValue(reference.Id, out var value)
-            ? Template.TextOf(value.Data)
-            : throw new FormatException($"{kind} target {target} not found");
+    private static TemplateFunction Reader<T>(string kind, ImmutableArray<FileReference> references, IReadOnlyDictionary<string, T> values)
+        where T : IPayload
+    {
+        var byTarget = references.ToLookup(one => one.TargetPath);
+        return arguments =>
+        {
+            var target = Name(kind, arguments);
+            if (byTarget[target].FirstOrDefault() is not { } reference || !values.TryGetValue(reference.Id, out var value))
+            {
+                throw new FormatException($"{kind} target {target} not found");
+            }
 
-    private string Variable(string name) =>
-        _task.Spec.Container.Env.Select(one => one.Split('=', 2)).FirstOrDefault(pair => pair.Length == 2 && pair[0] == name)?[1] ?? "";
+            return Template.TextOf(value.Data);
+        };
+    }
 }

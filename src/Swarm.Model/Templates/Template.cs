@@ -8,8 +8,11 @@ namespace Swarm.Model.Templates;
 /// </summary>
 public sealed class Template
 {
-    /// <summary>Maximum length of a result in characters. The last action may exceed it.</summary>
+    /// <summary>Maximum length of a result in characters, and of any text on the way to it.</summary>
     public const int MaxLength = 4 << 20;
+
+    /// <summary>Maximum depth of actions, in which each `else if` and each included template is a level. Levels take stack.</summary>
+    internal const int MaxDepth = 500;
 
     private static readonly Dictionary<string, TemplateFunction> NoFunctions = [];
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -46,7 +49,10 @@ public sealed class Template
 
     /// <param name="data">The initial value of the dot.</param>
     /// <param name="functions">Functions in addition to the built-in ones, which they may replace.</param>
-    /// <exception cref="TemplateException">A field is missing, or a function was called with invalid arguments.</exception>
+    /// <exception cref="TemplateException">A field is missing, a function got invalid arguments, or a limit was passed.</exception>
     public string Execute(object? data, IReadOnlyDictionary<string, TemplateFunction>? functions = null) =>
-        new TemplateRun(_name, data, functions ?? NoFunctions, _definitions).Execute(_nodes);
+        Execute(data, functions, new TemplateBudget());
+
+    internal string Execute(object? data, IReadOnlyDictionary<string, TemplateFunction>? functions, TemplateBudget budget) =>
+        new TemplateRun(_name, data, functions ?? NoFunctions, _definitions, budget).Execute(_nodes);
 }

@@ -16,12 +16,12 @@ internal static class TemplateFunctions
         ["index"] = Index,
         ["slice"] = Slice,
         ["print"] = Print,
-        ["println"] = arguments => string.Join(' ', arguments.Select(TemplateValue.Print)) + "\n",
+        ["println"] = arguments => BoundedText.Join(" ", arguments.Select(TemplateValue.Print)) + "\n",
         ["printf"] = arguments => GoFormat.Sprintf(Text("printf", AtLeast("printf", arguments, 1)[0]), [.. arguments.Skip(1)]),
-        ["html"] = arguments => WebUtility.HtmlEncode(TemplateValue.Print(Single("html", arguments))),
+        ["html"] = arguments => Escape("html", arguments, text => WebUtility.HtmlEncode(text)),
         ["urlquery"] = arguments =>
-            Uri.EscapeDataString(TemplateValue.Print(Single("urlquery", arguments))).Replace("%20", "+", StringComparison.Ordinal),
-        ["js"] = arguments => JsonEncodedText.Encode(TemplateValue.Print(Single("js", arguments))).Value,
+            Escape("urlquery", arguments, text => Uri.EscapeDataString(text).Replace("%20", "+", StringComparison.Ordinal)),
+        ["js"] = arguments => Escape("js", arguments, text => JsonEncodedText.Encode(text).Value),
         ["call"] = arguments =>
             AtLeast("call", arguments, 1)[0] is TemplateFunction function
                 ? function([.. arguments.Skip(1)])
@@ -40,27 +40,32 @@ internal static class TemplateFunctions
     internal static TemplateFunction? Find(string name) => Functions.GetValueOrDefault(name);
 
     /// <summary>Writes a Go string literal.</summary>
-    internal static string Quote(string text)
+    internal static string Quote(string text) => $"\"{BoundedText.Escape(text, EscapeLiteral)}\"";
+
+    private static string EscapeLiteral(string text)
     {
-        var quoted = new StringBuilder("\"");
-        foreach (var rune in text.EnumerateRunes())
+        var escaped = new StringBuilder();
+        foreach (var letter in text)
         {
-            quoted.Append(
-                rune.Value switch
+            escaped.Append(
+                letter switch
                 {
                     '"' => "\\\"",
                     '\\' => "\\\\",
                     '\n' => "\\n",
                     '\r' => "\\r",
                     '\t' => "\\t",
-                    < ' ' or 0x7F => $"\\x{rune.Value:x2}",
-                    _ => rune.ToString(),
+                    < ' ' or '\x7F' => $"\\x{(int)letter:x2}",
+                    _ => new ReadOnlySpan<char>(in letter),
                 }
             );
         }
 
-        return quoted.Append('"').ToString();
+        return escaped.ToString();
     }
+
+    private static string Escape(string name, IReadOnlyList<object?> arguments, Func<string, string> escape) =>
+        BoundedText.Escape(TemplateValue.Print(Single(name, arguments)), escape);
 
     private static IReadOnlyList<object?> AtLeast(string name, IReadOnlyList<object?> arguments, int count) =>
         arguments.Count >= count
@@ -80,12 +85,12 @@ internal static class TemplateFunctions
     /// <summary>Separates operands by a space if neither is a string, like fmt.Sprint.</summary>
     private static object Print(IReadOnlyList<object?> arguments)
     {
-        var result = new StringBuilder();
+        var result = new BoundedText();
         for (var i = 0; i < arguments.Count; i++)
         {
             if (i > 0 && arguments[i] is not string && arguments[i - 1] is not string)
             {
-                result.Append(' ');
+                result.Append(" ");
             }
 
             result.Append(TemplateValue.Print(arguments[i]));
@@ -123,7 +128,9 @@ internal static class TemplateFunctions
             case (string text, long at):
                 var bytes = Encoding.UTF8.GetBytes(text);
                 return at >= 0 && at < bytes.Length ? (long)bytes[at] : throw new FormatException($"index out of range: {at}");
-            case (not string, long at):
+            case (IReadOnlyList<object?> list, long at) when at >= 0 && at < list.Count:
+                return TemplateValue.Normalize(list[(int)at]);
+            case (not (string or long or TemplateMap or IReadOnlyDictionary<string, string>), long at):
                 var item = TemplateValue.Entries(value).Skip((int)Math.Clamp(at, 0, int.MaxValue)).Take(1).ToArray();
                 return at >= 0 && item.Length == 1 ? item[0].Value : throw new FormatException($"index out of range: {at}");
             default:
@@ -155,10 +162,15 @@ internal static class TemplateFunctions
     }
 
     /// <summary>docker's `join LIST SEPARATOR`, and SwarmKit's `join SEPARATOR TEXT...` in the templates of tasks.</summary>
-    private static object Join(IReadOnlyList<object?> arguments) =>
-        arguments is [not (null or string), string separator]
-            ? string.Join(separator, TemplateValue.Entries(arguments[0]).Select(entry => TemplateValue.Print(entry.Value)))
-            : string.Join(Text("join", AtLeast("join", arguments, 1)[0]), arguments.Skip(1).Select(TemplateValue.Print));
+    private static object Join(IReadOnlyList<object?> arguments)
+    {
+        if (arguments is [not (null or string or long), string separator])
+        {
+            return BoundedText.Join(separator, TemplateValue.Entries(arguments[0]).Select(entry => TemplateValue.Print(entry.Value)));
+        }
+
+        return BoundedText.Join(Text("join", AtLeast("join", arguments, 1)[0]), arguments.Skip(1).Select(TemplateValue.Print));
+    }
 
     private static bool AreEqual(object? left, object? right) =>
         (left, right) switch

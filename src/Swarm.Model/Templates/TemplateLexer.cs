@@ -8,6 +8,10 @@ namespace Swarm.Model.Templates;
 /// </summary>
 internal sealed class TemplateLexer(string name, string source)
 {
+    /// <summary>Maximum number of words, signs and texts between actions. Each takes some hundred bytes when it is parsed.</summary>
+    private const int MaxTokens = 250_000;
+
+    private int _tokens;
     private int _position;
     private int _line = 1;
     private bool _trimsNext;
@@ -33,6 +37,7 @@ internal sealed class TemplateLexer(string name, string source)
 
                 if (text.Length > 0)
                 {
+                    CountToken();
                     return (text, null, line);
                 }
 
@@ -93,6 +98,7 @@ internal sealed class TemplateLexer(string name, string source)
 
     private TemplateToken ReadToken()
     {
+        CountToken();
         var line = _line;
         var first = source[_position];
         switch (first)
@@ -136,6 +142,14 @@ internal sealed class TemplateLexer(string name, string source)
         return word.Length > 0 ? new(TokenKind.Word, word, line) : throw Error(line, $"unexpected \"{first}\" in operand");
     }
 
+    private void CountToken()
+    {
+        if (++_tokens > MaxTokens)
+        {
+            throw Error(_line, $"the template exceeds the limit of {MaxTokens} words and signs");
+        }
+    }
+
     private static TokenKind Punctuation(char character) =>
         character switch
         {
@@ -162,7 +176,7 @@ internal sealed class TemplateLexer(string name, string source)
         var text = new StringBuilder();
         for (_position++; _position < source.Length && source[_position] != quote && source[_position] != '\n'; _position++)
         {
-            text.Append(source[_position] == '\\' && _position + 1 < source.Length ? ReadEscape() : source[_position].ToString());
+            text.Append(source[_position] == '\\' && _position + 1 < source.Length ? ReadEscape() : source.AsSpan(_position, 1));
         }
 
         if (_position >= source.Length || source[_position++] != quote)

@@ -5,16 +5,15 @@ namespace Swarm.Model.Templates;
 /// <summary>Builds the nodes of a template from its tokens.</summary>
 internal sealed class TemplateParser(string name, string source, Func<string, bool> isFunction)
 {
-    /// <summary>
-    /// Maximum nesting depth of actions and parentheses. The parser and the execution recurse once per level.
-    /// </summary>
-    private const int MaxDepth = 200;
+    /// <summary>Maximum depth of parentheses. The parser and the execution recurse once per level.</summary>
+    private const int MaxParentheses = 200;
 
     private readonly TemplateLexer _lexer = new(name, source);
     private IReadOnlyList<TemplateToken> _tokens = [];
     private int _next;
     private int _line;
     private int _depth;
+    private int _parentheses;
     private int _loops;
 
     /// <summary>Templates declared by `define` and `block`, by name.</summary>
@@ -28,11 +27,7 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
     /// </summary>
     private (List<TemplateNode> Nodes, bool EndsInElse) ParseList(bool isRoot = false)
     {
-        if (++_depth > MaxDepth)
-        {
-            throw Error($"actions are nested more than {MaxDepth} deep");
-        }
-
+        Descend();
         var nodes = new List<TemplateNode>();
         while (true)
         {
@@ -62,6 +57,14 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
             {
                 nodes.Add(node);
             }
+        }
+    }
+
+    private void Descend()
+    {
+        if (++_depth > Template.MaxDepth)
+        {
+            throw Error($"actions are nested more than {Template.MaxDepth} deep, where each else if is a level");
         }
     }
 
@@ -118,7 +121,10 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
         if (Current is { Kind: TokenKind.Word, Value: ("if" or "with") and var keyword })
         {
             _next++;
-            return [ParseBranch(keyword, _line)];
+            Descend();
+            var branch = ParseBranch(keyword, _line);
+            _depth--;
+            return [branch];
         }
 
         ExpectActionEnd("else");
@@ -185,7 +191,7 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
                 throw Error(Current is null ? "unclosed left paren" : $"unexpected {Describe(Current)} in {context}");
             }
 
-            return new Pipeline(variables, declares, commands, line);
+            return new Pipeline(variables, declares, commands.ToArray(), line);
         }
     }
 
@@ -228,7 +234,12 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
             operands.Add(ParseOperand(context));
         }
 
-        return operands.Count > 0 ? new Command(operands, line) : throw Error($"missing value for {context}");
+        if (operands.Count == 0)
+        {
+            throw Error($"missing value for {context}");
+        }
+
+        return new Command(operands.ToArray(), line);
     }
 
     private Operand ParseOperand(string context)
@@ -256,21 +267,21 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
                     ? new FunctionOperand(token.Value, token.Line)
                     : throw Error($"function \"{token.Value}\" not defined");
             case TokenKind.Open:
-                if (++_depth > MaxDepth)
+                if (++_parentheses > MaxParentheses)
                 {
-                    throw Error($"parentheses are nested more than {MaxDepth} deep");
+                    throw Error($"parentheses are nested more than {MaxParentheses} deep");
                 }
 
                 var inner = ParsePipeline("parenthesized pipeline", isInParentheses: true);
                 _next++;
-                _depth--;
+                _parentheses--;
                 return new PipelineOperand(inner, ParseFields(), token.Line);
             default:
                 throw Error($"unexpected {Describe(token)} in {context}");
         }
     }
 
-    private List<string> ParseFields()
+    private string[] ParseFields()
     {
         var fields = new List<string>();
         while (Current is { Kind: TokenKind.Field, IsAttached: true } field)
@@ -279,7 +290,7 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
             _next++;
         }
 
-        return fields;
+        return [.. fields];
     }
 
     private object ParseNumber(string text)

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Swarm.Model.Templates;
 
 /// <summary>One execution of a template.</summary>
@@ -7,19 +5,15 @@ internal sealed class TemplateRun(
     string name,
     object? data,
     IReadOnlyDictionary<string, TemplateFunction> functions,
-    IReadOnlyDictionary<string, IReadOnlyList<TemplateNode>> definitions
+    IReadOnlyDictionary<string, IReadOnlyList<TemplateNode>> definitions,
+    TemplateBudget budget
 )
 {
-    /// <summary>Maximum nesting depth of actions, including templates that include themselves.</summary>
-    private const int MaxDepth = 500;
+    private const int StepsOfCall = 4;
 
-    /// <summary>Maximum number of iterations of all loops together, including those that print nothing.</summary>
-    private const int MaxPasses = 1_000_000;
-
-    private readonly StringBuilder _output = new();
+    private readonly BoundedText _output = new();
     private List<(string Name, object? Value)> _variables = [("$", data)];
     private int _depth;
-    private int _passes;
 
     private enum Flow
     {
@@ -36,9 +30,9 @@ internal sealed class TemplateRun(
 
     private Flow Run(IReadOnlyList<TemplateNode> nodes, object? dot)
     {
-        if (++_depth > MaxDepth)
+        if (++_depth > Template.MaxDepth)
         {
-            throw new FormatException($"exceeded the maximum depth of {MaxDepth}");
+            throw new FormatException($"exceeded the maximum depth of {Template.MaxDepth}");
         }
 
         var outerVariables = _variables.Count;
@@ -53,16 +47,6 @@ internal sealed class TemplateRun(
             {
                 throw new TemplateException(name, nodes[i].Line, e.Message, isExecution: true);
             }
-
-            if (_output.Length > Template.MaxLength)
-            {
-                throw new TemplateException(
-                    name,
-                    nodes[i].Line,
-                    $"the result is longer than {Template.MaxLength} characters",
-                    isExecution: true
-                );
-            }
         }
 
         _depth--;
@@ -72,16 +56,18 @@ internal sealed class TemplateRun(
 
     private Flow Run(TemplateNode node, object? dot)
     {
+        budget.Step();
         switch (node)
         {
             case TextNode text:
-                _output.Append(text.Text);
+                Write(text.Text);
                 return Flow.Next;
             case ActionNode action:
                 var value = Evaluate(action.Pipeline, dot);
                 if (action.Pipeline.Variables.Count == 0)
                 {
-                    _output.Append(TemplateValue.Print(value));
+                    budget.Visit(value);
+                    Write(TemplateValue.Print(value));
                 }
 
                 return Flow.Next;
@@ -103,19 +89,27 @@ internal sealed class TemplateRun(
         }
     }
 
+    private void Write(string text)
+    {
+        _output.Append(text);
+        budget.Keep(text);
+    }
+
     private Flow RunRange(RangeNode range, object? dot)
     {
         var variables = range.Pipeline.Variables;
         var list = Evaluate(range.Pipeline with { Variables = [] }, dot);
+        if (list is not IReadOnlyList<object?>)
+        {
+            // A map is sorted first, even if the loop ends after one pass.
+            budget.Visit(list);
+        }
+
         var isEmpty = true;
         foreach (var (key, value) in TemplateValue.Entries(list))
         {
             isEmpty = false;
-            if (++_passes > MaxPasses)
-            {
-                throw new FormatException($"loops ran more than {MaxPasses} times");
-            }
-
+            budget.Step();
             var outerVariables = _variables.Count;
             if (variables.Count > 0)
             {
@@ -140,6 +134,8 @@ internal sealed class TemplateRun(
 
     private void Include(IncludeNode include, object? dot)
     {
+        budget.Step(StepsOfCall);
+        budget.Read(include.Name.Length);
         var nodes = definitions.GetValueOrDefault(include.Name) ?? throw new FormatException($"template \"{include.Name}\" not defined");
         var argument = include.Argument is null ? null : Evaluate(include.Argument, dot);
         var outer = _variables;
@@ -156,8 +152,24 @@ internal sealed class TemplateRun(
             return;
         }
 
-        var at = _variables.FindLastIndex(known => known.Name == variable);
-        _variables[at >= 0 ? at : throw new FormatException($"undefined variable \"{variable}\"")] = (variable, value);
+        _variables[IndexOf(variable)] = (variable, value);
+    }
+
+    private int IndexOf(string variable)
+    {
+        var at = _variables.Count - 1;
+        while (at >= 0 && _variables[at].Name != variable)
+        {
+            at--;
+        }
+
+        budget.Read((long)(_variables.Count - at) * (variable.Length + 2));
+        if (at < 0)
+        {
+            throw new FormatException($"undefined variable \"{variable}\"");
+        }
+
+        return at;
     }
 
     private object? Evaluate(Pipeline pipeline, object? dot)
@@ -215,9 +227,34 @@ internal sealed class TemplateRun(
             };
         }
 
-        return arguments.Sum(argument => (long)((argument as string)?.Length ?? 0)) <= Template.MaxLength
-            ? TemplateValue.Normalize(callable(arguments))
-            : throw new FormatException("the arguments are too large");
+        if (arguments.Sum(argument => (long)((argument as string)?.Length ?? 0)) > Template.MaxLength)
+        {
+            throw new FormatException($"the arguments are too large: the limit is {Template.MaxLength} characters");
+        }
+
+        // A loop over a list may look up its items by number without paying for the whole list each time.
+        var looksUp = first is FunctionOperand { Name: "not" or "len" or "index" };
+        foreach (var argument in arguments)
+        {
+            if (looksUp && argument is not string)
+            {
+                budget.Search(argument);
+            }
+            else
+            {
+                budget.Visit(argument);
+            }
+        }
+
+        return Call(callable, arguments);
+    }
+
+    private object? Call(TemplateFunction function, IReadOnlyList<object?> arguments)
+    {
+        budget.Step(StepsOfCall);
+        var result = TemplateValue.Normalize(function(arguments));
+        budget.Keep(result);
+        return result;
     }
 
     /// <summary>
@@ -226,6 +263,7 @@ internal sealed class TemplateRun(
     /// </summary>
     private object? Choose(bool untilTrue, Command command, object? dot, bool hasFinal, object? final)
     {
+        budget.Step();
         object? value = null;
         foreach (var operand in command.Operands.Skip(1))
         {
@@ -247,26 +285,28 @@ internal sealed class TemplateRun(
             ? Evaluate(new Command([function], operand.Line), dot, hasFinal: false, null)
             : Value(operand, dot) switch
             {
-                TemplateFunction method => TemplateValue.Normalize(method([])),
+                TemplateFunction method => Call(method, []),
                 var value => value,
             };
 
     private object? Value(Operand operand, object? dot)
     {
+        budget.Step();
         var value = operand switch
         {
             DotOperand => dot,
             LiteralOperand literal => literal.Value,
             PipelineOperand nested => Evaluate(nested.Pipeline, dot),
-            VariableOperand variable => _variables.FindLast(known => known.Name == variable.Name) is { Name: not null } found
-                ? TemplateValue.Normalize(found.Value)
-                : throw new FormatException($"undefined variable \"{variable.Name}\""),
+            VariableOperand variable => TemplateValue.Normalize(_variables[IndexOf(variable.Name)].Value),
             _ => throw new InvalidOperationException($"unknown operand {operand.GetType().Name}"),
         };
         var parent = "";
         foreach (var field in operand.Fields)
         {
-            value = TemplateValue.Field(value is TemplateFunction method ? TemplateValue.Normalize(method([])) : value, field, parent);
+            budget.Search(value);
+            value = TemplateValue.Field(value is TemplateFunction method ? Call(method, []) : value, field, parent);
+            budget.Step();
+            budget.Read(field.Length + ((value as string)?.Length ?? 0));
             parent = field;
         }
 

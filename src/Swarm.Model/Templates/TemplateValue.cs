@@ -236,6 +236,8 @@ internal static class TemplateValue
                 .Select(pair => ((object)pair.Key, (object?)pair.Value)),
             IEnumerable list and not (string or IReadOnlyDictionary<string, object?>) => list.Cast<object?>()
                 .Select((item, index) => ((object)(long)index, Normalize(item))),
+            // Go quotes the value, which may be a secret.
+            string or IReadOnlyDictionary<string, object?> => throw new FormatException($"range can't iterate over {TypeName(value)}"),
             _ => throw new FormatException($"range can't iterate over {Print(value)}"),
         };
 
@@ -254,6 +256,10 @@ internal static class TemplateValue
             string text => System.Text.Encoding.UTF8.GetByteCount(text),
             null or Missing or NoValue => 0,
             long or double or bool => throw new FormatException($"len of type {TypeName(value)}"),
+            TemplateMap map => map.Entries.Count,
+            JsonElement { ValueKind: JsonValueKind.Object } json => json.GetPropertyCount(),
+            IReadOnlyDictionary<string, string> map => map.Count,
+            IReadOnlyList<object?> list => list.Count,
             _ => Entries(value).LongCount(),
         };
 
