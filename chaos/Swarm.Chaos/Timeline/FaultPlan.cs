@@ -12,10 +12,14 @@ public static class FaultPlan
     /// <summary>The maximum number of faults. A longer timeline is a mistake in the scenario.</summary>
     public const int MaxFaults = 1000;
 
+    /// <summary>The maximum number of moments at which a fault is drawn. With a small chance, most of them plan nothing.</summary>
+    private const int MaxDraws = 1_000_000;
+
     /// <exception cref="ScenarioException">The timeline has more than <see cref="MaxFaults"/> faults.</exception>
     public static IReadOnlyList<PlannedFault> Draw(Scenario scenario, long seed)
     {
         var planned = new List<(FaultSpec Spec, TimeSpan At, TimeSpan For, long Seed)>();
+        var draws = 0;
         for (var source = 0; source < scenario.Faults.Count; source++)
         {
             // Each source has its own generator, so that adding or changing one does not affect the others.
@@ -41,6 +45,11 @@ public static class FaultPlan
                 if (planned.Count > MaxFaults)
                 {
                     throw new ScenarioException($"{scenario.Name} has more than {MaxFaults} faults: increase 'every'");
+                }
+
+                if (++draws > MaxDraws)
+                {
+                    throw new ScenarioException($"{scenario.Name} draws for a fault more than {MaxDraws} times: increase 'every'");
                 }
 
                 at += length + dice.Between(spec.Every.Low, spec.Every.High);

@@ -96,7 +96,7 @@ internal static class BuildConversion
     private static string Secret(Section reference, ConversionContext context, Dictionary<string, string> variables)
     {
         var source = reference.Text("source") ?? throw reference.Error("source is missing");
-        var secret = context.Find("secrets", source) ?? throw reference.Error($"undefined secret '{source}'");
+        var secret = context.Copy("secrets", source) ?? throw reference.Error($"undefined secret '{source}'");
         var id = reference.Text("target") ?? source;
         reference.End();
         if (secret.Text("file") is { } file)

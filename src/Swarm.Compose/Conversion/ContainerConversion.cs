@@ -54,7 +54,7 @@ internal static class ContainerConversion
         var labels = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Texts("label_file") ?? [])
         {
-            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables, context.Warn))
+            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables, context.Warn, context.Budget))
             {
                 labels[key] = value ?? "";
             }
@@ -113,7 +113,7 @@ internal static class ContainerConversion
     /// </summary>
     private static IReadOnlyList<string>? Environment(Section service, ConversionContext context)
     {
-        var all = new SortedDictionary<string, string?>(StringComparer.Ordinal);
+        var all = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Maps("env_file"))
         {
             var path = file.Text("path") ?? throw file.Error("path is missing");
@@ -125,7 +125,9 @@ internal static class ContainerConversion
             }
 
             file.End();
-            var variables = isRaw ? EnvironmentFile.ReadRaw(path) : EnvironmentFile.ReadForService(path, context.Variables, context.Warn);
+            var variables = isRaw
+                ? EnvironmentFile.ReadRaw(path, context.Budget)
+                : EnvironmentFile.ReadForService(path, context.Variables, context.Warn, context.Budget);
             foreach (var (name, value) in variables)
             {
                 if ((value ?? context.Variables(name)) is { } known)
@@ -140,7 +142,10 @@ internal static class ContainerConversion
             all[name] = value ?? context.Variables(name);
         }
 
-        return all.Count == 0 ? null : [.. all.Select(pair => pair.Value is null ? pair.Key : $"{pair.Key}={pair.Value}")];
+        var names = all.Keys.ToList();
+        names.Sort(StringComparer.Ordinal);
+        var entries = names.ConvertAll(name => all[name] is { } value ? $"{name}={value}" : name);
+        return entries.Count == 0 ? null : entries;
     }
 
     /// <summary>Reads a command, which is either a list or a line that is split like in a shell.</summary>
@@ -218,7 +223,7 @@ internal static class ContainerConversion
                         };
                     }
 
-                    var pair = limits.Map(name)!;
+                    var pair = limits.Map(name) ?? throw limits.Error(name, "must be a number, or have soft and hard");
                     var limit = new Ulimit
                     {
                         Name = name,

@@ -6,10 +6,12 @@ namespace Swarm.Compose.Conversion;
 internal sealed class ConversionContext(ComposeProject project)
 {
     private readonly HashSet<string> _networks = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _warned = [.. project.Warnings];
+
+    /// <summary>Pays for what services take from files, variables and the top-level elements.</summary>
+    internal ComposeBudget Budget { get; } = new();
 
     internal string Stack => project.Name;
-
-    internal Func<string, string?> Variables => project.Variables;
 
     internal bool HasRawEnvironmentFiles => project.HasRawEnvironmentFiles;
 
@@ -34,12 +36,31 @@ internal sealed class ConversionContext(ComposeProject project)
             ? new Section(value as ComposeMap ?? ComposeMap.Empty(value.At), $"{kind}.{key}", Remarks)
             : null;
 
+    /// <summary>Finds an entry whose settings are copied into a service, and pays for the copy.</summary>
+    internal Section? Copy(string kind, string key)
+    {
+        if ((project.Root[kind] as ComposeMap)?[key] is { } value)
+        {
+            Budget.Add(value, value.At);
+        }
+
+        return Find(kind, key);
+    }
+
+    /// <summary>Returns the value of a variable, or <c>null</c> if it is not set.</summary>
+    internal string? Variables(string name)
+    {
+        var value = project.Variables(name);
+        Budget.AddText(value?.Length ?? 0, project.Root.At);
+        return value;
+    }
+
     internal IEnumerable<(string Key, Section Section)> All(string kind) => Root.Map(kind)?.Entries() ?? [];
 
     /// <summary>Adds a warning once, also if several services share its cause.</summary>
     internal void Warn(string text)
     {
-        if (!Remarks.Contains(text))
+        if (_warned.Add(text))
         {
             Remarks.Add(text);
         }
@@ -68,7 +89,9 @@ internal sealed class ConversionContext(ComposeProject project)
         _networks.Add(key);
         if (Find("networks", key) is { } network)
         {
-            return NameOf(key, network).Name;
+            var name = NameOf(key, network).Name;
+            Budget.AddText(name.Length, from.At);
+            return name;
         }
 
         return key == NetworkConversion.Default ? Scoped(key) : throw from.Error($"undefined network '{key}'");

@@ -47,37 +47,43 @@ internal static class Dependencies
     {
         var byName = services.ToDictionary(service => service.Name, StringComparer.Ordinal);
         var ordered = new List<StackService>();
-        foreach (var service in services)
+        var done = new HashSet<string>(StringComparer.Ordinal);
+
+        // The services that wait for their dependencies. A chain can be too long for recursion.
+        var path = new OrderedDictionary<string, Queue<ServiceDependency>>(StringComparer.Ordinal);
+        foreach (var first in services)
         {
-            Visit(service, []);
+            Enter(first);
+            while (path.Count > 0)
+            {
+                var (name, open) = path.GetAt(path.Count - 1);
+                if (!open.TryDequeue(out var next))
+                {
+                    path.RemoveAt(path.Count - 1);
+                    done.Add(name);
+                    ordered.Add(byName[name]);
+                }
+                else if (byName.TryGetValue(next.Service, out var before))
+                {
+                    Enter(before);
+                }
+            }
         }
 
         return ordered;
 
-        void Visit(StackService service, IReadOnlyList<string> path)
+        void Enter(StackService service)
         {
-            if (path.Contains(service.Key))
+            if (path.IndexOf(service.Name) is >= 0 and var start)
             {
-                throw root.Error(
-                    "services",
-                    $"circular depends_on: {string.Join(" -> ", path.SkipWhile(one => one != service.Key).Append(service.Key))}"
-                );
+                var circle = path.Keys.Skip(start).Append(service.Name).Select(name => byName[name].Key);
+                throw root.Error("services", $"circular depends_on: {string.Join(" -> ", circle)}");
             }
 
-            if (ordered.Contains(service))
+            if (!done.Contains(service.Name))
             {
-                return;
+                path.Add(service.Name, new(DependencyLabel.Parse(service.Spec.Labels?.GetValueOrDefault(DependencyLabel.Name))));
             }
-
-            foreach (var one in DependencyLabel.Parse(service.Spec.Labels?.GetValueOrDefault(DependencyLabel.Name)))
-            {
-                if (byName.TryGetValue(one.Service, out var before))
-                {
-                    Visit(before, [.. path, service.Key]);
-                }
-            }
-
-            ordered.Add(service);
         }
     }
 }

@@ -66,20 +66,20 @@ internal sealed record DeployConversion
     {
         var (limits, reservations) = (resources?.Map("limits"), resources?.Map("reservations"));
         var (cpus, memory, pids, reservation) = (
-            service.Number("cpus"),
+            Cpus(service),
             service.Bytes("mem_limit"),
             service.Whole("pids_limit"),
             service.Bytes("mem_reservation")
         );
         var limit = new Limit
         {
-            NanoCPUs = Cpus(limits?.Number("cpus") ?? cpus),
+            NanoCPUs = Cpus(limits) ?? cpus,
             MemoryBytes = limits?.Bytes("memory") ?? memory,
             Pids = limits?.Whole("pids") ?? pids,
         };
         var reserved = new Resources
         {
-            NanoCPUs = Cpus(reservations?.Number("cpus")),
+            NanoCPUs = Cpus(reservations),
             MemoryBytes = reservations?.Bytes("memory") ?? reservation,
             GenericResources = reservations is null ? null : Generic(reservations),
         };
@@ -189,5 +189,14 @@ internal sealed record DeployConversion
         return converted;
     }
 
-    private static long? Cpus(decimal? cpus) => cpus is { } number ? (long)(number * NanosecondsPerCpu) : null;
+    private static long? Cpus(Section? section)
+    {
+        var cpus = section?.Number("cpus");
+        if (cpus > long.MaxValue / NanosecondsPerCpu)
+        {
+            throw section!.Error("cpus", "the number is too large");
+        }
+
+        return (long?)(cpus * NanosecondsPerCpu);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Swarm.Api.Wire;
 using Swarm.Compose.Loading;
@@ -97,16 +98,28 @@ internal static class FileConversion
 
     private static byte[] Load(string path, int limit, Section section, ConversionContext context)
     {
+        context.Budget.Open(section.At);
+        var buffer = ArrayPool<byte>.Shared.Rent(limit + 1);
         try
         {
             using var file = File.OpenRead(ComposePaths.Absolute(context.Folder, path));
-            var buffer = new byte[limit + 1];
-            var length = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-            return length <= limit ? buffer[..length] : throw section.Error($"{path} is larger than {limit} bytes");
+            var length = file.ReadAtLeast(buffer, limit + 1, throwOnEndOfStream: false);
+            if (length > limit)
+            {
+                throw section.Error($"{path} is larger than {limit} bytes");
+            }
+
+            // A character takes two bytes.
+            context.Budget.AddText(length / 2, section.At);
+            return buffer[..length];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw section.Error(e.Message);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 

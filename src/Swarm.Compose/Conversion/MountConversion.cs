@@ -63,7 +63,7 @@ internal static class MountConversion
 
     private static Mount Named(Mount mount, string key, Section from, ConversionContext context)
     {
-        var section = context.Find("volumes", key) ?? throw from.Error($"undefined volume '{key}'");
+        var section = context.Copy("volumes", key) ?? throw from.Error($"undefined volume '{key}'");
         var (name, options) = Volume(key, section, context);
         return mount with
         {

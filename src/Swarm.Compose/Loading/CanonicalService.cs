@@ -5,13 +5,14 @@ namespace Swarm.Compose.Loading;
 /// <summary>
 /// Converts a service to its canonical form, so that files can be merged: short syntax becomes long syntax, and paths become absolute.
 /// </summary>
-internal static class CanonicalService
+/// <param name="folder">Base of relative paths.</param>
+/// <param name="path">The service's place in messages.</param>
+internal sealed class CanonicalService(string folder, string path, ComposeBudget budget)
 {
     private static readonly string[] Mappings = ["environment", "labels", "annotations", "sysctls"];
     private static readonly string[] Lists = ["tmpfs", "dns", "dns_search", "dns_opt", "env_file", "label_file"];
 
-    /// <param name="folder">Base of relative paths.</param>
-    internal static ComposeMap Of(ComposeMap service, string folder, string path)
+    internal ComposeMap Of(ComposeMap service)
     {
         foreach (var key in Mappings)
         {
@@ -23,18 +24,16 @@ internal static class CanonicalService
             service = Change(service, key, value => value is ComposeScalar { IsNull: false } one ? new ComposeList([one], one.At) : value);
         }
 
-        service = Change(service, "build", value => Build(value, folder));
+        service = Change(service, "build", Build);
         service = Change(service, "extra_hosts", Hosts);
-        service = Change(service, "env_file", value => Items(value, item => EnvironmentFile(item, folder)));
-        service = Change(service, "label_file", value =>
-            Items(value, item => item is ComposeScalar file ? file with { Text = ComposePaths.Absolute(folder, file.Text) } : item)
+        service = Each(service, "env_file", item => [EnvironmentFile(item, folder)]);
+        service = Each(service, "label_file", item =>
+            [item is ComposeScalar file ? file with { Text = ComposePaths.Absolute(folder, file.Text) } : item]
         );
         service = Change(service, "depends_on", value => Names(value, at => Map(at, ("condition", "service_started"))));
         service = Change(service, "networks", value => Names(value, at => new ComposeScalar("", IsQuoted: false, at)));
-        service = Change(service, "ports", value =>
-            Each(value, item => item is ComposeScalar port ? ShortPort.Read(port.Text, port.At) : [item], $"{path}.ports")
-        );
-        service = Change(service, "volumes", value => Each(value, item => [Volume(item, folder)], $"{path}.volumes"));
+        service = Each(service, "ports", item => item is ComposeScalar port ? ShortPort.Read(port.Text, port.At) : [item]);
+        service = Each(service, "volumes", item => [Volume(item, folder)]);
         service = Change(service, "secrets", value => Items(value, FileReference));
         service = Change(service, "configs", value => Items(value, FileReference));
         service = Change(service, "deploy", value =>
@@ -80,12 +79,9 @@ internal static class CanonicalService
         switch (value)
         {
             case ComposeList list:
-                foreach (var scalar in list.Items.OfType<ComposeScalar>())
+                foreach (var host in list.Items.OfType<ComposeScalar>().Select(Host).GroupBy(one => one.Name, one => one.Address))
                 {
-                    var at = scalar.Text.IndexOfAny(['=', ':']);
-                    var (host, address) = at < 0 ? (scalar.Text, "") : (scalar.Text[..at], scalar.Text[(at + 1)..]);
-                    var before = hosts.TryGetValue(host, out var known) ? ((ComposeList)known).Items : [];
-                    hosts[host] = new ComposeList([.. before, scalar with { Text = address }], scalar.At);
+                    hosts[host.Key] = new ComposeList([.. host], host.Last().At);
                 }
 
                 return new ComposeMap(hosts, list.At);
@@ -99,6 +95,12 @@ internal static class CanonicalService
             default:
                 return value;
         }
+    }
+
+    private static (string Name, ComposeValue Address) Host(ComposeScalar entry)
+    {
+        var parts = entry.Text.Split(['=', ':'], 2);
+        return (parts[0], entry with { Text = parts.ElementAtOrDefault(1) ?? "" });
     }
 
     private static ComposeValue Names(ComposeValue value, Func<Origin, ComposeValue> entry)
@@ -120,11 +122,12 @@ internal static class CanonicalService
     private static ComposeValue Items(ComposeValue value, Func<ComposeValue, ComposeValue> change) =>
         value is ComposeList list ? list with { Items = [.. list.Items.Select(change)] } : value;
 
-    private static ComposeValue Each(ComposeValue value, Func<ComposeValue, IEnumerable<ComposeValue>> change, string path)
+    /// <summary>Replaces each item of a list by the items that it stands for, and pays for them.</summary>
+    private ComposeMap Each(ComposeMap service, string key, Func<ComposeValue, IEnumerable<ComposeValue>> change)
     {
-        if (value is not ComposeList list)
+        if (service[key] is not ComposeList { Tag: not MergeTag.Reset } list)
         {
-            return value;
+            return service;
         }
 
         var items = new List<ComposeValue>();
@@ -132,46 +135,48 @@ internal static class CanonicalService
         {
             try
             {
-                items.AddRange(change(item));
+                foreach (var changed in change(item))
+                {
+                    budget.Add(changed, item.At);
+                    items.Add(changed);
+                }
             }
             catch (FormatException e)
             {
-                throw new ComposeException($"{item.At}: {path}: {e.Message}", e);
+                throw new ComposeException($"{item.At}: {path}.{key}: {e.Message}", e);
             }
         }
 
-        return list with
-        {
-            Items = items,
-        };
+        return service.With(key, list with { Items = items });
     }
 
-    private static ComposeValue Build(ComposeValue value, string folder)
+    private ComposeValue Build(ComposeValue value)
     {
-        if ((value is ComposeScalar { IsNull: false } path ? Map(path.At, ("context", path.Text)) : value) is not ComposeMap build)
+        if ((value is ComposeScalar { IsNull: false } text ? Map(text.At, ("context", text.Text)) : value) is not ComposeMap build)
         {
             return value;
         }
 
-        build = Change(build, "context", context => BuildContext(context, folder));
+        build = Change(build, "context", BuildContext);
         build = Change(build, "args", arguments => Pairs(arguments, '='));
         build = Change(build, "labels", labels => Pairs(labels, '='));
         build = Change(build, "secrets", secrets => Items(secrets, FileReference));
         return Change(build, "additional_contexts", contexts =>
-            Pairs(contexts, '=') is ComposeMap named
-                ? named.Entries.Aggregate(named, (all, one) => all.With(one.Key, BuildContext(one.Value, folder)))
-                : contexts
+            (Pairs(contexts, '=') as ComposeMap)?.Select((_, context) => BuildContext(context)) ?? contexts
         );
     }
 
     /// <summary>A context with a colon is a URL, a Git repository, an image or a service.</summary>
-    private static ComposeValue BuildContext(ComposeValue value, string folder) =>
-        value is ComposeScalar { IsNull: false } path && (ComposePaths.IsPath(path.Text) || !path.Text.Contains(':'))
-            ? path with
-            {
-                Text = ComposePaths.Absolute(folder, path.Text),
-            }
-            : value;
+    private ComposeValue BuildContext(ComposeValue value)
+    {
+        if (value is not ComposeScalar { IsNull: false } context || (!ComposePaths.IsPath(context.Text) && context.Text.Contains(':')))
+        {
+            return value;
+        }
+
+        budget.AddText(folder.Length, value.At);
+        return context with { Text = ComposePaths.Absolute(folder, context.Text) };
+    }
 
     private static ComposeValue EnvironmentFile(ComposeValue item, string folder) =>
         item switch

@@ -9,14 +9,20 @@ namespace Swarm.Compose.Loading;
 /// </summary>
 public sealed class ComposeLoader
 {
-    /// <summary>Maximum depth of included files and of extended services.</summary>
+    /// <summary>Maximum depth of files that include or extend one another.</summary>
     private const int MaxNesting = 32;
+
+    /// <summary>Maximum number of compose files. One counts each time that it is included.</summary>
+    private const int MaxFiles = 2000;
 
     private const string Services = "services";
     private static readonly string[] Resources = [Services, "networks", "volumes", "secrets", "configs"];
     private readonly ComposeOptions _options;
+    private readonly ComposeBudget _budget = new();
+    private readonly Stack<string> _extending = [];
     private readonly List<string> _remarks = [];
     private readonly HashSet<string> _unset = new(StringComparer.Ordinal);
+    private int _files;
 
     private ComposeLoader(ComposeOptions options) => _options = options;
 
@@ -47,7 +53,7 @@ public sealed class ComposeLoader
             foreach (var document in Read(file, variables))
             {
                 var result = ResolveServices(document, file, folder, variables, nesting);
-                root = Merging.Merge(root, ResolveIncludes(result, file, folder, variables, nesting));
+                root = new Merging(_budget).Merge(root, ResolveIncludes(result, file, folder, variables, nesting));
             }
         }
 
@@ -60,8 +66,15 @@ public sealed class ComposeLoader
         try
         {
             var name = file == "-" ? "stdin" : DisplayPath(file);
-            using var text = Open(file, name);
-            documents = YamlTree.Read(name, text);
+            var text = TextOf(file, name);
+            if (++_files > MaxFiles)
+            {
+                throw ComposeBudget.Exceeded(new Origin(name, 1), $"{MaxFiles} compose files");
+            }
+
+            // Comments and spaces make no values, and the parser reads them slowly.
+            _budget.Step(text.Length / 4, new Origin(name, 1));
+            documents = YamlTree.Read(name, new StringReader(text), _budget);
         }
         catch (TextFileException e)
         {
@@ -81,18 +94,18 @@ public sealed class ComposeLoader
             return documents;
         }
 
-        var interpolation = new Interpolation(variables, name => _unset.Add(name));
+        var interpolation = new Interpolation(variables, name => _unset.Add(name), _budget);
         return documents.Select(document => (ComposeMap)interpolation.Apply(document));
     }
 
-    private TextReader Open(string file, string name)
+    private string TextOf(string file, string name)
     {
         if (file != "-")
         {
-            return new StringReader(TextFile.Read(file, name));
+            return TextFile.Read(file, name);
         }
 
-        return _options.InputBytes is { } bytes ? new StringReader(TextFile.Read(bytes, name)) : _options.Input;
+        return _options.InputBytes is { } bytes ? TextFile.Read(bytes, name) : _options.Input.ReadToEnd();
     }
 
     /// <summary>Converts all services to canonical form and resolves `extends`.</summary>
@@ -105,36 +118,39 @@ public sealed class ComposeLoader
                 : throw new ComposeException($"{document[Services]!.At}: services: must be a mapping");
         }
 
-        var extending = new Extending(CanonicalOf(services, folder), name => Base(name, folder, variables, nesting - 1), file, folder);
-        return document.With(Services, extending.All());
+        var bases = new Dictionary<string, ComposeMap>(StringComparer.Ordinal);
+        var canonical = services.Select((name, value) => Section.IsExtension(name) ? value : CanonicalOf(name, value, folder));
+        return document.With(Services, new Extending(canonical, BaseFile, file, folder, _extending, _budget).All());
+
+        ComposeMap BaseFile(string path, Origin at) =>
+            bases.GetValueOrDefault(path) ?? (bases[path] = Base(path, at, folder, variables, nesting - 1));
     }
 
-    private static ComposeMap CanonicalOf(ComposeMap services, string folder)
+    private ComposeMap CanonicalOf(string name, ComposeValue value, string folder)
     {
-        foreach (var (name, value) in services.Entries.Where(entry => !Section.IsExtension(entry.Key)))
-        {
-            var service = value as ComposeMap ?? throw new ComposeException($"{value.At}: services.{name}: must be a mapping");
-            services = services.With(name, CanonicalService.Of(service, folder, $"services.{name}") with { Tag = value.Tag });
-        }
-
-        return services;
+        var service = value as ComposeMap ?? throw new ComposeException($"{value.At}: services.{name}: must be a mapping");
+        return new CanonicalService(folder, $"services.{name}", _budget).Of(service) with { Tag = value.Tag };
     }
 
     /// <summary>Loads the services of another file, which a service extends.</summary>
-    private ComposeMap Base(string path, string folder, Func<string, string?> variables, int nesting)
+    private ComposeMap Base(string path, Origin at, string folder, Func<string, string?> variables, int nesting)
     {
-        if (nesting == 0)
+        if (nesting <= 0)
         {
-            throw new ComposeException($"{DisplayPath(path)}: circular extends");
+            throw new ComposeException($"{at}: circular extends, or more than {MaxNesting} levels of files");
         }
 
         var file = ComposePaths.Absolute(folder, path);
-        return Read(file, variables)
-            .Aggregate(ComposeMap.Empty(new Origin(file, 1)), (all, document) =>
-                ResolveServices(document, file, Path.GetDirectoryName(file)!, variables, nesting)[Services] is ComposeMap services
-                    ? Merging.Merge(all, services, Services)
-                    : all
-            );
+        var all = ComposeMap.Empty(new Origin(file, 1));
+        foreach (var document in Read(file, variables))
+        {
+            if (ResolveServices(document, file, Path.GetDirectoryName(file)!, variables, nesting)[Services] is ComposeMap services)
+            {
+                all = new Merging(_budget).Merge(all, services, Services);
+            }
+        }
+
+        return all;
     }
 
     private ComposeMap ResolveIncludes(ComposeMap document, string file, string folder, Func<string, string?> variables, int nesting)
@@ -144,18 +160,14 @@ public sealed class ComposeLoader
             return document;
         }
 
-        if (nesting == 0)
+        if (nesting <= 0)
         {
-            throw new ComposeException($"{value.At}: circular include");
+            throw new ComposeException($"{value.At}: circular include, or more than {MaxNesting} levels of files");
         }
 
-        var result = document.With("include", null);
-        foreach (var item in value is ComposeList list ? list.Items : throw new ComposeException($"{value.At}: include: must be a list"))
-        {
-            result = AddIncluded(result, LoadIncluded(item, folder, variables, nesting - 1), DisplayPath(file));
-        }
-
-        return result;
+        var items = (value as ComposeList)?.Items ?? throw new ComposeException($"{value.At}: include: must be a list");
+        var included = items.Select(item => LoadIncluded(item, folder, variables, nesting - 1)).ToList();
+        return Resources.Aggregate(document.With("include", null), (all, kind) => AddIncluded(all, kind, included, DisplayPath(file)));
     }
 
     private ComposeMap LoadIncluded(ComposeValue item, string folder, Func<string, string?> variables, int nesting)
@@ -170,39 +182,46 @@ public sealed class ComposeLoader
             "include",
             _remarks
         );
-        var files = (section.Texts("path") ?? throw section.Error("path is missing"))
-            .Select(path => ComposePaths.Absolute(folder, path))
-            .ToList();
-        var projectFolder = section.Text("project_directory") is { } named
-            ? ComposePaths.Absolute(folder, named)
-            : Path.GetDirectoryName(files[0])!;
+        var files = (section.Texts("path") ?? []).Select(path => Absolute(folder, path, item.At)).ToList();
+        if (files.Count == 0)
+        {
+            throw section.Error("path is missing");
+        }
+
+        var projectFolder = Absolute(folder, section.Text("project_directory") ?? Path.GetDirectoryName(files[0]) ?? "/", item.At);
         var environment = EnvironmentFiles(projectFolder, section.Texts("env_file") ?? [], folder, variables);
         section.End();
         return LoadProject(files, projectFolder, Combine(environment, variables), nesting);
     }
 
-    private static ComposeMap AddIncluded(ComposeMap result, ComposeMap included, string file)
+    private string Absolute(string folder, string path, Origin at)
     {
-        foreach (var kind in Resources)
+        _budget.AddText(folder.Length, at);
+        return ComposePaths.Absolute(folder, path);
+    }
+
+    private ComposeMap AddIncluded(ComposeMap result, string kind, IEnumerable<ComposeMap> included, string file)
+    {
+        var theirs = included.Select(project => project[kind]).OfType<ComposeMap>().ToList();
+        if (theirs.Count == 0)
         {
-            if (included[kind] is not ComposeMap theirs)
-            {
-                continue;
-            }
-
-            var mine = result[kind] as ComposeMap ?? ComposeMap.Empty(theirs.At);
-            foreach (var (name, value) in theirs.Entries)
-            {
-                mine =
-                    mine[name] is not { } before || YamlText.Of(before) == YamlText.Of(value)
-                        ? mine.With(name, value)
-                        : throw new ComposeException($"{file}: {kind}.{name} conflicts with the definition at {value.At}");
-            }
-
-            result = result.With(kind, mine);
+            return result;
         }
 
-        return result;
+        var mine = result[kind] as ComposeMap ?? ComposeMap.Empty(theirs[0].At);
+        var entries = new OrderedDictionary<string, ComposeValue>(mine.Entries, StringComparer.Ordinal);
+        foreach (var (name, value) in theirs.SelectMany(map => map.Entries))
+        {
+            _budget.Read(name.Length, value.At);
+            if (entries.TryGetValue(name, out var before) && YamlText.Of(before) != YamlText.Of(value))
+            {
+                throw new ComposeException($"{file}: {kind}.{name} conflicts with the definition at {value.At}");
+            }
+
+            entries[name] = value;
+        }
+
+        return result.With(kind, mine with { Entries = entries });
     }
 
     private OrderedDictionary<string, string?> EnvironmentFiles(
@@ -213,13 +232,11 @@ public sealed class ComposeLoader
     )
     {
         var found = new OrderedDictionary<string, string?>(StringComparer.Ordinal);
-        IReadOnlyList<string> files =
-            named.Count > 0 ? [.. named.Select(file => ComposePaths.Absolute(namedFrom, file))] : [Path.Combine(folder, ".env")];
+        var files = named.Select(file => ComposePaths.Absolute(namedFrom, file)).DefaultIfEmpty(Path.Combine(folder, ".env"));
         foreach (var file in files.Where(file => named.Count > 0 || File.Exists(file)))
         {
-            foreach (
-                var (name, value) in EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add)
-            )
+            var read = EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add, _budget);
+            foreach (var (name, value) in read)
             {
                 found[name] = value;
             }

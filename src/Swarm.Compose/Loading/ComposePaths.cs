@@ -5,10 +5,21 @@ namespace Swarm.Compose.Loading;
 /// </summary>
 internal static class ComposePaths
 {
-    internal static string Absolute(string folder, string path) =>
-        path is "~" || path.StartsWith("~/", StringComparison.Ordinal)
-            ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[1..].TrimStart('/'))
-            : Path.GetFullPath(path, folder);
+    /// <exception cref="ComposeException">No file can have this path.</exception>
+    internal static string Absolute(string folder, string path)
+    {
+        if (path.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new ComposeException($"invalid path '{path.Replace("\0", @"\0", StringComparison.Ordinal)}': it has a NUL character");
+        }
+
+        if (path is "~" || path.StartsWith("~/", StringComparison.Ordinal))
+        {
+            return Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[1..].TrimStart('/'));
+        }
+
+        return Path.GetFullPath(path, folder);
+    }
 
     /// <summary>
     /// Returns whether the source in a volume's short syntax is a path, as opposed to the name of a volume.

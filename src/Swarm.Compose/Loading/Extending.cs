@@ -5,21 +5,26 @@ namespace Swarm.Compose.Loading;
 /// <summary>Resolves `extends`: merges each service into the service that it extends.</summary>
 /// <param name="services">Services in canonical form.</param>
 /// <param name="baseFile">Loads and resolves the services of another file.</param>
-internal sealed class Extending(ComposeMap services, Func<string, ComposeMap> baseFile, string file, string folder)
+/// <param name="chain">The services that wait for their base, in this file and in those that extend it.</param>
+internal sealed class Extending(
+    ComposeMap services,
+    Func<string, Origin, ComposeMap> baseFile,
+    string file,
+    string folder,
+    Stack<string> chain,
+    ComposeBudget budget
+)
 {
+    /// <summary>Each service that waits for its base takes stack.</summary>
+    private const int MaxChain = 256;
+
     private readonly Dictionary<string, ComposeMap> _resolved = new(StringComparer.Ordinal);
     private readonly HashSet<string> _resolving = new(StringComparer.Ordinal);
 
-    internal ComposeMap All()
-    {
-        var all = services;
-        foreach (var name in services.Entries.Keys.Where(name => services[name] is ComposeMap && !Section.IsExtension(name)))
-        {
-            all = all.With(name, Resolve(name) with { Tag = services[name]!.Tag });
-        }
-
-        return all;
-    }
+    internal ComposeMap All() =>
+        services.Select(
+            (name, value) => value is ComposeMap && !Section.IsExtension(name) ? Resolve(name) with { Tag = value.Tag } : value
+        );
 
     private ComposeMap Resolve(string name)
     {
@@ -36,7 +41,16 @@ internal sealed class Extending(ComposeMap services, Func<string, ComposeMap> ba
 
         if (service["extends"] is { } value and not ComposeScalar { IsNull: true })
         {
-            service = Merge(Base(name, value), service.With("extends", null));
+            if (chain.Count == MaxChain)
+            {
+                throw ComposeBudget.Exceeded(value.At, $"{MaxChain} services that extend one another");
+            }
+
+            chain.Push(name);
+            var lower = Base(name, value);
+            chain.Pop();
+            budget.Add(lower, value.At);
+            service = new Merging(budget).Merge(lower, service.With("extends", null), "services", name);
         }
 
         _resolving.Remove(name);
@@ -60,7 +74,7 @@ internal sealed class Extending(ComposeMap services, Func<string, ComposeMap> ba
             return Own(target, value, path);
         }
 
-        return baseFile(other)[target] as ComposeMap
+        return baseFile(other, value.At)[target] as ComposeMap
             ?? throw new ComposeException($"{value.At}: {path}: undefined service '{target}' in {other}");
     }
 
@@ -68,7 +82,4 @@ internal sealed class Extending(ComposeMap services, Func<string, ComposeMap> ba
         services[target] is ComposeMap
             ? Resolve(target)
             : throw new ComposeException($"{value.At}: {path}: undefined service '{target}' in {file}");
-
-    /// <summary>Merges like files. The merge rules expect paths that begin with "services".</summary>
-    private static ComposeMap Merge(ComposeMap lower, ComposeMap upper) => Merging.Merge(lower, upper, "services.service");
 }

@@ -12,19 +12,11 @@ internal static class Profiles
             return root;
         }
 
-        foreach (var (name, value) in services.Entries)
-        {
-            if (
-                value is ComposeMap service
-                && service["profiles"] is ComposeList { Items.Count: > 0 } profiles
-                && !active.Contains("*")
-                && !profiles.Items.OfType<ComposeScalar>().Any(profile => active.Contains(profile.Text))
-            )
-            {
-                services = services.With(name, null);
-            }
-        }
-
-        return root.With("services", services);
+        return root.With("services", services.Select((_, service) => IsActive(service, active) ? service : null));
     }
+
+    private static bool IsActive(ComposeValue service, IReadOnlySet<string> active) =>
+        (service as ComposeMap)?["profiles"] is not ComposeList { Items.Count: > 0 } profiles
+        || active.Contains("*")
+        || profiles.Items.OfType<ComposeScalar>().Any(profile => active.Contains(profile.Text));
 }

@@ -44,6 +44,24 @@ public sealed record ComposeMap(OrderedDictionary<string, ComposeValue> Entries,
             Entries = entries,
         };
     }
+
+    /// <summary>Returns a copy with new values. An entry is removed if its new value is <c>null</c>.</summary>
+    internal ComposeMap Select(Func<string, ComposeValue, ComposeValue?> change)
+    {
+        var entries = new OrderedDictionary<string, ComposeValue>(Entries.Count, StringComparer.Ordinal);
+        foreach (var (key, value) in Entries)
+        {
+            if (change(key, value) is { } changed)
+            {
+                entries[key] = changed;
+            }
+        }
+
+        return this with
+        {
+            Entries = entries,
+        };
+    }
 }
 
 /// <summary>The tags `!reset` and `!override` of the compose specification.</summary>

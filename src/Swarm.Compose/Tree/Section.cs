@@ -13,6 +13,8 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
 
     internal string Path => path;
 
+    internal Origin At => map.At;
+
     internal IEnumerable<string> Keys => map.Entries.Keys.Where(key => !IsExtension(key));
 
     /// <summary>Returns whether the key exists and its value is not null.</summary>

@@ -15,22 +15,28 @@ internal sealed class YamlTree
     private const int MaxValues = 200_000;
 
     private const int MaxDepth = 64;
+
+    /// <summary>YAML sets this limit for ordinary keys. A key is part of the path of every value below it.</summary>
+    private const int MaxKey = 1024;
+
     private const string MergeKey = "<<";
     private readonly string _file;
     private readonly Parser _parser;
-    private readonly Dictionary<AnchorName, ComposeValue> _anchors = [];
+    private readonly ComposeBudget _budget;
+    private Dictionary<AnchorName, ComposeValue> _anchors = [];
     private int _values;
 
-    private YamlTree(string file, Parser parser) => (_file, _parser) = (file, parser);
+    private YamlTree(string file, Parser parser, ComposeBudget budget) => (_file, _parser, _budget) = (file, parser, budget);
 
     /// <summary>Returns the documents of a file, each of which must be a map. Empty ones, as after a last `---`, are left out.</summary>
-    /// <exception cref="ComposeException">The file is not valid YAML, or a document is not a map.</exception>
-    internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text)
+    /// <param name="budget">The budget of the project, if the file is one of several.</param>
+    /// <exception cref="ComposeException">The file is not valid YAML, passes a limit, or has a document that is not a map.</exception>
+    internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text, ComposeBudget? budget = null)
     {
         var scanner = new Scanner(text);
         try
         {
-            return new YamlTree(file, new Parser(scanner)).Documents();
+            return new YamlTree(file, new Parser(scanner), budget ?? new ComposeBudget()).Documents();
         }
         catch (YamlException e)
         {
@@ -53,7 +59,7 @@ internal sealed class YamlTree
         _parser.Consume<StreamStart>();
         while (_parser.TryConsume<DocumentStart>(out _))
         {
-            _anchors.Clear();
+            _anchors = [];
             var root = Value(0);
             _parser.Consume<DocumentEnd>();
             if (root is ComposeMap map)
@@ -70,25 +76,31 @@ internal sealed class YamlTree
         return documents;
     }
 
-    private ComposeValue Value(int depth)
+    private ComposeValue Value(int depth, bool isKey = false)
     {
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             // An anchor is known only after the end of its value, so no value contains itself.
             var anchored = _anchors.GetValueOrDefault(alias.Value) ?? throw Error(At(alias), $"undefined alias '{alias.Value}'");
             CountAgain(anchored, depth, At(alias));
+            _values -= isKey ? 1 : 0;
             return anchored;
         }
 
         var node = _parser.Consume<NodeEvent>();
-        Count(depth, At(node));
+        var at = At(node);
+        Count(depth, (node as Scalar)?.Value ?? "", at, isKey);
         ComposeValue value = node switch
         {
-            Scalar scalar => new ComposeScalar(scalar.Value, scalar.Style is not (ScalarStyle.Plain or ScalarStyle.Any), At(node)),
-            SequenceStart => List(At(node), depth),
-            _ => Map(At(node), depth),
+            Scalar scalar => new ComposeScalar(scalar.Value, scalar.Style is not (ScalarStyle.Plain or ScalarStyle.Any), at),
+            SequenceStart => List(at, depth),
+            _ => Map(at, depth),
         };
-        value = value with { Tag = TagOf(node) };
+        if (TagOf(node) is not MergeTag.None and var tag)
+        {
+            value = value with { Tag = tag };
+        }
+
         if (!node.Anchor.IsEmpty)
         {
             _anchors[node.Anchor] = value;
@@ -113,14 +125,17 @@ internal sealed class YamlTree
         var own = new OrderedDictionary<string, ComposeValue>(StringComparer.Ordinal);
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
-            var key = Value(depth + 1);
+            var key = Value(depth + 1, isKey: true);
             if (key is not ComposeScalar { Text: var name })
             {
                 throw Error(key.At, "keys must be strings");
             }
 
-            // Keys do not count as values.
-            _values--;
+            if (name.Length > MaxKey)
+            {
+                throw Error(key.At, $"the key is longer than the limit of {MaxKey} characters");
+            }
+
             if (!own.TryAdd(name, Value(depth + 1) with { KeyAt = key.At }))
             {
                 throw Error(key.At, $"duplicate key '{name}'");
@@ -150,25 +165,39 @@ internal sealed class YamlTree
     /// <summary>Counts the value of an alias as if it were written in its place.</summary>
     private void CountAgain(ComposeValue value, int depth, Origin at)
     {
-        Count(depth, at);
-        IEnumerable<ComposeValue> children = value switch
+        Count(depth, (value as ComposeScalar)?.Text ?? "", at);
+        if (value is ComposeList list)
         {
-            ComposeList list => list.Items,
-            ComposeMap map => map.Entries.Values,
-            _ => [],
-        };
-        foreach (var child in children)
+            foreach (var item in list.Items)
+            {
+                CountAgain(item, depth + 1, at);
+            }
+        }
+        else if (value is ComposeMap map)
         {
-            CountAgain(child, depth + 1, at);
+            foreach (var (key, item) in map.Entries)
+            {
+                _budget.AddText(key.Length, at);
+                CountAgain(item, depth + 1, at);
+            }
         }
     }
 
-    private void Count(int depth, Origin at)
+    private void Count(int depth, string text, Origin at, bool isKey = false)
     {
-        if (depth > MaxDepth || ++_values > MaxValues)
+        if (depth > MaxDepth)
         {
-            throw Error(at, "nested too deeply, or too large after resolving aliases");
+            throw ComposeBudget.Exceeded(at, $"{MaxDepth} levels");
         }
+
+        if (!isKey && ++_values > MaxValues)
+        {
+            throw ComposeBudget.Exceeded(at, $"{MaxValues} values in a file");
+        }
+
+        // Each line of a text is indented by its depth when it is written again.
+        _budget.AddValues(isKey ? 0 : 1, at);
+        _budget.AddText(text.Length + ((long)text.AsSpan().Count('\n') * depth), at);
     }
 
     private static MergeTag TagOf(NodeEvent node) =>

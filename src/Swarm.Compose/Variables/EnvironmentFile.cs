@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Compose.Tree;
 using Swarm.Engine.Configuration;
 
 namespace Swarm.Compose.Variables;
@@ -17,6 +18,7 @@ internal sealed class EnvironmentFile
 
     private readonly string _text;
     private readonly string _file;
+    private readonly ComposeBudget _budget;
     private readonly OrderedDictionary<string, string?> _found = new(StringComparer.Ordinal);
     private readonly Interpolation _interpolation;
 
@@ -28,30 +30,40 @@ internal sealed class EnvironmentFile
     /// <summary>The line on which the current variable begins.</summary>
     private int _start;
 
-    private EnvironmentFile(string text, string file, Func<string, string?> lookUp, Action<string>? warn)
+    private EnvironmentFile(string text, string file, Func<string, string?> lookUp, Action<string>? warn, ComposeBudget budget)
     {
-        (_text, _file) = (text, file);
-        _interpolation = new Interpolation(
-            name => lookUp(name) ?? _found.GetValueOrDefault(name),
-            name => warn?.Invoke($"{file}:{_start}: variable {name} is not set: using an empty string. Single quotes keep a dollar sign")
-        );
+        (_text, _file, _budget) = (text, file, budget);
+        _interpolation = new Interpolation(name => lookUp(name) ?? _found.GetValueOrDefault(name), Unset, budget);
+
+        void Unset(string name)
+        {
+            var warning = $"{file}:{_start}: variable {name} is not set: using an empty string. Single quotes keep a dollar sign";
+            budget.AddText(warning.Length, new Origin(file, _start));
+            warn?.Invoke(warning);
+        }
     }
 
     /// <summary>Parses a file. A name without `=` has the value <c>null</c>, which means that it is inherited.</summary>
     /// <param name="lookUp">Variables that values can refer to, in addition to those of the file itself.</param>
     /// <param name="warn">Is told of variables that values refer to and that are not set.</param>
-    /// <exception cref="ComposeException">The file is malformed or cannot be read.</exception>
-    internal static OrderedDictionary<string, string?> Read(string file, Func<string, string?> lookUp, Action<string> warn) =>
-        Parse(Load(file), file, lookUp, warn);
+    /// <exception cref="ComposeException">The file is malformed or cannot be read, or the budget is spent.</exception>
+    internal static OrderedDictionary<string, string?> Read(
+        string file,
+        Func<string, string?> lookUp,
+        Action<string> warn,
+        ComposeBudget budget
+    ) => Parse(Load(file, budget), file, lookUp, warn, budget);
 
     /// <summary>Parses a file as docker's client does: everything after the first `=` is the value, including quotes.</summary>
-    /// <exception cref="ComposeException">The file is malformed or cannot be read.</exception>
-    internal static OrderedDictionary<string, string?> ReadRaw(string file)
+    /// <exception cref="ComposeException">The file is malformed or cannot be read, or the budget is spent.</exception>
+    internal static OrderedDictionary<string, string?> ReadRaw(string file, ComposeBudget budget)
     {
         var found = new OrderedDictionary<string, string?>(StringComparer.Ordinal);
         try
         {
-            foreach (var parts in VariableFile.Parse(Load(file), file).Select(line => line.Split('=', 2)))
+            var lines = VariableFile.Parse(Load(file, budget), file);
+            budget.AddValues(lines.Count, new Origin(file, 1));
+            foreach (var parts in lines.Select(line => line.Split('=', 2)))
             {
                 found[parts[0]] = parts.ElementAtOrDefault(1);
             }
@@ -68,19 +80,25 @@ internal sealed class EnvironmentFile
         string text,
         string file,
         Func<string, string?> lookUp,
-        Action<string>? warn = null
+        Action<string>? warn = null,
+        ComposeBudget? budget = null
     )
     {
-        var reader = new EnvironmentFile(text, file, lookUp, warn);
+        var reader = new EnvironmentFile(text, file, lookUp, warn, budget ?? new ComposeBudget());
         reader.ReadAll();
         return reader._found;
     }
 
     /// <summary>Parses the `env_file` of a service, and warns of values that docker's `stack deploy` would read otherwise.</summary>
     /// <inheritdoc cref="Read"/>
-    internal static OrderedDictionary<string, string?> ReadForService(string file, Func<string, string?> lookUp, Action<string> warn)
+    internal static OrderedDictionary<string, string?> ReadForService(
+        string file,
+        Func<string, string?> lookUp,
+        Action<string> warn,
+        ComposeBudget budget
+    )
     {
-        var reader = new EnvironmentFile(Load(file), file, lookUp, warn);
+        var reader = new EnvironmentFile(Load(file, budget), file, lookUp, warn, budget);
         reader.ReadAll();
         if (reader._changed.Count > 0)
         {
@@ -92,11 +110,16 @@ internal sealed class EnvironmentFile
         return reader._found;
     }
 
-    private static string Load(string file)
+    private static string Load(string file, ComposeBudget budget)
     {
+        var at = new Origin(file, 1);
+        budget.Open(at);
         try
         {
-            return TextFile.Read(file, maxBytes: MaxBytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+            var text = TextFile.Read(file, maxBytes: MaxBytes);
+            budget.AddText(text.Length, at);
+            budget.Step(text.AsSpan().Count('\n') + text.AsSpan().Count('\r'), at);
+            return text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -122,6 +145,7 @@ internal sealed class EnvironmentFile
     private void ReadOne(string line)
     {
         _start = _line;
+        _budget.AddValues(1, new Origin(_file, _start));
         var sign = line.IndexOf('=', StringComparison.Ordinal);
         if (line.IndexOf(": ", StringComparison.Ordinal) is >= 0 and var colon && (sign < 0 || colon < sign))
         {
@@ -266,7 +290,7 @@ internal sealed class EnvironmentFile
     {
         try
         {
-            return _interpolation.Apply(value);
+            return _interpolation.Apply(value, new Origin(_file, _start));
         }
         catch (FormatException)
         {

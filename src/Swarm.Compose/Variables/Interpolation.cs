@@ -1,4 +1,3 @@
-using System.Text;
 using Swarm.Compose.Tree;
 
 namespace Swarm.Compose.Variables;
@@ -9,9 +8,16 @@ namespace Swarm.Compose.Variables;
 /// </summary>
 /// <param name="lookUp">Returns the value of a variable, or <c>null</c> if it is not set.</param>
 /// <param name="unset">Receives the names of variables that are neither set nor have a default.</param>
-internal sealed class Interpolation(Func<string, string?> lookUp, Action<string> unset)
+/// <param name="budget">The budget of the project, which pays for the values of variables.</param>
+internal sealed class Interpolation(Func<string, string?> lookUp, Action<string> unset, ComposeBudget? budget = null)
 {
     private const int MaxDepth = 32;
+    private const int StepsOfVariable = 4;
+
+    private readonly ComposeBudget _budget = budget ?? new ComposeBudget();
+
+    /// <summary>The position of the text that is being expanded.</summary>
+    private Origin _origin = new("", 1);
 
     /// <summary>Expands all scalars of a value. Keys are not changed.</summary>
     internal ComposeValue Apply(ComposeValue value) =>
@@ -19,24 +25,23 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
         {
             ComposeScalar scalar when scalar.Text.Contains('$', StringComparison.Ordinal) => Expand(scalar),
             ComposeList list => list with { Items = [.. list.Items.Select(Apply)] },
-            ComposeMap map => map with
-            {
-                Entries = new OrderedDictionary<string, ComposeValue>(
-                    map.Entries.Select(entry => KeyValuePair.Create(entry.Key, Apply(entry.Value))),
-                    StringComparer.Ordinal
-                ),
-            },
+            ComposeMap map => map.Select((_, item) => Apply(item)),
             _ => value,
         };
 
     /// <exception cref="FormatException">The syntax is invalid, or a required variable is not set.</exception>
-    internal string Apply(string text) => Expand(text, MaxDepth);
+    /// <exception cref="ComposeException">The budget is spent.</exception>
+    internal string Apply(string text, Origin? at = null)
+    {
+        _origin = at ?? _origin;
+        return Expand(text, MaxDepth);
+    }
 
     private ComposeScalar Expand(ComposeScalar scalar)
     {
         try
         {
-            var expanded = scalar with { Text = Apply(scalar.Text) };
+            var expanded = scalar with { Text = Apply(scalar.Text, scalar.At) };
 
             // An empty variable results in an empty string instead of YAML's null.
             return expanded.IsNull ? expanded with { IsQuoted = true } : expanded;
@@ -51,36 +56,36 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
     {
         if (depth == 0)
         {
-            throw Invalid();
+            throw new FormatException($"invalid interpolation format: variables are nested more than {MaxDepth} deep");
         }
 
-        var result = new StringBuilder();
+        var parts = new List<string>();
         var at = 0;
-        while (at < text.Length)
+        while (text.IndexOf('$', at) is >= 0 and var dollar)
         {
-            if (text[at] != '$')
-            {
-                result.Append(text[at++]);
-                continue;
-            }
-
-            at++;
+            parts.Add(text[at..dollar]);
+            at = dollar + 1;
+            _budget.Step(StepsOfVariable, _origin);
             if (at < text.Length && text[at] == '$')
             {
-                result.Append(text[at++]);
+                at++;
+                parts.Add("$");
             }
             else if (at < text.Length && text[at] == '{')
             {
                 at++;
-                result.Append(Braced(text, ref at, depth));
+                parts.Add(Braced(text, ref at, depth));
             }
             else
             {
-                result.Append(Name(text, ref at) is { Length: > 0 } name ? Plain(name) : "$");
+                parts.Add(Name(text, ref at) is { Length: > 0 } name ? Plain(name) : "$");
             }
+
+            _budget.AddText(parts[^1].Length, _origin);
         }
 
-        return result.ToString();
+        parts.Add(text[at..]);
+        return string.Concat(parts);
     }
 
     private string Braced(string text, ref int at, int depth)
@@ -107,6 +112,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
         }
 
         var word = text[at..end];
+        _budget.AddText(word.Length, _origin);
         at = end + 1;
         var value = lookUp(name);
         var isSet = value is not null && !(emptyIsUnset && value.Length == 0);
@@ -127,8 +133,12 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
     /// Returns the position of the brace that ends the word which begins at <paramref name="start"/>. Braces in the word
     /// belong together in pairs, as in <c>${CONF:-{"a":1}}</c>. If one has no partner, only those of variables count.
     /// </summary>
-    private static int? ClosingBrace(string text, int start) =>
-        ClosingBrace(text, start, ofVariables: false) ?? ClosingBrace(text, start, ofVariables: true);
+    private int? ClosingBrace(string text, int start)
+    {
+        var paired = ClosingBrace(text, start, ofVariables: false);
+        _budget.Read((paired ?? text.Length) - start, _origin);
+        return paired ?? ClosingBrace(text, start, ofVariables: true);
+    }
 
     private static int? ClosingBrace(string text, int start, bool ofVariables)
     {

@@ -8,7 +8,7 @@ namespace Swarm.Engine.Configuration;
 /// </summary>
 public static class TextFile
 {
-    private const int DefaultMaxBytes = 64 << 20,
+    private const int DefaultMaxBytes = 8 << 20,
         BufferSize = 16 << 10;
 
     /// <summary>UTF-32 precedes UTF-16, whose mark is the start of its own.</summary>
@@ -49,21 +49,23 @@ public static class TextFile
         var buffer = new byte[BufferSize];
         while (input.Read(buffer) is > 0 and var count)
         {
-            content.Write(buffer, 0, count);
-            if (content.Length > maxBytes)
+            if (content.Length + count > maxBytes)
             {
                 throw new TextFileException(name, line: null, $"larger than {maxBytes} bytes");
             }
+
+            content.Write(buffer, 0, count);
         }
 
-        return Decode(content.ToArray(), name);
+        return Decode(content.GetBuffer().AsSpan(0, (int)content.Length), name);
     }
 
-    private static string Decode(byte[] content, string name)
+    private static string Decode(ReadOnlySpan<byte> content, string name)
     {
-        var marked = Array.Find(Encodings, encoding => content.AsSpan().StartsWith(encoding.Preamble));
+        var start = content[..Math.Min(content.Length, sizeof(int))].ToArray();
+        var marked = Array.Find(Encodings, encoding => start.AsSpan().StartsWith(encoding.Preamble));
         var encoding = marked ?? Encodings[0];
-        var bytes = content.AsSpan(marked?.Preamble.Length ?? 0);
+        var bytes = content[(marked?.Preamble.Length ?? 0)..];
         string text;
         try
         {

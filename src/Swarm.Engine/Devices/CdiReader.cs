@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;
 
 namespace Swarm.Engine.Devices;
@@ -11,6 +12,11 @@ internal static partial class CdiReader
 {
     /// <summary>Maximum size of a CDI file in bytes.</summary>
     private const int MaximumSize = 1 << 20;
+
+    private const int MaxDepth = 64;
+
+    /// <summary>Maximum number of values and of their characters together, after aliases are resolved.</summary>
+    private const int MaxResolved = 2 * MaximumSize;
 
     private static readonly string[] SupportedEdits = ["env", "deviceNodes", "mounts", "hooks", "additionalGids"];
     private static readonly string[] HookNames =
@@ -30,15 +36,53 @@ internal static partial class CdiReader
         Require(new FileInfo(path).Length <= MaximumSize, $"larger than {MaximumSize} bytes");
         try
         {
-            using var text = File.OpenText(path);
+            var text = File.ReadAllText(path);
+            CheckSize(text);
             var stream = new YamlStream();
-            stream.Load(text);
+            stream.Load(new StringReader(text));
             Require(stream.Documents.Count == 1, "expected a single YAML document");
             return Spec(path, Map(stream.Documents[0].RootNode, "the file"));
         }
-        catch (Exception e) when (e is YamlException or ArgumentException)
+        catch (Exception e) when (e is YamlException or ArgumentException or InvalidOperationException)
         {
             throw new InvalidDataException($"failed to parse CDI spec: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The library loads by recursion and hashes keys through their aliases, so the limits are checked on its events.</summary>
+    private static void CheckSize(string text)
+    {
+        var parser = new Parser(new StringReader(text));
+        var open = new Stack<(AnchorName Anchor, int Start)>();
+        var anchors = new Dictionary<AnchorName, int>();
+        var size = 0;
+        while (parser.MoveNext())
+        {
+            var start = size;
+            switch (parser.Current)
+            {
+                case AnchorAlias alias:
+                    Require(anchors.TryGetValue(alias.Value, out var again), $"undefined alias '{alias.Value}'");
+                    size += again;
+                    break;
+                case YamlDotNet.Core.Events.Scalar scalar:
+                    size += 1 + scalar.Value.Length;
+                    anchors[scalar.Anchor] = size - start;
+                    break;
+                case NodeEvent node:
+                    anchors.Remove(node.Anchor);
+                    open.Push((node.Anchor, size++));
+                    break;
+                case SequenceEnd or MappingEnd:
+                    (var anchor, start) = open.Pop();
+                    anchors[anchor] = size - start;
+                    break;
+            }
+
+            if (open.Count > MaxDepth || size > MaxResolved)
+            {
+                throw new InvalidDataException($"exceeds the limit of {MaxDepth} levels, or of {MaxResolved} characters with its aliases");
+            }
         }
     }
 
@@ -69,7 +113,7 @@ internal static partial class CdiReader
 
         var edits = Map(node, "containerEdits");
         var unknown = edits
-            .Children.Keys.Select(key => ((YamlScalarNode)key).Value!)
+            .Children.Keys.Select(key => Scalar(key, "a key of containerEdits"))
             .FirstOrDefault(name => !SupportedEdits.Contains(name));
         Require(unknown is null, $"containerEdits: \"{unknown}\" is not supported");
         return new CdiEdits
@@ -178,12 +222,12 @@ internal static partial class CdiReader
         }
     }
 
-    [GeneratedRegex(@"^v?(0\.[3-9]|1\.[0-9])\.[0-9]+$")]
+    [GeneratedRegex(@"^v?(0\.[3-9]|1\.[0-9])\.[0-9]+\z")]
     private static partial Regex VersionPattern();
 
-    [GeneratedRegex("^[A-Za-z]([A-Za-z0-9_.-]*[A-Za-z0-9])?/[A-Za-z]([A-Za-z0-9_-]*[A-Za-z0-9])?$")]
+    [GeneratedRegex(@"^[A-Za-z]([A-Za-z0-9_.-]*[A-Za-z0-9])?/[A-Za-z]([A-Za-z0-9_-]*[A-Za-z0-9])?\z")]
     private static partial Regex KindPattern();
 
-    [GeneratedRegex("^[A-Za-z0-9]([A-Za-z0-9_.:-]*[A-Za-z0-9])?$")]
+    [GeneratedRegex(@"^[A-Za-z0-9]([A-Za-z0-9_.:-]*[A-Za-z0-9])?\z")]
     private static partial Regex NamePattern();
 }
