@@ -230,7 +230,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
         var found = (await finding).Where(candidate => !candidate.Text.Any(char.IsControl)).ToList();
         foreach (var (text, description) in found)
         {
-            await session.Out.WriteLineAsync(description.Length > 0 ? $"{text}\t{description}" : text);
+            await session.Out.WriteLineAsync(description.Length > 0 ? $"{text}\t{Model.TerminalText.Printable(description)}" : text);
         }
 
         await session.Out.WriteLineAsync(found.Count > 0 ? noFiles : files);

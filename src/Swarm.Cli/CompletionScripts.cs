@@ -27,7 +27,8 @@ internal static class CompletionScripts
                 #compdef {{program}}
                 _{{program}}() {
                     local -a found
-                    found=("${(@f)$({{program}} __complete "${(@)words[2,CURRENT]}" 2>/dev/null | sed '/^:[0-9]*$/d; s/:/\\:/g; s/\t/:/')}")
+                    found=("${(@f)$({{program}} __complete "${(@)words[2,CURRENT]}" 2>/dev/null |
+                        sed '/^:[0-9]*$/d; s/[\\:]/\\&/g; s/\t/:/')}")
                     if [ -n "$found" ]; then _describe {{program}} found; else _files; fi
                 }
                 compdef _{{program}} {{program}}

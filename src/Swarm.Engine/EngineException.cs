@@ -1,7 +1,9 @@
+using Swarm.Model;
+
 namespace Swarm.Engine;
 
 /// <summary>An error that is reported to the client, with Docker's HTTP status and message where Docker has one.</summary>
-public sealed class EngineException(int status, string message, Exception? inner = null) : Exception(message, inner)
+public sealed class EngineException(int status, string message, Exception? inner = null) : Exception(UrlPasswords.Mask(message), inner)
 {
     /// <summary>HTTP status: 400, 404, 409, 500, 501...</summary>
     public int Status { get; } = status;

@@ -28,6 +28,19 @@ public static class TerminalText
     public static string Printable(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(letter => char.IsControl(letter) ? ' ' : letter)) : text;
 
+    /// <summary>Like <see cref="Printable"/>, but keeps line feeds and tabs, which lay out a message.</summary>
+    public static string PrintableLines(string text)
+    {
+        if (!text.Any(Acts))
+        {
+            return text;
+        }
+
+        return string.Concat(text.Replace("\r\n", "\n", StringComparison.Ordinal).Select(letter => Acts(letter) ? ' ' : letter));
+
+        static bool Acts(char letter) => char.IsControl(letter) && letter is not ('\n' or '\t');
+    }
+
     /// <summary>Returns the number of columns that a text takes: two for a wide character, and none for a combining one.</summary>
     public static int Width(string text) => Ascii.IsValid(text) ? text.Length : text.EnumerateRunes().Sum(Width);
 

@@ -31,7 +31,7 @@ internal sealed class ReferencePattern
 
         // NonBacktracking guarantees linear time for any pattern.
         return new ReferencePattern(
-            new Regex(regex.Append('$').ToString(), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MaxTime)
+            new Regex(regex.Append(@"\z").ToString(), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MaxTime)
         );
     }
 

@@ -126,7 +126,7 @@ internal static class BuildKitBuild
         {
             if (mode is "auto" or "plain" or "tty")
             {
-                BuildFailure.WriteOutput(trace, session.Error);
+                BuildFailure.WriteOutput(trace, session.RawError);
                 BuildFailure.WriteWarnings(trace, session.Error);
             }
         }
@@ -143,11 +143,11 @@ internal static class BuildKitBuild
             "tty" when size is null => throw new CommandException("--progress=tty needs a terminal as standard error"),
             "auto" or "tty" when size is not null => new TerminalProgress(
                 trace,
-                session.Error,
+                session.RawError,
                 () => Terminal.SizeOf(standardError) is { Rows: > 0, Columns: > 0 } now ? (now.Rows, now.Columns) : (24, 80),
                 session.Time
             ),
-            "auto" or "plain" => new PlainProgress(trace, session.Error, session.Time),
+            "auto" or "plain" => new PlainProgress(trace, session.RawError, session.Time),
             _ => throw new CommandException($"invalid progress mode {mode}: use auto, plain, tty, quiet or rawjson"),
         };
     }

@@ -39,7 +39,7 @@ internal static class ClassicBuild
 
         using var inputs = await BuildInputs.OpenAsync(session.Streams.Input, call.Arguments[0], flags.File.Value, [], call.Cancellation);
         var context = ClassicContext.Open(inputs, query);
-        var log = flags.Quiet.Value ? new StringWriter() : session.Out;
+        var log = flags.Quiet.Value ? new StringWriter() : session.RawOut;
         var content =
             context is null ? new ByteArrayContent([])
             : flags.Quiet.Value ? context
@@ -60,7 +60,7 @@ internal static class ClassicBuild
         }
         catch (CommandException) when (flags.Quiet.Value)
         {
-            await session.Error.WriteAsync(log.ToString());
+            await session.RawError.WriteAsync(log.ToString());
             throw;
         }
 

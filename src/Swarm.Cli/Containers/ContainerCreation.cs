@@ -81,7 +81,7 @@ internal sealed class ContainerCreation
     private async Task<string> CreateAsync(Session session, ContainerCreateRequest request, CancellationToken cancellation)
     {
         // The standard output belongs to the container.
-        var progress = _quiet.Value ? TextWriter.Null : session.Error;
+        var progress = _quiet.Value ? TextWriter.Null : session.RawError;
         if (_pull.Value == "always")
         {
             await PullAsync();

@@ -66,7 +66,7 @@ internal static class StatsCommand
             }
 
             var clear = session.Streams.IsTerminal ? "\e[H\e[J" : "";
-            await session.Out.WriteAsync(clear);
+            await session.RawOut.WriteAsync(clear);
             await list.WriteAsync(session, template, latest.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value));
             await session.FlushAsync();
             await Task.Delay(Interval, session.Time, call.Cancellation);

@@ -120,7 +120,7 @@ internal static class DiskUsageCommand
             return;
         }
 
-        await session.Out.WriteLineAsync(Functions.Parse(format == "json" ? "{{json .}}" : format).Execute(lists, Functions.All));
+        await session.RawOut.WriteLineAsync(Functions.Parse(format == "json" ? "{{json .}}" : format).Execute(lists, Functions.All));
 
         void Add<T>(string name, string title, FieldList<T> fields, string table, IEnumerable<T>? items)
         {

@@ -25,10 +25,10 @@ internal static class EventsCommand
             await foreach (var message in session.Engine.JsonLinesAsync(HttpMethod.Get, "/events" + query, call.Cancellation))
             {
                 var (inspected, zone) = (new Inspected(message, typeof(EngineEvent)), session.Time.LocalTimeZone);
-                await session.Out.WriteLineAsync(
+                await session.RawOut.WriteLineAsync(
                     format.Value switch
                     {
-                        "" => Describe(inspected.Read<EngineEvent>(), zone),
+                        "" => Model.TerminalText.Printable(Describe(inspected.Read<EngineEvent>(), zone)),
                         "json" => message.GetRawText(),
                         _ => inspected.Print(template!, zone),
                     }

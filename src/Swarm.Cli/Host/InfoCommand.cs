@@ -15,7 +15,7 @@ internal static class InfoCommand
             var session = call.Session;
             if (format.Value.Length > 0)
             {
-                await session.Out.WriteLineAsync(await FormatAsync(call, format.Value));
+                await session.RawOut.WriteLineAsync(await FormatAsync(call, format.Value));
                 return 0;
             }
 

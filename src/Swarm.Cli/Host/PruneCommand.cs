@@ -56,7 +56,8 @@ internal static class PruneCommand
         var nodes = await session.Engine.PruneNodesAsync(all, volumes, cancellation);
         foreach (var node in nodes)
         {
-            await session.Out.WriteLineAsync($"{node.Hostname}: {(node.Error.Length > 0 ? node.Error : Units.Size(node.SpaceReclaimed))}");
+            var result = node.Error.Length > 0 ? node.Error : Units.Size(node.SpaceReclaimed);
+            await session.Out.WriteLineAsync(Model.TerminalText.Printable($"{node.Hostname}: {result}"));
         }
 
         await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(nodes.Sum(node => node.SpaceReclaimed))}");

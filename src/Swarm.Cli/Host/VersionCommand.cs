@@ -35,7 +35,7 @@ internal static class VersionCommand
                 throw unreachable;
             }
 
-            await session.Out.WriteLineAsync(
+            await session.RawOut.WriteLineAsync(
                 format.Value switch
                 {
                     "" => Describe(session, server?.Read<SystemVersion>()),

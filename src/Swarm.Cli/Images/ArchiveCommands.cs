@@ -46,7 +46,7 @@ internal static class ArchiveCommands
             var isQuiet = quiet.Value || !session.Streams.IsTerminal;
             var query = new QueryString().Add("quiet", isQuiet ? "1" : "0").Add("platform", PlatformFlag.Parse(platform.Value));
             var messages = session.Engine.FollowProgressAsync("/images/load" + query, call.Cancellation, Tar(archive));
-            await new ProgressDisplay(session.Out, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
+            await new ProgressDisplay(session.RawOut, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
             return 0;
         });
     }
@@ -84,7 +84,7 @@ internal static class ArchiveCommands
                     call.Cancellation,
                     archive is null ? null : Tar(archive)
                 );
-                await new ProgressDisplay(session.Out, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
+                await new ProgressDisplay(session.RawOut, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
                 return 0;
             }
         )

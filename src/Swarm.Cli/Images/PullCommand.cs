@@ -30,7 +30,7 @@ internal static class PullCommand
                 session,
                 image,
                 platform.Value,
-                quiet.Value ? TextWriter.Null : session.Out,
+                quiet.Value ? TextWriter.Null : session.RawOut,
                 call.Cancellation,
                 allTags.Value
             );

@@ -34,7 +34,7 @@ internal static class PushCommand
             }
 
             var messages = Start(session, repository, tag, PlatformFlag.Parse(platform.Value), call.Cancellation);
-            var progress = quiet.Value ? TextWriter.Null : session.Out;
+            var progress = quiet.Value ? TextWriter.Null : session.RawOut;
             await new ProgressDisplay(progress, session.Streams.IsTerminal ? session.Streams.Columns : null).ShowAsync(messages);
             if (quiet.Value)
             {

@@ -18,7 +18,7 @@ internal static class NodeText
                 : ""
         );
         text.Append(
-            $"Hostname:              \t{description.Hostname}\n"
+            $"Hostname:              \t{Model.TerminalText.Printable(description.Hostname ?? "")}\n"
                 + $"Joined at:             \t{Units.Time(node.CreatedAt, zone).ToLowerInvariant()}\n"
         );
         text.Append($"Status:\n State:\t\t\t{Capitalize(node.Status?.State)}\n");

@@ -34,7 +34,7 @@ internal static class InspectFormat
             {
                 try
                 {
-                    await session.Out.WriteLineAsync(inspected.Print(template, session.Time.LocalTimeZone));
+                    await session.RawOut.WriteLineAsync(inspected.Print(template, session.Time.LocalTimeZone));
                 }
                 catch (TemplateException e)
                 {
@@ -46,7 +46,7 @@ internal static class InspectFormat
         else
         {
             var list = $"[{string.Join(',', found.Select(inspected => inspected.Json.GetRawText()))}]";
-            await session.Out.WriteLineAsync(format == "json" ? list : JsonText.Indent(list));
+            await session.RawOut.WriteLineAsync(format == "json" ? list : JsonText.Indent(list));
         }
 
         await session.FlushAsync();

@@ -16,7 +16,7 @@ internal sealed class ListFormat<T>(FieldList<T> fields, string defaultTable)
     /// <param name="format">The value of --format; empty: the usual table.</param>
     /// <exception cref="CommandException">The format cannot be parsed.</exception>
     /// <exception cref="TemplateException">The format names a field that does not exist.</exception>
-    public Task WriteAsync(Session session, string format, IEnumerable<T> items) => session.Out.WriteAsync(Print(format, items));
+    public Task WriteAsync(Session session, string format, IEnumerable<T> items) => session.RawOut.WriteAsync(Print(format, items));
 
     public string Print(string format, IEnumerable<T> items)
     {
@@ -38,15 +38,14 @@ internal sealed class ListFormat<T>(FieldList<T> fields, string defaultTable)
     }
 
     /// <summary>Control characters in a value would break the table or drive the terminal. Those of the user's template stay.</summary>
-    private static Field<T> Printable(Field<T> field) =>
-        field with
+    private static Field<T> Printable(Field<T> field) => field with { Value = item => Printable(field.Value(item)) };
+
+    private static object? Printable(object? value) =>
+        value switch
         {
-            Value = item =>
-                field.Value(item) switch
-                {
-                    string text => Model.TerminalText.Printable(text),
-                    var other => other,
-                },
+            string text => Model.TerminalText.Printable(text),
+            TemplateFunction function => (TemplateFunction)(arguments => Printable(function(arguments))),
+            _ => value,
         };
 
     private static Template Parse(string source)

@@ -1,4 +1,5 @@
 using Swarm.Api.Images;
+using Swarm.Model;
 
 namespace Swarm.Cli.Output;
 
@@ -39,7 +40,9 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
 
     private async Task ShowAsync(ProgressLine message)
     {
-        var (id, status, bar) = (message.Id ?? "", message.Status, Bar(message.Detail));
+        // Registries and archives choose parts of both texts.
+        var (id, status) = (TerminalText.Printable(message.Id ?? ""), TerminalText.PrintableLines(message.Status ?? ""));
+        var bar = Bar(message.Detail);
         if (message.Stream is { Length: > 0 } text)
         {
             _layers.Clear();

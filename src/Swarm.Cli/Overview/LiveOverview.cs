@@ -43,19 +43,19 @@ internal sealed class LiveOverview(Session session, int terminal)
             _ = ReadKeysAsync(ending.Token);
         }
 
-        await session.Out.WriteAsync(Enter);
+        await session.RawOut.WriteAsync(Enter);
         try
         {
             while (await _changes.Reader.WaitToReadAsync(cancellation) && _changes.Reader.TryRead(out var change) && change())
             {
                 var rows = Terminal.SizeOf(terminal) is { Rows: > 0 } size ? size.Rows : DefaultRows;
-                await session.Out.WriteAsync(_screen.Draw(rows, session.Streams.Columns));
+                await session.RawOut.WriteAsync(_screen.Draw(rows, session.Streams.Columns));
                 await session.FlushAsync();
             }
         }
         finally
         {
-            await session.Out.WriteAsync(Leave);
+            await session.RawOut.WriteAsync(Leave);
             await session.FlushAsync();
             await ending.CancelAsync();
             await following;

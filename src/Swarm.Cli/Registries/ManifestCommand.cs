@@ -43,7 +43,7 @@ internal static class ManifestCommand
                         json = JsonText.Of(await DescribeAllAsync(repository, image.ToString(), found, call.Cancellation));
                     }
 
-                    await session.Out.WriteLineAsync(JsonText.Indent(json, found.Manifest.IsIndex && !verbose.Value ? "   " : "\t"));
+                    await session.RawOut.WriteLineAsync(JsonText.Indent(json, found.Manifest.IsIndex && !verbose.Value ? "   " : "\t"));
                     return 0;
                 }
                 catch (RegistryException e)

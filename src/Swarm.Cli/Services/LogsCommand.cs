@@ -122,7 +122,7 @@ internal static class LogsCommand
             var serviceName = resolves ? (await session.Engine.ServiceAsync(service, cancellation)).Spec?.Name ?? service : service;
             var nodeName = resolves ? (await session.Engine.NodeAsync(node, cancellation)).Description?.Hostname ?? node : node;
             var id = !showsIds ? "" : "." + (isUntruncated ? task : Units.ShortId(task));
-            return _names[task] = $"{serviceName}.{slot}{id}@{nodeName}";
+            return _names[task] = Model.TerminalText.Printable($"{serviceName}.{slot}{id}@{nodeName}");
         }
     }
 }

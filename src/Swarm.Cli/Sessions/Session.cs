@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Swarm.Api.Client;
+using Swarm.Cli.Output;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
@@ -21,11 +22,20 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
     /// <inheritdoc cref="CommandLine.RefuseEndpoint"/>
     public Func<EngineEndpoint, string?> RefuseEndpoint { get; init; } = static _ => null;
 
-    /// <summary>Buffered; flushed when the command ends, and before anything is written to the standard output directly.</summary>
-    public TextWriter Out { get; } =
+    /// <summary>The standard output for messages, which quote names and errors that others have chosen.</summary>
+    public TextWriter Out => field ??= new PrintableWriter(RawOut);
+
+    /// <summary>The standard error for messages.</summary>
+    public TextWriter Error => field ??= new PrintableWriter(RawError, masksPasswords: true);
+
+    /// <summary>
+    /// For data, the output of containers, and our own escape sequences. Buffered; flushed when the command ends, and before anything
+    /// is written to the standard output directly.
+    /// </summary>
+    public TextWriter RawOut { get; } =
         new StreamWriter(streams.Output, new UTF8Encoding(false), 16 * 1024, leaveOpen: true) { NewLine = "\n" };
 
-    public TextWriter Error { get; } =
+    public TextWriter RawError { get; } =
         new StreamWriter(streams.Error, new UTF8Encoding(false), 1024, leaveOpen: true) { NewLine = "\n", AutoFlush = true };
 
     public ClientConfiguration Configuration => field ??= ClientConfiguration.Load(Options.ConfigurationFolder, Warn);
@@ -87,7 +97,7 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
     public void Dispose()
     {
         _engine?.Dispose();
-        Out.Dispose();
-        Error.Dispose();
+        RawOut.Dispose();
+        RawError.Dispose();
     }
 }

@@ -62,7 +62,7 @@ internal static class DeployCommand
             // A value with a variable cannot be checked, and its dollar signs are escaped already.
             if (skip.Value && YamlText.Of(project.Root) is var text && text.Contains('$', StringComparison.Ordinal))
             {
-                await call.Session.Out.WriteAsync(text);
+                await call.Session.RawOut.WriteAsync(text);
                 return 0;
             }
 
@@ -71,7 +71,7 @@ internal static class DeployCommand
                 await call.Session.Error.WriteLineAsync(remark);
             }
 
-            YamlText.Write(project.Root, call.Session.Out);
+            YamlText.Write(project.Root, call.Session.RawOut);
             return 0;
         });
     }

@@ -1,10 +1,12 @@
+using Swarm.Model;
+
 namespace Swarm.Manager.Requests;
 
 /// <summary>
 /// An error response of the cluster's control API, with the HTTP status and the text that Docker returns (SwarmKit's
 /// text, including its gRPC code).
 /// </summary>
-public sealed class ControlException(int status, string message, Exception? inner = null) : Exception(message, inner)
+public sealed class ControlException(int status, string message, Exception? inner = null) : Exception(UrlPasswords.Mask(message), inner)
 {
     /// <summary>HTTP status, such as 400, 404, 409, 500 or 501.</summary>
     public int Status { get; } = status;

@@ -18,7 +18,8 @@ internal sealed class TextLogLines(TimeProvider time) : ConsoleFormatter(Formatt
     {
         var now = time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
         var message = entry.Formatter(entry.State, entry.Exception) + (entry.Exception is null ? "" : $" {entry.Exception}");
-        textWriter.WriteLine($"{now} {NameOf(entry.LogLevel)}: {entry.Category}[{entry.EventId.Id}] {TerminalText.Printable(message)}");
+        message = TerminalText.Printable(UrlPasswords.Mask(message));
+        textWriter.WriteLine($"{now} {NameOf(entry.LogLevel)}: {entry.Category}[{entry.EventId.Id}] {message}");
     }
 
     private static string NameOf(LogLevel level) =>

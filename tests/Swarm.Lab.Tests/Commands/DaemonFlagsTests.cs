@@ -173,11 +173,7 @@ public sealed class DaemonFlagsTests : IDisposable
     {
         var error = ErrorMessage(words);
         Assert.EndsWith(message, error, StringComparison.Ordinal);
-        Assert.DoesNotContain(
-            "secret",
-            error.Replace("invalid argument \"https://user:secret@mirror.example\"", "", StringComparison.Ordinal),
-            StringComparison.Ordinal
-        );
+        Assert.DoesNotContain("secret", error, StringComparison.Ordinal);
     }
 
     [Fact]
