@@ -71,6 +71,9 @@ public sealed record Manifest
 
     public const int MaxLayers = 500;
 
+    /// <summary>Maximum number of JSON values. An entry of an index has about ten.</summary>
+    private const int MaxValues = 100_000;
+
     [JsonPropertyName("schemaVersion")]
     public int SchemaVersion { get; set; }
 
@@ -105,7 +108,7 @@ public sealed record Manifest
 
     /// <summary>Size of all layers in bytes; 0 for an index.</summary>
     [JsonIgnore]
-    public long LayersSize => Layers?.Sum(layer => layer.Size) ?? 0;
+    public long LayersSize => long.CreateSaturating((Layers ?? []).Aggregate(Int128.Zero, (sum, layer) => sum + layer.Size));
 
     /// <param name="mediaType">The media type from the HTTP response or descriptor, because OCI documents may omit their own.</param>
     /// <exception cref="InvalidDataException">The manifest is malformed or not supported.</exception>
@@ -114,6 +117,7 @@ public sealed record Manifest
         Manifest? manifest;
         try
         {
+            JsonLimit.Check(content, MaxValues);
             manifest = JsonSerializer.Deserialize(content, RegistryJson.Default.Manifest);
         }
         catch (JsonException e)

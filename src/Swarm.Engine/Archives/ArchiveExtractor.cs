@@ -18,7 +18,7 @@ public sealed class ArchiveExtractor : IDisposable
     private readonly SafeFileHandle _root;
     private readonly ExtractOptions _options;
     private readonly OverlayWhiteouts? _whiteouts;
-    private readonly List<(byte[] Path, TarTime Time)> _folderTimes = [];
+    private readonly FolderTimes _folderTimes;
     private byte[] _folderPath = [];
     private SafeFileHandle _folder;
 
@@ -33,6 +33,7 @@ public sealed class ArchiveExtractor : IDisposable
         _prefix = prefix;
         _folder = _root;
         _options = options;
+        _folderTimes = new FolderTimes(SetFolderTime);
         _whiteouts = options.Whiteouts == WhiteoutForm.Overlay ? new OverlayWhiteouts() : null;
     }
 
@@ -79,7 +80,7 @@ public sealed class ArchiveExtractor : IDisposable
                 if (entry.Type == TarEntryType.Directory && _prefix.Length == 0 && !_options.KeepRoot)
                 {
                     SetMetadata(_root, entry, path);
-                    _folderTimes.Add((path, entry.Modified));
+                    _folderTimes.Add(path, entry.Modified);
                 }
 
                 continue;
@@ -95,17 +96,18 @@ public sealed class ArchiveExtractor : IDisposable
         }
 
         reader.Drain();
-        foreach (var (path, time) in _folderTimes)
-        {
-            // A directory that a later member replaced is skipped.
-            using var folder = OpenInRoot(_root, path, O_DIRECTORY | O_NOFOLLOW, out _);
-            if (folder is not null)
-            {
-                SetTime(folder, time, path);
-            }
-        }
-
+        _folderTimes.Flush();
         return bytes;
+    }
+
+    private void SetFolderTime(byte[] path, TarTime time)
+    {
+        // A directory that a later member replaced is skipped.
+        using var folder = OpenInRoot(_root, path, O_DIRECTORY | O_NOFOLLOW, out _);
+        if (folder is not null)
+        {
+            SetTime(folder, time, path);
+        }
     }
 
     private byte[] WithPrefix(byte[] path) =>
@@ -176,7 +178,7 @@ public sealed class ArchiveExtractor : IDisposable
             _whiteouts?.DirectoryCreated(handle, path);
         }
 
-        _folderTimes.Add((path, entry.Modified));
+        _folderTimes.Add(path, entry.Modified);
     }
 
     private bool IsLinkToDirectory(SafeFileHandle folder, byte[] path, byte[] name)

@@ -43,11 +43,41 @@ internal static class Decompression
         return KindOf(start.AsSpan(0, length)) switch
         {
             CompressionKind.Gzip => new GZipStream(whole, CompressionMode.Decompress),
-            CompressionKind.Zstd => new DecompressionStream(whole, BufferSize, leaveOpen: false),
+            CompressionKind.Zstd => new ZstdStream(new DecompressionStream(whole, BufferSize, leaveOpen: false)),
             CompressionKind.Bzip2 => FilterProcess.Start("bzip2", whole),
             CompressionKind.Xz => FilterProcess.Start("xz", whole),
             _ => whole,
         };
+    }
+
+    /// <summary>Reports faults of the data as the other formats do. The library refuses windows above 128 MiB.</summary>
+    private sealed class ZstdStream(DecompressionStream inner) : ReadOnlyStream
+    {
+        public override int Read(Span<byte> buffer)
+        {
+            try
+            {
+                return inner.Read(buffer);
+            }
+            catch (ZstdException e) when (e.Code == ZstdSharp.Unsafe.ZSTD_ErrorCode.ZSTD_error_frameParameter_windowTooLarge)
+            {
+                throw new InvalidDataException("the archive's zstd window exceeds the limit of 128 MiB: compress it without --long", e);
+            }
+            catch (Exception e) when (e is ZstdException or EndOfStreamException)
+            {
+                throw new InvalidDataException($"the archive is corrupt: zstd: {e.Message}", e);
+            }
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+            {
+                inner.Dispose();
+            }
+
+            base.Dispose(disposing);
+        }
     }
 
     /// <summary>Replays the bytes read for detection, so that the input need not be seekable.</summary>

@@ -6,6 +6,9 @@ namespace Swarm.Engine.Archives;
 /// <summary>Decompresses a stream with an external program (`xz -dc`), for formats that .NET does not support.</summary>
 internal sealed class FilterProcess : ReadOnlyStream
 {
+    /// <summary>The header of an xz file can ask for gigabytes. `xz -9` needs 65 MiB, and bzip2 less than 4.</summary>
+    private const int MaxMebibytes = 160;
+
     private const int BufferSize = 64 * 1024;
     private static readonly string[] Folders = ["/usr/bin", "/bin"];
 
@@ -35,7 +38,7 @@ internal sealed class FilterProcess : ReadOnlyStream
             var pid = ChildProcess.Start(
                 path,
                 [path, "-dc"],
-                ["PATH=/usr/bin:/bin"],
+                ["PATH=/usr/bin:/bin", $"XZ_DEFAULTS=--memlimit-decompress={MaxMebibytes}MiB"],
                 [new(childInput, 0), new(childOutput, 1)],
                 newSession: true
             );
@@ -78,7 +81,8 @@ internal sealed class FilterProcess : ReadOnlyStream
             _feeding.GetAwaiter().GetResult();
             if (status is not { ExitCode: 0 })
             {
-                throw new InvalidDataException($"the archive is corrupt: {_name} could not decompress it");
+                var limit = _name == "xz" ? $", or needs more than the limit of {MaxMebibytes} MiB of memory" : "";
+                throw new InvalidDataException($"the archive is corrupt: {_name} could not decompress it{limit}");
             }
         }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
@@ -16,7 +17,7 @@ internal sealed class OverlayWhiteouts
 
     private static ReadOnlySpan<byte> Opaque => ".wh..wh..opq"u8;
 
-    private readonly HashSet<string> _hidden = [];
+    private readonly HashSet<UInt128> _hidden = [];
 
     /// <summary>Returns true if the name was a whiteout and has been applied.</summary>
     public bool Apply(SafeFileHandle folder, byte[] folderPath, byte[] name)
@@ -69,7 +70,8 @@ internal sealed class OverlayWhiteouts
         }
     }
 
-    private static string Key(byte[] path) => Convert.ToHexString(path);
+    /// <summary>A hash, because a compressed layer of a few megabytes can name gigabytes of paths.</summary>
+    private static UInt128 Key(byte[] path) => BitConverter.ToUInt128(SHA256.HashData(path));
 
     private static void SetOpaque(SafeFileHandle folder, byte[] name)
     {

@@ -11,6 +11,9 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     private const int BlockSize = 512;
     private const int BufferSize = 256 * 1024;
 
+    /// <summary>A member has at most a global header, a PAX header, a long name and a long link, each of which may be full.</summary>
+    private const int FullHeaders = 4;
+
     private readonly TarLimits _limits = limits ?? TarLimits.Default;
     private readonly byte[] _buffer = new byte[BufferSize];
     private int _start;
@@ -19,6 +22,9 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     private int _padding;
     private long _entries;
     private long _total;
+
+    /// <summary>Bytes of the extended headers since the last member.</summary>
+    private long _extended;
 
     /// <summary>Returns whether the file is a non-empty tar archive, compressed or not.</summary>
     /// <param name="file">Read from the beginning and closed.</param>
@@ -29,7 +35,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
         {
             return new TarReader(content).Next() is not null;
         }
-        catch (Exception e) when (e is InvalidDataException or ZstdSharp.ZstdException)
+        catch (InvalidDataException)
         {
             return false;
         }
@@ -40,6 +46,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     public TarEntry? Next()
     {
         SkipContent();
+        _extended = 0;
         var extended = new PaxRecords();
         byte[]? longName = null,
             longLink = null;
@@ -133,7 +140,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
             trailing += _end - _start;
             if (trailing > _limits.TotalBytes)
             {
-                throw new InvalidDataException("too many bytes after the end of the tar archive");
+                throw new InvalidDataException($"too many bytes after the end of the tar archive: the limit is {_limits.TotalBytes}");
             }
         }
     }
@@ -192,6 +199,13 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
         if (size < 0 || size > _limits.HeaderBytes)
         {
             throw new InvalidDataException($"tar archive: an extended header has {size} bytes; the limit is {_limits.HeaderBytes}");
+        }
+
+        // Their attributes add up, and a compressed header of any size takes a few bytes.
+        var limit = FullHeaders * ((long)_limits.HeaderBytes + BlockSize);
+        if ((_extended += size + BlockSize) > limit)
+        {
+            throw new InvalidDataException($"tar archive: the extended headers of one member exceed the limit of {limit} bytes");
         }
 
         _content = size;

@@ -32,7 +32,7 @@ internal sealed class BuildRun : IDisposable
         BuildRun? first
     )
     {
-        (Builder, Options, Context, File, _stages) = (builder, options, context, file, stages);
+        (Builder, Options, Context, File, _stages) = (builder, options, context, file.Again(), stages);
         _isFirst = first is null;
         if (first is not null)
         {
@@ -57,6 +57,8 @@ internal sealed class BuildRun : IDisposable
     public StepCache Cache { get; }
 
     public RemoteFiles Remotes { get; }
+
+    public StepConfigurations Configurations { get; } = new();
 
     /// <summary>Limits the number of concurrently running steps.</summary>
     public SemaphoreSlim Steps { get; }
@@ -83,7 +85,7 @@ internal sealed class BuildRun : IDisposable
             await emit(new BuildLine("[WARNING]: Empty continuation lines will become errors in a future release.\n"));
         }
 
-        Globals = GlobalArguments.Of(_stages, Options, File.Escape);
+        Globals = GlobalArguments.Of(_stages, Options, File);
         foreach (var (argument, step) in _stages.Arguments.Select(static (argument, index) => (argument, index + 1)))
         {
             await emit(new BuildLine($"Step {step}/{StepCount} : {argument.Original}\n"));
@@ -99,10 +101,7 @@ internal sealed class BuildRun : IDisposable
         // Docker's classic builder also builds stages that the target does not need.
         var wanted = _wanted = Options.Session is null
             ? [.. Enumerable.Range(0, _results.Length)]
-            : _stages.RequiredStages(
-                name => Expansion.Word(name, Globals.GetValueOrDefault, File.Escape),
-                name => FindContext(name) is not null
-            );
+            : _stages.RequiredStages(name => File.Expand(name, Globals.GetValueOrDefault), name => FindContext(name) is not null);
         try
         {
             if (Options.Session is { } session)
@@ -134,7 +133,7 @@ internal sealed class BuildRun : IDisposable
     private async Task CheckAsync(IBuildSession session, IReadOnlyCollection<int> wanted)
     {
         var checks = _checks = new DockerfileChecks(
-            File,
+            File.Again(),
             _stages,
             Options.Arguments,
             Options.Contexts.ContainsKey,
@@ -222,7 +221,7 @@ internal sealed class BuildRun : IDisposable
     /// <summary>Returns whether a stage is based on an image rather than on scratch or an earlier stage.</summary>
     public bool HasBaseImage(Stage stage)
     {
-        var name = Expansion.Word(stage.Base, Globals.GetValueOrDefault, File.Escape);
+        var name = File.Expand(stage.Base, Globals.GetValueOrDefault);
         return name != "scratch" && (FindContext(name) is not null || int.TryParse(name, out _) || _stages.Find(name, stage.Index) < 0);
     }
 
@@ -277,7 +276,7 @@ internal sealed class BuildRun : IDisposable
     private IReadOnlyList<string>? PathsOf(NamedContext context)
     {
         var stages = _wanted.Select(stage => _stages.List[stage]).ToList();
-        return stages.Exists(stage => IsContext(Expansion.Word(stage.Base, Globals.GetValueOrDefault, File.Escape)))
+        return stages.Exists(stage => IsContext(File.Expand(stage.Base, Globals.GetValueOrDefault)))
             ? null
             : UsedPaths.Of(stages.SelectMany(stage => stage.Instructions), File.Escape, IsContext);
 

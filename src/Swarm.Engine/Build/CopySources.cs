@@ -160,7 +160,7 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
     {
         // Without --parents, "**" is equivalent to "*".
         var isDeep = rules.Parents && pattern.Contains("**", StringComparison.Ordinal);
-        var regex = Patterns.Path(pattern, isDeep);
+        var wildcard = Patterns.Path(pattern, isDeep);
         var depth = pattern.Count(c => c == '/') + 1;
         var found = false;
         using var root = OpenRoot(origin);
@@ -174,7 +174,7 @@ internal sealed class CopySources(string origin, CopyRules rules, string folder,
                 var below = path.Length == 0 ? Encoding.UTF8.GetString(name) : $"{path}/{Encoding.UTF8.GetString(name)}";
 
                 // "*" does not match a slash, so a match has the same depth as the pattern.
-                if ((isDeep || level == depth) && regex.IsMatch(below) && TryStat(at, name, out var stat))
+                if ((isDeep || level == depth) && wildcard.IsMatch(below, IgnoreList.BudgetOfPath()) && TryStat(at, name, out var stat))
                 {
                     found = true;
                     Add(

@@ -8,7 +8,7 @@ internal static class GlobalArguments
 {
     /// <summary>Returns the values of the ARGs before the first FROM and of those that BuildKit predefines there.</summary>
     /// <exception cref="EngineException">400: an ARG is malformed.</exception>
-    public static IReadOnlyDictionary<string, string?> Of(Stages stages, BuildOptions options, char escape)
+    public static IReadOnlyDictionary<string, string?> Of(Stages stages, BuildOptions options, Dockerfile file)
     {
         var values = new Dictionary<string, string?>();
         foreach (var (side, platform) in new[] { ("BUILD", ImagePlatform.Own), ("TARGET", options.Platform ?? ImagePlatform.Own) })
@@ -23,7 +23,7 @@ internal static class GlobalArguments
         Set("TARGETSTAGE", new[] { options.Target, stages.List[^1].Name, "default" }.First(name => name.Length > 0));
         foreach (
             var (name, value) in stages.Arguments.SelectMany(argument =>
-                BuildArguments.Read(argument, values.GetValueOrDefault, IsOverridden, escape)
+                BuildArguments.Read(argument, values.GetValueOrDefault, IsOverridden, file)
             )
         )
         {

@@ -130,7 +130,7 @@ public sealed partial class ImageBuilder
         {
             var file = Read(options.DockerfileText!, options);
             var stages = Stages.Of(file, options.Target, options.Labels);
-            var globals = GlobalArguments.Of(stages, options, file.Escape);
+            var globals = GlobalArguments.Of(stages, options, file);
             var checks = new DockerfileChecks(
                 file,
                 stages,
@@ -147,7 +147,7 @@ public sealed partial class ImageBuilder
             var failure = checks.Run([.. stages.List.Select(stage => stage.Index)]) ?? checks.Violation;
             return new DockerfileReport([.. stages.List.Select(BuildTarget.Of)], checks.Found, failure)
             {
-                Outline = () => new OutlineReader(file, stages, options.Arguments, globals, ConfigOf).Read(),
+                Outline = () => new OutlineReader(file.Again(), stages, options.Arguments, globals, ConfigOf).Read(),
             };
         }
         catch (EngineException e)

@@ -81,7 +81,9 @@ internal sealed partial class StageBuilder
         {
             if (DocumentOf(word) is { } document)
             {
-                sources.AddText(document.Name, document.Literal ? document.Content : Expansion.Text(document.Content, _editor.Lookup));
+                var (text, budget) = (document.Content, _build.File.Budget);
+                budget.Step(text.Length);
+                sources.AddText(document.Name, document.Literal ? text : Expansion.Text(text, _editor.Lookup, budget));
             }
             else
             {

@@ -25,10 +25,7 @@ internal sealed partial class StageBuilder
     public StageBuilder(BuildRun build, Stage stage, StageOutput output)
     {
         (_build, _stage, _output) = (build, stage, output);
-        _editor = new ConfigEditor(
-            new BuildArguments(build.Options.Arguments, build.Globals) { IsBuildKit = IsBuildKit },
-            build.File.Escape
-        );
+        _editor = new ConfigEditor(new BuildArguments(build.Options.Arguments, build.Globals) { IsBuildKit = IsBuildKit }, build.File);
         _isUncached = build.Options.UncachedStages.Contains(stage.Name);
     }
 
@@ -114,9 +111,9 @@ internal sealed partial class StageBuilder
 
     private async Task ResolveBaseAsync(CancellationToken cancellation)
     {
-        var platform = Expansion.Word(_stage.Platform, _build.Globals.GetValueOrDefault, _build.File.Escape);
+        var platform = _build.File.Expand(_stage.Platform, _build.Globals.GetValueOrDefault);
         _platform = platform.Length > 0 ? ImagePlatform.Parse(platform) : _build.Options.Platform;
-        var name = Expansion.Word(_stage.Base, _build.Globals.GetValueOrDefault, _build.File.Escape);
+        var name = _build.File.Expand(_stage.Base, _build.Globals.GetValueOrDefault);
         if (name.Length == 0)
         {
             throw EngineException.BadRequest($"base name ({_stage.Base}) should not be blank");
@@ -133,7 +130,7 @@ internal sealed partial class StageBuilder
         _base = parent is not null ? parent.Base : _image?.Id;
         if (parent is not null && _build.Options.Session is not null)
         {
-            _editor.Arguments.Inherit(parent.Arguments); // like BuildKit; the classic builder does not inherit arguments
+            _editor.Arguments.Inherit(parent.Arguments, _build.File.Budget); // like BuildKit; the classic builder does not
         }
 
         if (_image is not null)
@@ -301,6 +298,7 @@ internal sealed partial class StageBuilder
             cancellation
         );
         _build.Pin(_image.Id);
+        _build.Configurations.Add(Images, _image.Id);
     }
 
     /// <summary>Commits a step that changes only the configuration.</summary>

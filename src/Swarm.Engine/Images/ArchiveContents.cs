@@ -14,9 +14,14 @@ internal sealed class ArchiveContents(BlobStore blobs, DiskReserve reserve) : ID
     /// <summary>Maximum number of files in an image archive.</summary>
     private const int MaxFiles = 100_000;
 
+    /// <summary>Maximum size in bytes of all names and targets of links, which stay in memory.</summary>
+    private const int MaxNames = 16 << 20;
+
     private readonly Dictionary<string, Digest> _files = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _links = new(StringComparer.Ordinal);
     private readonly List<Digest> _leased = [];
+    private int _members;
+    private long _names;
 
     /// <summary>All blobs written so far. They are leased until disposal.</summary>
     public IReadOnlyList<Digest> Blobs => _leased;
@@ -67,9 +72,14 @@ internal sealed class ArchiveContents(BlobStore blobs, DiskReserve reserve) : ID
     private void Take(TarReader reader, TarEntry entry)
     {
         var name = Encoding.UTF8.GetString(ArchivePath.Clean(entry.Name));
-        if (_files.Count + _links.Count >= MaxFiles)
+        if (entry.Type != TarEntryType.Directory && ++_members > MaxFiles)
         {
             throw new InvalidDataException($"invalid archive: more than {MaxFiles} files");
+        }
+
+        if ((_names += entry.Name.Length + entry.LinkName.Length) > MaxNames)
+        {
+            throw new InvalidDataException($"invalid archive: the names of its files exceed the limit of {MaxNames} bytes");
         }
 
         switch (entry.Type)

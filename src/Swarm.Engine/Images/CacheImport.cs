@@ -12,6 +12,9 @@ public sealed class CacheImport
     /// <summary>Maximum number of images that are read from one index.</summary>
     public const int MaxImages = 256;
 
+    /// <summary>Maximum bytes of the configurations of a source, which stay in memory during the build.</summary>
+    private const int MaxConfigurations = 32 << 20;
+
     private readonly Func<Descriptor, CancellationToken, Task> _fetch;
 
     private CacheImport(IReadOnlyList<CachedImage> images, Func<Descriptor, CancellationToken, Task> fetch) =>
@@ -136,6 +139,10 @@ public sealed class CacheImport
             var manifest = await readManifest(Digest.Parse(entry.Digest).ToString());
             var config = manifest.Config ?? throw new InvalidDataException("invalid manifest: nested index");
             images.Add(CachedImage.Parse(await readConfig(config), manifest));
+            if (images.Sum(image => image.Config.Length) > MaxConfigurations)
+            {
+                throw new InvalidDataException($"the configurations of the cache exceed the limit of {MaxConfigurations} bytes");
+            }
         }
 
         return images;
@@ -152,7 +159,7 @@ internal sealed record CachedImage(byte[] Config, ImageConfigDocument Document, 
     public static CachedImage Parse(byte[] config, Manifest manifest)
     {
         var image = new CachedImage(config, ImageConfigDocument.Parse(config), manifest.Layers ?? []);
-        return image.DiffIds.Count == image.Layers.Count && image.Document.History?.Contains(null!) != true
+        return image.DiffIds.Count == image.Layers.Count
             ? image
             : throw new InvalidDataException("layers from manifest don't match image configuration");
     }

@@ -84,7 +84,13 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
             }
         }
 
-        var config = Write(Document(parent, diffIds, layer is null).ToJson());
+        var json = Document(parent, diffIds, layer is null).ToJson();
+        if (json.Length > ImageConfigDocument.MaxSize)
+        {
+            throw EngineException.BadRequest($"the image's configuration exceeds the limit of {ImageConfigDocument.MaxSize} bytes");
+        }
+
+        var config = Write(json);
 
         // The layers of a pulled parent may have Docker's media types.
         var manifest = Write(
@@ -104,6 +110,9 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
                 .ToJson()
         );
         var image = StoredImage.Read(store.Blobs, manifest) with { Parent = parent?.Id, MadeHere = true };
+
+        // The steps of a build share the entries of their history, instead of each keeping a copy.
+        image.Document.History = [.. parent?.Document.History ?? [], image.Document.History![^1]];
         store.Layers.Lease(image.Chain);
         try
         {

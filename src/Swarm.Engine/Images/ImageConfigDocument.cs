@@ -14,6 +14,9 @@ internal sealed record ImageConfigDocument
     /// <summary>Maximum size of a configuration in bytes.</summary>
     public const int MaxSize = 8 << 20;
 
+    /// <summary>Maximum number of JSON values. All ports of all protocols are 196,605.</summary>
+    private const int MaxValues = 300_000;
+
     [JsonPropertyName("architecture")]
     public string? Architecture { get; set; }
 
@@ -53,10 +56,16 @@ internal sealed record ImageConfigDocument
     {
         try
         {
+            JsonLimit.Check(content, MaxValues);
             var document = JsonSerializer.Deserialize(content, ImageJson.Default.ImageConfigDocument);
-            return document is { RootFs.Type: "layers" }
-                ? document
-                : throw new InvalidDataException("invalid image configuration: missing rootfs of type \"layers\"");
+            if (document is not { RootFs.Type: "layers" })
+            {
+                throw new InvalidDataException("invalid image configuration: missing rootfs of type \"layers\"");
+            }
+
+            // Go reads null as an empty entry.
+            document.History = document.History?.ConvertAll(entry => entry ?? new HistorySection());
+            return document;
         }
         catch (JsonException e)
         {
@@ -65,12 +74,10 @@ internal sealed record ImageConfigDocument
     }
 
     /// <summary>Returns the part that containers inherit.</summary>
+    /// <exception cref="InvalidDataException">A field has the wrong type.</exception>
     public ImageConfig ToConfig()
     {
-        var section =
-            Config.ValueKind == JsonValueKind.Object
-                ? Config.Deserialize(ImageJson.Default.ConfigSection) ?? new ConfigSection()
-                : new ConfigSection();
+        var section = ReadSection();
         return new ImageConfig
         {
             Entrypoint = Words(section.Entrypoint),
@@ -88,6 +95,18 @@ internal sealed record ImageConfigDocument
     }
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, ImageWriteJson.Default.ImageConfigDocument);
+
+    private ConfigSection ReadSection()
+    {
+        try
+        {
+            return (Config.ValueKind == JsonValueKind.Object ? Config.Deserialize(ImageJson.Default.ConfigSection) : null) ?? new();
+        }
+        catch (JsonException e)
+        {
+            throw new InvalidDataException($"invalid image configuration: {e.Message}", e);
+        }
+    }
 
     private static ImmutableArray<string> Words(List<string>? words) => [.. (words ?? []).OfType<string>()];
 }

@@ -21,6 +21,17 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
 
     private const int MaxImages = 1000;
 
+    /// <summary>Maximum number of JSON values in manifest.json, most of which are layers.</summary>
+    private const int MaxValues = 300_000;
+
+    /// <summary>Maximum bytes of manifests and configurations. One counts each time that an entry refers to it.</summary>
+    private const int MaxParsed = 64 << 20;
+
+    /// <summary>A smaller document still has to be opened.</summary>
+    private const int LeastParsed = 4 << 10;
+
+    private long _parsed;
+
     public async Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, CancellationToken cancellation)
     {
         var contents = new ArchiveContents(store.Blobs, store.Layers.CreateReserve("an archive of images"));
@@ -61,11 +72,17 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
     {
         var loaded = new List<LoadedImage>();
         var parents = new Dictionary<Digest, string?>();
-        foreach (var entry in (JsonSerializer.Deserialize(manifest, ImageJson.Default.ListArchiveImage) ?? []).Take(MaxImages))
+        JsonLimit.Check(manifest, MaxValues);
+        foreach (var entry in Images(JsonSerializer.Deserialize(manifest, ImageJson.Default.ListArchiveImage)))
         {
             if (entry is null || entry.Layers?.Contains(null!) == true || entry.RepoTags?.Contains(null!) == true)
             {
                 throw new InvalidDataException("invalid archive: manifest.json contains a null entry");
+            }
+
+            if (entry.Layers is { Count: > Manifest.MaxLayers })
+            {
+                throw new InvalidDataException($"invalid archive: an image exceeds the limit of {Manifest.MaxLayers} layers");
             }
 
             var config = contents.Required(entry.Config);
@@ -97,9 +114,10 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
     {
         var loaded = new List<LoadedImage>();
         var entries = LayoutEntries.Of(Manifest.Parse(index, MediaTypes.OciIndex), wanted, one => NamesOf(one).FirstOrDefault()?.Canonical);
-        foreach (var entry in entries.Take(MaxImages))
+        foreach (var entry in Images(entries))
         {
             var digest = contents.Required(BlobName(Digest.Parse(entry.Digest)));
+            Pay(digest);
             var manifest = Manifest.Parse(store.Blobs.Read(digest, Manifest.MaxSize), entry.MediaType);
             if (manifest.IsIndex)
             {
@@ -143,19 +161,52 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
         bool IsComplete(Descriptor entry) =>
             MediaTypes.IsIndex(entry.MediaType)
             && present.Contains(entry.Digest)
-            && (ManifestTree.Read(store.Blobs, entry).Manifests ?? []).TrueForAll(IsLoadable)
+            && (Read(entry).Manifests ?? []).TrueForAll(IsLoadable)
             && ManifestTree.Blobs(store.Blobs, entry).TrueForAll(blob => present.Contains(blob.Digest));
 
         bool IsLoadable(Descriptor member) =>
             present.Contains(member.Digest)
+            && Read(member) is var manifest
             && (
                 Attestation.IsAttestation(member)
                 || (
-                    ManifestTree.Read(store.Blobs, member).Config is { } config
+                    manifest.Config is { } config
                     && present.Contains(config.Digest)
-                    && ImagePlatform.Of(StoredImage.Read(store.Blobs, Digest.Parse(member.Digest)).Document).Os == ImagePull.Os
+                    && ImagePlatform.Of(ReadImage(Digest.Parse(member.Digest)).Document).Os == ImagePull.Os
                 )
             );
+    }
+
+    private Manifest Read(Descriptor manifest)
+    {
+        Pay(Digest.Parse(manifest.Digest));
+        return ManifestTree.Read(store.Blobs, manifest);
+    }
+
+    private StoredImage ReadImage(Digest manifest)
+    {
+        var image = StoredImage.Read(store.Blobs, manifest);
+        Pay(manifest);
+        Pay(image.Id);
+        return image;
+    }
+
+    private void Pay(Digest document)
+    {
+        if ((_parsed += Math.Max(store.Blobs.SizeOf(document), LeastParsed)) > MaxParsed)
+        {
+            throw EngineException.BadRequest($"invalid archive: its manifests and configurations exceed the limit of {MaxParsed} bytes");
+        }
+    }
+
+    private static List<T> Images<T>(List<T>? entries)
+    {
+        if (entries is { Count: > MaxImages })
+        {
+            throw EngineException.BadRequest($"invalid archive: it exceeds the limit of {MaxImages} images");
+        }
+
+        return entries ?? [];
     }
 
     /// <summary>Installs the missing images of an index, and then the index.</summary>
@@ -175,7 +226,7 @@ internal sealed class ImageLoader(ImageStore store, ImagePlatform? wanted)
         CancellationToken cancellation
     )
     {
-        var image = StoredImage.Read(store.Blobs, manifest);
+        var image = ReadImage(manifest);
         if (wanted?.Runs(image.Document.Os, image.Document.Architecture) == false)
         {
             throw EngineException.NotFound(

@@ -12,6 +12,9 @@ public sealed partial record ImageReference
     private const string OfficialPrefix = "library/";
     private const int MaxNameLength = 255;
 
+    /// <summary>Far above a name with its tag and digest. The grammars take memory for each character.</summary>
+    private const int MaxLength = 4096;
+
     private ImageReference(string host, string path, string? tag, Digest? digest) => (Host, Path, Tag, Digest) = (host, path, tag, digest);
 
     /// <summary>The registry, docker.io or HOST[:PORT].</summary>
@@ -50,6 +53,12 @@ public sealed partial record ImageReference
     public static ImageReference? TryParse(string text, out string refusal)
     {
         refusal = "invalid reference format";
+        if (text.Length > MaxLength)
+        {
+            refusal = $"invalid reference format: longer than the limit of {MaxLength} characters";
+            return null;
+        }
+
         var rest = text;
         Digest? digest = null;
         if (rest.IndexOf('@') is >= 0 and var at)

@@ -356,7 +356,7 @@ public sealed partial class ImageStore : IImageStore
                 _state.Images.GetValueOrDefault(id) is { Parent: null } image
                 && _state.Images.GetValueOrDefault(parent) is { } parentImage
                 && (image.Document.History ?? []).SkipLast(1).SequenceEqual(parentImage.Document.History ?? [])
-                && id != parent
+                && !_state.IsOrDescendsFrom(parent, id)
             )
             {
                 Commit(_state with { Images = _state.Images.SetItem(id, image with { Parent = parent }) });

@@ -28,7 +28,9 @@ internal static class ManifestTree
     public static List<Descriptor> Blobs(BlobStore blobs, Descriptor root)
     {
         var top = Read(blobs, root);
-        var below = top.IsIndex ? (top.Manifests ?? []).SelectMany(entry => Content(Read(blobs, entry)).Append(entry)) : Content(top);
+        var entries = (top.Manifests ?? []).DistinctBy(entry => entry.Digest);
+        var members = entries.SelectMany(entry => Content(Read(blobs, entry)).Append(entry));
+        var below = top.IsIndex ? members : Content(top);
         return [.. below.Append(root).DistinctBy(blob => blob.Digest)];
     }
 

@@ -172,4 +172,17 @@ internal sealed partial record ImageState(
         var key = reference.Digest is { } digest ? reference.WithDigest(digest).Canonical : reference.Canonical;
         return References.TryGetValue(key, out var id) ? Images.GetValueOrDefault(id) : null;
     }
+
+    /// <summary>Images without a history fit as each other's parents, and a walk up such a circle would never end.</summary>
+    public bool IsOrDescendsFrom(Digest image, Digest ancestor)
+    {
+        var seen = new HashSet<Digest>();
+        Digest? at = image;
+        while (at is { } id && seen.Add(id))
+        {
+            at = Images.GetValueOrDefault(id)?.Parent;
+        }
+
+        return seen.Contains(ancestor);
+    }
 }

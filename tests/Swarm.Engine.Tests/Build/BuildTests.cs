@@ -5,6 +5,16 @@ namespace Swarm.Engine.Tests.Build;
 
 public sealed class BuildTests
 {
+    [Theory]
+    [InlineData(60, 0, "limit of 1048576 characters")]
+    [InlineData(19, 9000, "limit of 33554432 bytes")]
+    public async Task Build_that_multiplies_a_variable_is_refused(int doublings, int steps, string limit)
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        string[] lines = ["FROM busybox", "ENV A=a", .. Enumerable.Repeat("ENV A=$A$A", doublings), .. Enumerable.Repeat("USER 0", steps)];
+        Assert.Contains(limit, (await fixture.GetErrorAsync(string.Join('\n', lines))).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Build_applies_all_instructions()
     {

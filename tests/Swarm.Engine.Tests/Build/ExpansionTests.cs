@@ -38,7 +38,7 @@ public sealed class ExpansionTests
     [InlineData("${path%%.*}", "/x/y/file")]
     [InlineData("${path/x/z}", "/z/y/file.tar.gz")]
     [InlineData("${path//./-}", "/x/y/file-tar-gz")]
-    public void Words_are_expanded(string word, string expected) => Assert.Equal(expected, Expansion.Word(word, Lookup, '\\'));
+    public void Words_are_expanded(string word, string expected) => Assert.Equal(expected, Expansion.Word(word, Lookup, '\\', new()));
 
     [Theory]
     [InlineData("${a")]
@@ -48,10 +48,11 @@ public sealed class ExpansionTests
     [InlineData("${none:?needed}")]
     [InlineData("${a~b}")]
     public void Malformed_substitutions_are_rejected(string word) =>
-        Assert.Equal(400, Assert.Throws<EngineException>(() => Expansion.Word(word, Lookup, '\\')).Status);
+        Assert.Equal(400, Assert.Throws<EngineException>(() => Expansion.Word(word, Lookup, '\\', new())).Status);
 
     [Fact]
-    public void Here_document_keeps_its_quotes() => Assert.Equal("\"A\" '$b' \\ \n", Expansion.Text("\"$a\" '\\$b' \\\\ \\\n", Lookup));
+    public void Here_document_keeps_its_quotes() =>
+        Assert.Equal("\"A\" '$b' \\ \n", Expansion.Text("\"$a\" '\\$b' \\\\ \\\n", Lookup, new()));
 
     [Theory]
     [InlineData("*.txt", "a.txt", true)]

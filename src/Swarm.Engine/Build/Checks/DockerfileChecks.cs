@@ -26,11 +26,13 @@ internal sealed class DockerfileChecks(
 
     private readonly CheckOptions _options = CheckOptions.Parse(arguments.GetValueOrDefault(OptionsArgument) ?? file.Checks);
     private readonly List<BuildWarning> _found = [];
-    private readonly ILookup<int, string> _comments = file
-        .Instructions.SelectMany(instruction => instruction.Comment, (instruction, text) => (instruction.Line, Text: text))
-        .ToLookup(comment => comment.Line, comment => comment.Text);
+    private Dictionary<string, string?>? _defaults;
 
-    public IReadOnlyList<BuildWarning> Found => _found.FindAll(warning => _options.Applies(warning.Rule, [.. _comments[warning.Line]]));
+    /// <summary>The options of the instructions that have comments, by their first line.</summary>
+    private Dictionary<int, CheckOptions> Commented =>
+        field ??= file.Instructions.Where(one => one.Comment.Count > 0).ToDictionary(one => one.Line, one => _options.With(one.Comment));
+
+    public IReadOnlyList<BuildWarning> Found => _found.FindAll(warning => Applies(warning.Rule, warning.Line));
 
     /// <summary>The error if warnings are configured to fail the build; <c>null</c> otherwise.</summary>
     public EngineException? Violation => ViolationOf(Found);
@@ -51,8 +53,7 @@ internal sealed class DockerfileChecks(
 
     /// <summary>Returns the warning for a base image of another system or architecture; <c>null</c> if there is none.</summary>
     public BuildWarning? CheckBasePlatform(Stage stage, string name, ImagePlatform expected, ImagePlatform actual) =>
-        expected.Fits(actual.Os, actual.Architecture)
-        || !_options.Applies(CheckRule.InvalidBaseImagePlatform, [.. _comments[stage.From.Line]])
+        expected.Fits(actual.Os, actual.Architecture) || !Applies(CheckRule.InvalidBaseImagePlatform, stage.From.Line)
             ? null
             : new BuildWarning(
                 CheckRule.InvalidBaseImagePlatform,
@@ -70,20 +71,20 @@ internal sealed class DockerfileChecks(
             Add(CheckRule.NoEmptyContinuation, "Empty continuation line", line, line);
         }
 
-        CheckCasing();
-        foreach (var instruction in file.Instructions.Where(instruction => instruction.Name == "ARG"))
-        {
-            CheckDescription(instruction, Words.Split(instruction.Arguments, file.Escape).ConvertAll(word => word.Split('=', 2)[0]));
-        }
-
         var names = new HashSet<string>();
         var checks = new List<StageChecks>();
         try
         {
+            CheckCasing();
+            foreach (var instruction in file.Instructions.Where(instruction => instruction.Name == "ARG"))
+            {
+                CheckDescription(instruction, Words.Split(instruction.Arguments, file.Escape).ConvertAll(EnvironmentEntries.NameOf));
+            }
+
             foreach (var stage in stages.List)
             {
                 CheckFrom(stage, isNew: stage.Name.Length == 0 || names.Add(stage.Name));
-                var name = Expansion.Word(stage.Base, globals.GetValueOrDefault, file.Escape);
+                var name = file.Expand(stage.Base, globals.GetValueOrDefault);
                 var parent = stages.Find(name, stage.Index) is >= 0 and var at && at < stage.Index ? checks[at] : null;
                 if (
                     parent is null
@@ -119,6 +120,8 @@ internal sealed class DockerfileChecks(
             return e;
         }
     }
+
+    private bool Applies(CheckRule rule, int line) => Commented.GetValueOrDefault(line, _options).Applies(rule);
 
     private void CheckCasing()
     {
@@ -192,8 +195,9 @@ internal sealed class DockerfileChecks(
 
     private void CheckBase(Stage stage)
     {
-        foreach (var name in Variables.Unknown([stage.Base, stage.Platform], globals, file.Escape))
+        foreach (var name in Variables.Unknown([stage.Base, stage.Platform], globals.GetValueOrDefault, globals.ContainsKey, file))
         {
+            Suggestion.Pay(name, globals.Count, file.Budget);
             Add(
                 CheckRule.UndefinedArgInFrom,
                 $"FROM argument '{name}' is not declared{Suggestion.For(name, [.. globals.Keys])}",
@@ -201,17 +205,8 @@ internal sealed class DockerfileChecks(
             );
         }
 
-        var defaults = globals.Where(pair => !arguments.ContainsKey(pair.Key)).ToDictionary();
-        foreach (
-            var (name, value) in stages.Arguments.SelectMany(argument =>
-                BuildArguments.Read(argument, defaults.GetValueOrDefault, static _ => false, file.Escape)
-            )
-        )
-        {
-            defaults[name] = value ?? defaults.GetValueOrDefault(name);
-        }
-
-        if (ImageReference.TryParse(Expansion.Word(stage.Base, defaults.GetValueOrDefault, file.Escape), out _) is null)
+        var defaults = _defaults ??= Defaults();
+        if (ImageReference.TryParse(file.Expand(stage.Base, defaults.GetValueOrDefault), out _) is null)
         {
             Add(
                 CheckRule.InvalidDefaultArgInFrom,
@@ -219,6 +214,21 @@ internal sealed class DockerfileChecks(
                 stage.From
             );
         }
+    }
+
+    /// <summary>Returns the values that the global arguments would have without those of the client.</summary>
+    private Dictionary<string, string?> Defaults()
+    {
+        var defaults = globals.Where(pair => !arguments.ContainsKey(pair.Key)).ToDictionary();
+        foreach (var argument in stages.Arguments)
+        {
+            foreach (var (name, value) in BuildArguments.Read(argument, defaults.GetValueOrDefault, static _ => false, file))
+            {
+                defaults[name] = value ?? defaults.GetValueOrDefault(name);
+            }
+        }
+
+        return defaults;
     }
 
     private void CheckPlatform(Stage stage)

@@ -37,7 +37,7 @@ internal sealed class OutlineReader(
     /// <exception cref="EngineException">400: an instruction is malformed.</exception>
     public BuildOutline Read()
     {
-        foreach (var index in stages.RequiredStages(name => Expansion.Word(name, globals.GetValueOrDefault, file.Escape)))
+        foreach (var index in stages.RequiredStages(name => file.Expand(name, globals.GetValueOrDefault)))
         {
             Read(stages.List[index]);
         }
@@ -52,7 +52,7 @@ internal sealed class OutlineReader(
                     _arguments.TryAdd(name, Argument(name, globals.GetValueOrDefault(name), instruction));
                     if (value is [var text] && arguments.GetValueOrDefault(name) is null)
                     {
-                        Expansion.Word(text, UseGlobal, file.Escape);
+                        file.Expand(text, UseGlobal);
                     }
                 }
             }
@@ -68,16 +68,16 @@ internal sealed class OutlineReader(
 
     private void Read(Stage stage)
     {
-        Expansion.Word(stage.Platform, UseGlobal, file.Escape);
-        var name = Expansion.Word(stage.Base, UseGlobal, file.Escape);
+        file.Expand(stage.Platform, UseGlobal);
+        var name = file.Expand(stage.Base, UseGlobal);
         var parent = _editors.GetValueOrDefault(stages.Find(name, stage.Index));
-        var editor = _editors[stage.Index] = new ConfigEditor(new BuildArguments(arguments, globals) { IsBuildKit = true }, file.Escape)
+        var editor = _editors[stage.Index] = new ConfigEditor(new BuildArguments(arguments, globals) { IsBuildKit = true }, file)
         {
             Config = parent?.Config ?? imageOf(name) ?? new ContainerConfig(),
         };
         if (parent is not null)
         {
-            editor.Arguments.Inherit(parent.Arguments);
+            editor.Arguments.Inherit(parent.Arguments, file.Budget);
         }
 
         foreach (var instruction in stage.Instructions)
@@ -99,7 +99,7 @@ internal sealed class OutlineReader(
 
     private void ReadArguments(Instruction instruction, ConfigEditor editor)
     {
-        foreach (var (name, value) in BuildArguments.Read(instruction, editor.Lookup, editor.Arguments.IsOverridden, file.Escape))
+        foreach (var (name, value) in BuildArguments.Read(instruction, editor.Lookup, editor.Arguments.IsOverridden, file))
         {
             editor.Arguments.Declare(name, value);
             if (value is null && globals.ContainsKey(name))
@@ -132,6 +132,11 @@ internal sealed class OutlineReader(
         return globals.GetValueOrDefault(name);
     }
 
-    private static OutlineArgument Argument(string name, string? value, Instruction at) =>
-        new(name, at.DescriptionOf(name, StringComparison.Ordinal), value ?? "", at.Line, at.LastLine);
+    private OutlineArgument Argument(string name, string? value, Instruction at)
+    {
+        file.Budget.Step(4L * at.Comment.Count);
+        var description = at.DescriptionOf(name, StringComparison.Ordinal);
+        file.Budget.Keep(description.Length);
+        return new OutlineArgument(name, description, value ?? "", at.Line, at.LastLine);
+    }
 }

@@ -31,7 +31,7 @@ internal sealed partial class StageChecks(
         "WORKDIR",
     ];
 
-    private readonly ConfigEditor _editor = new(new BuildArguments(arguments, globals) { IsBuildKit = true }, file.Escape)
+    private readonly ConfigEditor _editor = new(new BuildArguments(arguments, globals) { IsBuildKit = true }, file)
     {
         Config = parent?._editor.Config ?? image ?? new ContainerConfig(),
     };
@@ -47,7 +47,7 @@ internal sealed partial class StageChecks(
     {
         if (parent is not null)
         {
-            _editor.Arguments.Inherit(parent._editor.Arguments);
+            _editor.Arguments.Inherit(parent._editor.Arguments, file.Budget);
         }
 
         // Labels added by the build options have no line number.
@@ -69,16 +69,16 @@ internal sealed partial class StageChecks(
             return;
         }
 
-        var names = (_editor.Config.Env ?? []).Select(entry => entry.Split('=', 2)[0]).Concat(_editor.Arguments.Declared).Distinct();
-        var known = names.ToDictionary(name => name, _editor.Lookup);
-
         // Defaults of ARGs that the client sets are not checked.
         var words = instruction
             .Flags.Concat(Words.JsonOrSplit(instruction, file.Escape))
             .Where(word => instruction.Name != "ARG" || !_editor.Arguments.IsOverridden(word.Split('=', 2)[0]));
-        foreach (var name in UnknownIn(words, known, instruction.Name == "ARG").Where(name => !BuildArguments.IsPredefined(name)))
+        foreach (var name in UnknownIn(words, instruction.Name == "ARG").Where(name => !BuildArguments.IsPredefined(name)))
         {
-            var suggestion = Suggestion.Nearest(name, [.. known.Keys]);
+            string[] known = [.. (_editor.Config.Env ?? []).Select(EnvironmentEntries.NameOf), .. _editor.Arguments.Declared];
+            file.Budget.Step(known.Sum(other => (long)other.Length));
+            Suggestion.Pay(name, known.Length, file.Budget);
+            var suggestion = Suggestion.Nearest(name, known);
             Add(
                 CheckRule.UndefinedVar,
                 $"Usage of undefined variable '${name}'{(suggestion.Length > 0 ? $" (did you mean ${suggestion}?)" : "")}",
@@ -88,20 +88,22 @@ internal sealed partial class StageChecks(
     }
 
     /// <param name="declares">Each word declares an argument that the next ones can use.</param>
-    private SortedSet<string> UnknownIn(IEnumerable<string> words, Dictionary<string, string?> known, bool declares)
+    private SortedSet<string> UnknownIn(IEnumerable<string> words, bool declares)
     {
         var unknown = new SortedSet<string>(StringComparer.Ordinal);
-        var visible = new Dictionary<string, string?>(known);
+        var before = new Dictionary<string, string>();
         foreach (var word in words)
         {
-            unknown.UnionWith(Variables.Unknown([word], visible, file.Escape));
+            unknown.UnionWith(Variables.Unknown([word], Lookup, _editor.Arguments.IsDeclared, file));
             if (declares)
             {
-                visible.TryAdd(word.Split('=', 2)[0], word);
+                before.TryAdd(EnvironmentEntries.NameOf(word), word);
             }
         }
 
         return unknown;
+
+        string? Lookup(string name) => _editor.Lookup(name) ?? before.GetValueOrDefault(name);
     }
 
     private void Check(Instruction instruction)
@@ -151,16 +153,18 @@ internal sealed partial class StageChecks(
     /// <summary>Warns about ignored sources. With a pattern that re-includes files, an ignored folder may still have some.</summary>
     private void CheckSources(Instruction instruction)
     {
+        file.Budget.Step(4L * Ignored.Lines.Count);
         if (Ignored.IsEmpty || Ignored.Lines.Any(line => line.StartsWith('!')))
         {
             return;
         }
 
+        var ignoresAll = Ignored.Lines.Any(line => line is "*" or "**" or "**/*");
         var words = Words.Json(instruction.Arguments) ?? HereDocumentWords.Split(instruction.Arguments, file.Escape);
         foreach (var source in words.SkipLast(1).Where(word => HereDocumentWords.Parse(word) is null).Select(_editor.Expand))
         {
             var path = InstructionPath.Resolve("/", source)[1..];
-            var isIgnored = path.Length > 0 ? Ignored.Excludes(path) : Ignored.Lines.Any(line => line is "*" or "**" or "**/*");
+            var isIgnored = path.Length > 0 ? Ignored.Excludes(path, file.Budget) : ignoresAll;
             if (isIgnored && !source.Contains(':'))
             {
                 Add(
@@ -233,11 +237,15 @@ internal sealed partial class StageChecks(
         }
     }
 
-    private void Add(CheckRule rule, string detail, Instruction at) => found.Add(new BuildWarning(rule, detail, at.Line, at.LastLine));
+    private void Add(CheckRule rule, string detail, Instruction at)
+    {
+        BuildWarnings.Pay(detail, file.Budget);
+        found.Add(new BuildWarning(rule, detail, at.Line, at.LastLine));
+    }
 
-    [GeneratedRegex("(?:_|^)(?:apikey|auth|credentials?|key|password|pword|passwd|psw|secret|token)(?:_|$)", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"(?:_|^)(?:apikey|auth|credentials?|key|password|pword|passwd|psw|secret|token)(?:_|\z)", RegexOptions.IgnoreCase)]
     private static partial Regex Secret();
 
-    [GeneratedRegex("(?:_|^)(?:public|file|version)(?:_|$)", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"(?:_|^)(?:public|file|version)(?:_|\z)", RegexOptions.IgnoreCase)]
     private static partial Regex Harmless();
 }

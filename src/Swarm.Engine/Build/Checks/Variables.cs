@@ -6,22 +6,29 @@ namespace Swarm.Engine.Build.Checks;
 internal static class Variables
 {
     /// <summary>Returns the referenced variables that are not declared.</summary>
-    /// <param name="known">Declared variables; the value is <c>null</c> if they are not set.</param>
-    public static IReadOnlyCollection<string> Unknown(IEnumerable<string> words, IReadOnlyDictionary<string, string?> known, char escape)
+    /// <param name="lookup">Returns the value of a variable; <c>null</c> if it is not set.</param>
+    /// <param name="isDeclared">Is asked about the variables that are not set.</param>
+    public static IReadOnlyCollection<string> Unknown(
+        IEnumerable<string> words,
+        Func<string, string?> lookup,
+        Func<string, bool> isDeclared,
+        Dockerfile file
+    )
     {
         var unknown = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var word in words)
         {
-            Expansion.Word(word, Lookup, escape);
+            file.Expand(word, Lookup);
         }
 
         return unknown;
 
         string? Lookup(string name)
         {
-            if (!known.TryGetValue(name, out var value))
+            var value = lookup(name);
+            if (value is null && !isDeclared(name) && unknown.Add(name))
             {
-                unknown.Add(name);
+                BuildWarnings.Pay(name, file.Budget);
             }
 
             return value;

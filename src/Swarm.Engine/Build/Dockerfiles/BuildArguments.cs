@@ -33,6 +33,8 @@ internal sealed class BuildArguments(IReadOnlyDictionary<string, string?> given,
 
     public IReadOnlyCollection<string> Declared => _declared.Keys;
 
+    public bool IsDeclared(string name) => _declared.ContainsKey(name);
+
     public static bool IsPredefined(string name) => Predefined.Contains(name);
 
     /// <summary>Reads the names and defaults that an ARG declares. The default is <c>null</c> if there is none.</summary>
@@ -43,10 +45,10 @@ internal sealed class BuildArguments(IReadOnlyDictionary<string, string?> given,
         Instruction instruction,
         Func<string, string?> lookup,
         Func<string, bool> isOverridden,
-        char escape
+        Dockerfile file
     )
     {
-        var words = Words.Split(instruction.Arguments, escape);
+        var words = Words.Split(instruction.Arguments, file.Escape);
         if (words.Count == 0)
         {
             throw EngineException.BadRequest("ARG requires at least one argument");
@@ -55,14 +57,14 @@ internal sealed class BuildArguments(IReadOnlyDictionary<string, string?> given,
         return words.Select(word =>
             word.IndexOf('=') switch
             {
-                < 0 => KeyValuePair.Create<string, string?>(Expansion.Word(word, lookup, escape), null),
+                < 0 => KeyValuePair.Create<string, string?>(file.Expand(word, lookup), null),
                 0 => throw EngineException.BadRequest("ARG names can not be blank"),
-                var equals => WithDefault(Expansion.Word(word[..equals], lookup, escape), word[(equals + 1)..]),
+                var equals => WithDefault(file.Expand(word[..equals], lookup), word[(equals + 1)..]),
             }
         );
 
         KeyValuePair<string, string?> WithDefault(string name, string value) =>
-            new(name, isOverridden(name) ? value : Expansion.Word(value, lookup, escape));
+            new(name, isOverridden(name) ? value : file.Expand(value, lookup));
     }
 
     /// <summary>Returns whether the client set a value, which overrides the Dockerfile's default.</summary>
@@ -93,8 +95,10 @@ internal sealed class BuildArguments(IReadOnlyDictionary<string, string?> given,
     public void Override(string name) => _hiding.Remove(name);
 
     /// <summary>Copies the declarations of another stage. They hide none of the variables that this stage starts with.</summary>
-    public void Inherit(BuildArguments other)
+    public void Inherit(BuildArguments other, DockerfileBudget budget)
     {
+        // The copy stays in memory until the build ends.
+        budget.Entries(3L * other._declared.Count);
         foreach (var (name, value) in other._declared)
         {
             _declared[name] = value;

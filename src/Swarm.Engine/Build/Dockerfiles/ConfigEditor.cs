@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Linux;
@@ -10,8 +10,11 @@ namespace Swarm.Engine.Build.Dockerfiles;
 /// Applies the instructions that only change an image's configuration: for build steps, and for the --change options of
 /// commit and import.
 /// </summary>
-internal sealed class ConfigEditor(BuildArguments arguments, char escape)
+internal sealed class ConfigEditor(BuildArguments arguments, Dockerfile file)
 {
+    /// <summary>Ports are sorted, which costs as much as this many other entries.</summary>
+    private const long EntriesOfPort = 6;
+
     private static readonly string[] DefaultShell = ["/bin/sh", "-c"];
     private static readonly HashSet<string> AllowedInChange =
     [
@@ -37,7 +40,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
 
     public BuildArguments Arguments => arguments;
 
-    public char Escape => escape;
+    public char Escape => file.Escape;
 
     public IReadOnlyList<string> Shell => Config.Shell is { Count: > 0 } shell ? shell : DefaultShell;
 
@@ -45,12 +48,16 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     /// <exception cref="EngineException">400: an instruction is malformed or not allowed.</exception>
     public static ContainerConfig Apply(ContainerConfig config, IEnumerable<string> changes)
     {
-        var editor = new ConfigEditor(new BuildArguments(new Dictionary<string, string?>(), new Dictionary<string, string?>()), '\\')
-        {
-            Config = config,
-        };
         var text = string.Join('\n', changes);
-        foreach (var instruction in text.Trim().Length == 0 ? [] : DockerfileReader.Read(text).Instructions)
+        if (text.Trim().Length == 0)
+        {
+            return config;
+        }
+
+        var file = DockerfileReader.Read(text) with { Escape = '\\' };
+        var none = new Dictionary<string, string?>();
+        var editor = new ConfigEditor(new BuildArguments(none, none), file) { Config = config };
+        foreach (var instruction in file.Instructions)
         {
             if (!AllowedInChange.Contains(instruction.Name))
             {
@@ -64,7 +71,14 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     }
 
     /// <summary>Applies an instruction to the configuration. Returns its text for the image history.</summary>
-    public string Change(Instruction instruction) =>
+    public string Change(Instruction instruction)
+    {
+        var text = Apply(instruction);
+        file.Budget.Keep(text.Length);
+        return text;
+    }
+
+    private string Apply(Instruction instruction) =>
         instruction.Name switch
         {
             "ARG" => Argument(instruction),
@@ -88,7 +102,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     {
         RejectFlags(instruction);
         var comment = new StringBuilder("ARG");
-        var declared = BuildArguments.Read(instruction, Lookup, Arguments.IsOverridden, escape);
+        var declared = BuildArguments.Read(instruction, Lookup, Arguments.IsOverridden, file);
         foreach (var (name, value) in arguments.IsBuildKit ? declared : declared.ToList())
         {
             arguments.Declare(name, value);
@@ -122,10 +136,15 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
         RejectFlags(instruction);
         var comment = new StringBuilder("ENV");
         var environment = (Config.Env ?? []).ToList();
-        foreach (var (name, value) in ExpandedPairs(instruction))
+        var pairs = ExpandedPairs(instruction);
+        file.Budget.Step(CopyOf(environment.Count));
+
+        // A single variable is found faster than all are indexed.
+        var positions = pairs.Count > 1 ? EnvironmentEntries.PositionsOf(environment, file.Budget) : null;
+        foreach (var (name, value) in pairs)
         {
             arguments.Override(name);
-            var at = environment.FindIndex(entry => entry.Split('=', 2)[0] == name);
+            var at = positions?.GetValueOrDefault(name, -1) ?? EnvironmentEntries.IndexOf(environment, name, file.Budget);
             var entry = $"{name}={value}";
             if (at >= 0)
             {
@@ -133,6 +152,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
             }
             else
             {
+                positions?.Add(name, environment.Count);
                 environment.Add(entry);
             }
 
@@ -146,40 +166,20 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     private string Expose(Instruction instruction)
     {
         RejectFlags(instruction);
-        var ports = new SortedDictionary<string, EmptyObject>(Config.ExposedPorts ?? [], StringComparer.Ordinal);
         var named = new List<string>();
-        foreach (var word in Words.Split(Expand(Required(instruction)), escape))
+        foreach (var word in Words.Split(Expand(Required(instruction)), Escape))
         {
-            named.AddRange(Ports(word));
+            var count = named.Count;
+            named.AddRange(PortWord.Ports(word));
+            file.Budget.Entries(EntriesOfPort * (named.Count - count));
         }
 
         named.Sort(StringComparer.Ordinal);
-        named.ForEach(port => ports[port] = new EmptyObject());
-        Config = Config with { ExposedPorts = new Dictionary<string, EmptyObject>(ports) };
+        file.Budget.Entries(EntriesOfPort * (Config.ExposedPorts?.Count ?? 0));
+        var ports = named.Union(Config.ExposedPorts?.Keys.AsEnumerable() ?? []).Order(StringComparer.Ordinal);
+        Config = Config with { ExposedPorts = ports.ToDictionary(port => port, _ => new EmptyObject()) };
         return $"EXPOSE {string.Join(' ', named)}";
     }
-
-    /// <summary>Parses 80, 80/udp or 8000-8010/tcp. The host part before a colon is ignored.</summary>
-    private static IEnumerable<string> Ports(string word)
-    {
-        var parts = word.Split('/', 2);
-        var protocol = parts.ElementAtOrDefault(1)?.ToLowerInvariant() ?? "tcp";
-        var range = parts[0][(parts[0].LastIndexOf(':') + 1)..].Split('-', 2);
-        if (protocol is not ("tcp" or "udp" or "sctp"))
-        {
-            throw EngineException.BadRequest($"invalid proto: {protocol}");
-        }
-
-        if (!TryPort(range[0], out var first) || !TryPort(range[^1], out var last) || last < first)
-        {
-            throw EngineException.BadRequest($"invalid containerPort: {parts[0]}");
-        }
-
-        return Enumerable.Range(first, last - first + 1).Select(port => $"{port.ToString(CultureInfo.InvariantCulture)}/{protocol}");
-    }
-
-    private static bool TryPort(string text, out int port) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= 65535;
 
     private string Healthcheck(Instruction instruction)
     {
@@ -228,6 +228,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     private string Label(Instruction instruction)
     {
         RejectFlags(instruction);
+        file.Budget.Step(CopyOf(Config.Labels?.Count));
         var labels = new Dictionary<string, string>(Config.Labels ?? []);
         var comment = new StringBuilder("LABEL");
         foreach (var (name, value) in ExpandedPairs(instruction))
@@ -298,12 +299,13 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     {
         RejectFlags(instruction);
         Required(instruction);
-        var named = Words.JsonOrSplit(instruction, escape).ConvertAll(Expand);
+        var named = Words.JsonOrSplit(instruction, Escape).ConvertAll(Expand);
         if (named.Exists(volume => volume.Trim().Length == 0))
         {
             throw EngineException.BadRequest("VOLUME specified can not be an empty string");
         }
 
+        file.Budget.Step(CopyOf(Config.Volumes?.Count));
         var volumes = new Dictionary<string, EmptyObject>(Config.Volumes ?? []);
         named.ForEach(volume => volumes[volume] = new EmptyObject());
         Config = Config with { Volumes = volumes };
@@ -329,7 +331,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     private List<(string Name, string Value)> ExpandedPairs(Instruction instruction)
     {
         var pairs = new List<(string, string)>();
-        foreach (var (name, value) in Words.Pairs(instruction, escape))
+        foreach (var (name, value) in Words.Pairs(instruction, Escape))
         {
             pairs.Add((Expand(name), Expand(value)));
         }
@@ -337,22 +339,23 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
         return pairs;
     }
 
-    public string Expand(string word) => Expansion.Word(word, Lookup, escape);
+    public string Expand(string word) => file.Expand(word, Lookup);
 
     public string? Lookup(string name)
     {
-        foreach (var entry in arguments.Hides(name) ? [] : Config.Env ?? [])
+        var environment = arguments.Hides(name) ? [] : Config.Env ?? [];
+        if (EnvironmentEntries.IndexOf(environment, name, file.Budget) is >= 0 and var at && environment[at].Length > name.Length)
         {
-            if (entry.Length > name.Length && entry[name.Length] == '=' && entry.StartsWith(name, StringComparison.Ordinal))
-            {
-                return entry[(name.Length + 1)..];
-            }
+            return environment[at][(name.Length + 1)..];
         }
 
         return arguments.Find(name);
     }
 
     public IReadOnlyList<string> ShellOrExec(string arguments) => Words.Json(arguments) ?? (IReadOnlyList<string>)[.. Shell, arguments];
+
+    /// <summary>Returns the steps of copying a collection without hashing its entries.</summary>
+    private static long CopyOf(int? count) => 8L * (count ?? 0);
 
     private static void RejectFlags(Instruction instruction) => InstructionFlags.Read(instruction);
 
@@ -365,5 +368,5 @@ internal sealed class ConfigEditor(BuildArguments arguments, char escape)
     private static string Quoted(IReadOnlyList<string> words) => $"[{string.Join(' ', words.Select(Quote))}]";
 
     private static string Quote(string word) =>
-        $"\"{JsonEncodedText.Encode(word, System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+        $"\"{JsonEncodedText.Encode(Encoding.UTF8.GetBytes(word), JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 }

@@ -15,6 +15,11 @@ internal sealed partial class DockerfileReader
     /// <summary>The format has no limit, but an image with this many history entries could not be used for containers.</summary>
     private const int MaxInstructions = 10_000;
 
+    private const int MaxLines = 250_000;
+
+    /// <summary>Maximum number of here-documents of an instruction, whose words are each compared with all of them.</summary>
+    private const int MaxDocuments = 1000;
+
     /// <summary>Each of these costs a search to the end of the file.</summary>
     private const int MaxUnterminated = 1000;
 
@@ -43,6 +48,7 @@ internal sealed partial class DockerfileReader
     private static readonly HashSet<string> HereDocumentInstructions = ["ADD", "COPY", "RUN"];
 
     private readonly string[] _lines;
+    private readonly DockerfileBudget _budget = new();
     private readonly List<int> _emptyContinuations = [];
     private readonly List<string> _comment = [];
     private char _escape = '\\';
@@ -50,7 +56,18 @@ internal sealed partial class DockerfileReader
     private int _at;
     private int _unterminated;
 
-    private DockerfileReader(string text) => _lines = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n');
+    private DockerfileReader(string text) => _lines = LinesOf(text);
+
+    /// <exception cref="EngineException">400: the text is too long.</exception>
+    public static string[] LinesOf(string text)
+    {
+        if (text.Length > MaxSize || text.AsSpan().Count('\n') > MaxLines)
+        {
+            throw EngineException.BadRequest($"dockerfile parse error: the file exceeds the limit of {MaxSize} bytes or {MaxLines} lines");
+        }
+
+        return text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n');
+    }
 
     /// <exception cref="EngineException">400 with Docker's error message and the line number.</exception>
     public static Dockerfile Read(string text)
@@ -187,17 +204,26 @@ internal sealed partial class DockerfileReader
     private List<HereDocument> ReadDocuments(string arguments, int start)
     {
         var documents = new List<HereDocument>();
-        if (arguments.StartsWith('['))
+        if (arguments.StartsWith('[') || !arguments.Contains("<<", StringComparison.Ordinal))
         {
             return documents;
         }
 
         foreach (var opening in HereDocumentWords.Split(arguments, _escape).Select(HereDocumentWords.Parse).OfType<HereDocumentOpening>())
         {
-            var end = Array.FindIndex(_lines, _at, line => Strip(line) == opening.Name);
+            if (documents.Count == MaxDocuments)
+            {
+                throw ErrorAt(start, $"the instruction exceeds the limit of {MaxDocuments} heredocs");
+            }
+
+            var end = Array.FindIndex(_lines, _at, line =>
+            {
+                _budget.Step(4 + line.Length);
+                return Strip(line).SequenceEqual(opening.Name);
+            });
             if (end >= 0)
             {
-                var content = string.Concat(_lines[_at..end].Select(line => Strip(line) + "\n"));
+                var content = string.Concat(_lines[_at..end].Select(line => $"{Strip(line)}\n"));
                 documents.Add(new HereDocument(opening.Name, content, opening.IsLiteral));
                 _at = end + 1;
             }
@@ -210,7 +236,7 @@ internal sealed partial class DockerfileReader
                 throw ErrorAt(start, $"more than {MaxUnterminated} << operators open no heredoc");
             }
 
-            string Strip(string line) => opening.StripsTabs ? line.TrimStart('\t') : line;
+            ReadOnlySpan<char> Strip(ReadOnlySpan<char> line) => opening.StripsTabs ? line.TrimStart('\t') : line;
         }
 
         return documents;
@@ -220,24 +246,25 @@ internal sealed partial class DockerfileReader
     private static (IReadOnlyList<string> Flags, string Arguments) Flags(string arguments)
     {
         var flags = new List<string>();
-        while (arguments.StartsWith("--", StringComparison.Ordinal))
+        var rest = arguments.AsSpan();
+        while (rest.StartsWith("--"))
         {
-            var space = arguments.AsSpan().IndexOfAny(' ', '\t');
-            var flag = space < 0 ? arguments : arguments[..space];
-            arguments = space < 0 ? "" : arguments[space..].TrimStart();
-            if (flag == "--")
+            var flag = rest.IndexOfAny(' ', '\t') is >= 0 and var space ? rest[..space] : rest;
+            rest = rest[flag.Length..].TrimStart();
+            if (flag is "--")
             {
                 break;
             }
 
-            flags.Add(flag);
+            flags.Add(flag.ToString());
+            Words.CheckCount(flags.Count);
         }
 
-        return (flags, arguments);
+        return (flags, rest.ToString());
     }
 
     private static bool IsBlankOrComment(string line) => line.AsSpan().TrimStart() is { IsEmpty: true } or ['#', ..];
 
-    [GeneratedRegex(@"^\s*#\s*([a-zA-Z][a-zA-Z0-9]*)\s*=\s*(.+?)\s*$")]
+    [GeneratedRegex(@"^\s*#\s*([a-zA-Z][a-zA-Z0-9]*)\s*=\s*(\S(?:.*\S)?)\s*\z")]
     private static partial Regex Directive();
 }

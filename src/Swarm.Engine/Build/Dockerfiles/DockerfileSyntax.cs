@@ -36,7 +36,7 @@ public static partial class DockerfileSyntax
     /// <summary>Finds the frontend in BuildKit's forms: `# syntax=`, `// syntax=` and a JSON field. A shebang may come first.</summary>
     private static (string? Frontend, int Line) Find(string text)
     {
-        var lines = text.TrimStart('\uFEFF').Split('\n');
+        var lines = DockerfileReader.LinesOf(text);
         var first = lines[0].StartsWith("#!", StringComparison.Ordinal) ? 1 : 0;
         for (var at = first; at < lines.Length && Directive().Match(lines[at]) is { Success: true } match; at++)
         {
@@ -63,13 +63,13 @@ public static partial class DockerfileSyntax
                 ? field.GetString()
                 : null;
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
             return null; // the reader of Dockerfiles reports the line
         }
     }
 
-    [GeneratedRegex(@"^\s*(?:#|//)\s*(syntax|escape|check)\s*=\s*(.+?)\s*$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"^\s*(?:#|//)\s*(syntax|escape|check)\s*=\s*(\S(?:.*\S)?)\s*\z", RegexOptions.IgnoreCase)]
     private static partial Regex Directive();
 
     [GeneratedRegex(@"(?:^|/)dockerfile(?:-upstream)?(?::(?<tag>[\w.-]+))?(?:@\w+:[0-9a-f]+)?\z")]

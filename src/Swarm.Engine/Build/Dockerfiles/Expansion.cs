@@ -11,24 +11,37 @@ internal sealed class Expansion
     /// <summary>Maximum nesting depth of ${a:-${b:-...}}.</summary>
     private const int MaxDepth = 64;
 
+    /// <summary>Maximum number of characters that variables insert into one text. The kernel passes 128 KiB in a variable.</summary>
+    private const int MaxInserted = 1 << 20;
+
+    /// <summary>Messages quote this much of a text.</summary>
+    private const int MaxQuoted = 1000;
+
     private readonly string _text;
     private readonly Func<string, string?> _lookup;
     private readonly char _escape;
     private readonly int _depth;
+    private readonly DockerfileBudget _budget;
     private int _at;
+    private int _inserted;
 
-    private Expansion(string text, Func<string, string?> lookup, char escape, int depth) =>
-        (_text, _lookup, _escape, _depth) = (text, lookup, escape, depth);
+    private Expansion(string text, Func<string, string?> lookup, char escape, int depth, DockerfileBudget budget)
+    {
+        (_text, _lookup, _escape, _depth, _budget) = (text, lookup, escape, depth, budget);
+        budget.Entries(2);
+        budget.Step(2L * text.Length);
+    }
 
     /// <summary>Expands a word and removes its quotes.</summary>
-    /// <exception cref="EngineException">400: malformed substitution, or an unset variable with :?.</exception>
-    public static string Word(string text, Func<string, string?> lookup, char escape) => new Expansion(text, lookup, escape, 0).Read();
+    /// <exception cref="EngineException">400: malformed substitution, an unset variable with :?, or a limit was passed.</exception>
+    public static string Word(string text, Func<string, string?> lookup, char escape, DockerfileBudget budget) =>
+        new Expansion(text, lookup, escape, 0, budget).Read();
 
     /// <summary>Expands a here-document, which keeps its quotes. A backslash makes the next character literal and is removed.</summary>
-    public static string Text(string text, Func<string, string?> lookup)
+    public static string Text(string text, Func<string, string?> lookup, DockerfileBudget budget)
     {
         const char escape = '\\';
-        var expansion = new Expansion(text, lookup, escape, 0);
+        var expansion = new Expansion(text, lookup, escape, 0, budget);
         var result = new StringBuilder();
         while (expansion._at < text.Length)
         {
@@ -128,6 +141,18 @@ internal sealed class Expansion
 
     private string ReadVariable()
     {
+        var value = ReadValue();
+        if ((_inserted += value.Length) > MaxInserted)
+        {
+            throw InvalidSubstitution($"the values of its variables exceed the limit of {MaxInserted} characters");
+        }
+
+        _budget.Keep(value.Length);
+        return value;
+    }
+
+    private string ReadValue()
+    {
         _at++;
         if (_at < _text.Length && _text[_at] == '{')
         {
@@ -136,7 +161,7 @@ internal sealed class Expansion
         }
 
         var name = Name();
-        return name.Length == 0 ? "$" : _lookup(name) ?? "";
+        return name.Length == 0 ? "$" : Lookup(name) ?? "";
     }
 
     private string ReadBraced()
@@ -144,10 +169,10 @@ internal sealed class Expansion
         var name = Name();
         if (name.Length == 0)
         {
-            throw InvalidSubstitution(_at < _text.Length && _text[_at] == '}' ? "${}: bad substitution" : $"{_text}: bad substitution");
+            throw InvalidSubstitution(_at < _text.Length && _text[_at] == '}' ? "${}: bad substitution" : $"{Quoted}: bad substitution");
         }
 
-        var value = _lookup(name);
+        var value = Lookup(name);
         if (_at < _text.Length && _text[_at] == '}')
         {
             _at++;
@@ -165,21 +190,17 @@ internal sealed class Expansion
         var twice = !emptyIsUnset && modifier is '#' or '%' or '/' && _at < _text.Length && _text[_at] == modifier;
         _at += twice ? 1 : 0;
         var raw = RawUntilClose();
-        var word = new Expansion(
-            raw,
-            _lookup,
-            _escape,
-            _depth < MaxDepth ? _depth + 1 : throw InvalidSubstitution("too many nested substitutions")
-        );
+        _budget.Step(raw.Length);
         return (modifier, emptyIsUnset) switch
         {
-            ('-', _) => isUnset ? word.Read() : value!,
-            ('+', _) => isUnset ? "" : word.Read(),
-            ('?', _) => !isUnset
-                ? value!
-                : throw InvalidSubstitution($"{name}: {(word.Read() is { Length: > 0 } message ? message : "is not allowed to be unset")}"),
-            ('#', false) => Patterns.TrimStart(value ?? "", word.Read(), longest: twice),
-            ('%', false) => Patterns.TrimEnd(value ?? "", word.Read(), longest: twice),
+            ('-', _) => isUnset ? Inner(raw) : value!,
+            ('+', _) => isUnset ? "" : Inner(raw),
+            ('?', _) when !isUnset => value!,
+            ('?', _) => throw InvalidSubstitution(
+                $"{name}: {(Inner(raw) is { Length: > 0 } message ? message : "is not allowed to be unset")}"
+            ),
+            ('#', false) => Patterns.TrimStart(value ?? "", Inner(raw), longest: twice, _budget),
+            ('%', false) => Patterns.TrimEnd(value ?? "", Inner(raw), longest: twice, _budget),
             ('/', false) => Replace(value ?? "", raw, twice),
             _ => throw InvalidSubstitution($"unsupported modifier ({modifier}) in substitution"),
         };
@@ -189,7 +210,28 @@ internal sealed class Expansion
     {
         var slash = raw.IndexOf('/');
         var (pattern, with) = slash < 0 ? (raw, "") : (raw[..slash], raw[(slash + 1)..]);
-        return Patterns.Replace(value, Word(pattern, _lookup, _escape), Word(with, _lookup, _escape), all);
+        return Patterns.Replace(value, Inner(pattern), Inner(with), all, _budget);
+    }
+
+    /// <summary>Expands the word of a modifier.</summary>
+    private string Inner(string word)
+    {
+        if (_depth == MaxDepth)
+        {
+            throw InvalidSubstitution($"too many nested substitutions: the limit is {MaxDepth}");
+        }
+
+        // Each level holds a copy of the levels inside it.
+        _budget.Keep(word.Length);
+        return new Expansion(word, _lookup, _escape, _depth + 1, _budget).Read();
+    }
+
+    private string? Lookup(string name)
+    {
+        var value = _lookup(name);
+        _budget.Entries(2);
+        _budget.Step(value?.Length ?? 0);
+        return value;
     }
 
     private string RawUntilClose()
@@ -236,5 +278,7 @@ internal sealed class Expansion
     private EngineException Unterminated(string quote) =>
         InvalidSubstitution($"unexpected end of statement while looking for matching {(quote == "'" ? "single" : "double")}-quote");
 
-    private EngineException InvalidSubstitution(string why) => EngineException.BadRequest($"failed to process \"{_text}\": {why}");
+    private string Quoted => _text.Length > MaxQuoted ? _text[..MaxQuoted] + "..." : _text;
+
+    private EngineException InvalidSubstitution(string why) => EngineException.BadRequest($"failed to process \"{Quoted}\": {why}");
 }

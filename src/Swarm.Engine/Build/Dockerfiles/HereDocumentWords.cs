@@ -27,7 +27,7 @@ internal static partial class HereDocumentWords
     /// <summary>Returns <c>null</c> if the word opens no here-document.</summary>
     public static HereDocumentOpening? Parse(string word)
     {
-        if (Opening().Match(word) is not { Success: true } match)
+        if (!word.Contains("<<", StringComparison.Ordinal) || Opening().Match(word) is not { Success: true } match)
         {
             return null;
         }

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Swarm.Engine.Build.Dockerfiles;
 
@@ -12,9 +11,14 @@ public sealed class IgnoreList
     /// <summary>Maximum size of a .dockerignore in bytes.</summary>
     public const int MaxSize = 1 << 20;
 
+    private const int MaxPatterns = 20_000;
+
+    /// <summary>Steps of matching one path against all patterns.</summary>
+    private const int MaxSteps = 5_000_000;
+
     public static readonly IgnoreList Empty = new();
 
-    private readonly List<(Regex Pattern, bool Excludes)> _rules = [];
+    private readonly List<(Wildcard Pattern, bool Excludes)> _rules = [];
     private readonly List<string> _lines = [];
 
     public bool IsEmpty => _rules.Count == 0;
@@ -22,15 +26,25 @@ public sealed class IgnoreList
     /// <summary>The patterns in order, without comments, surrounding white space and slashes.</summary>
     public IReadOnlyList<string> Lines => _lines;
 
-    /// <exception cref="EngineException">400: malformed pattern.</exception>
+    /// <exception cref="EngineException">400: a pattern is malformed, or there are too many.</exception>
     public static IgnoreList Parse(string text)
     {
+        if (text.Length > MaxSize)
+        {
+            throw EngineException.BadRequest($"the patterns of excluded files are longer than the limit of {MaxSize} characters");
+        }
+
         var list = new IgnoreList();
         foreach (var line in text.TrimStart('\uFEFF').Split('\n').Select(line => line.Trim()))
         {
             if (line.Length == 0 || line.StartsWith('#'))
             {
                 continue;
+            }
+
+            if (list._rules.Count == MaxPatterns)
+            {
+                throw EngineException.BadRequest($"the patterns of excluded files exceed the limit of {MaxPatterns} patterns");
             }
 
             var negated = line.StartsWith('!');
@@ -44,7 +58,7 @@ public sealed class IgnoreList
             if (parts.Count > 0)
             {
                 path = string.Join('/', parts);
-                list._rules.Add((Patterns.Ignore(path), !negated));
+                list._rules.Add((Patterns.Path(path, deep: true), !negated));
                 list._lines.Add(negated ? "!" + path : path);
             }
         }
@@ -57,12 +71,19 @@ public sealed class IgnoreList
         _rules.Count > 0 && Excludes(Encoding.UTF8.GetString(path)) && !(isFolder && _rules.Exists(rule => !rule.Excludes));
 
     /// <param name="path">Path relative to the context, without a leading slash.</param>
-    public bool Excludes(string path)
+    /// <exception cref="EngineException">400: the patterns are too complex.</exception>
+    public bool Excludes(string path) => _rules.Count > 0 && Excludes(path, BudgetOfPath());
+
+    internal static DockerfileBudget BudgetOfPath() => new("matching a path against the patterns", MaxSteps);
+
+    internal bool Excludes(string path, DockerfileBudget budget)
     {
+        // Each pattern is first searched for its plain part.
+        budget.Step(_rules.Count * (4L + (path.Length / 32)));
         var excluded = false;
         foreach (var (pattern, excludes) in _rules)
         {
-            if (excludes != excluded && pattern.IsMatch(path))
+            if (excludes != excluded && pattern.IsMatch(path, budget, orParent: true))
             {
                 excluded = excludes;
             }

@@ -21,8 +21,11 @@ internal sealed record Instruction(
     public IReadOnlyList<string> Comment { get; init; } = [];
 
     /// <summary>Returns the text of the comment `# NAME DESCRIPTION` about a stage or an argument; empty if there is none.</summary>
-    public string DescriptionOf(string name, StringComparison comparison) =>
-        Comment.FirstOrDefault(line => line.StartsWith(name + " ", comparison))?[(name.Length + 1)..].Trim() ?? "";
+    public string DescriptionOf(string name, StringComparison comparison)
+    {
+        var start = name + " ";
+        return Comment.FirstOrDefault(line => line.StartsWith(start, comparison))?[start.Length..].Trim() ?? "";
+    }
 }
 
 /// <param name="Literal">The delimiter was quoted, so the content is not expanded.</param>
@@ -36,4 +39,14 @@ internal sealed record Dockerfile(
     char Escape,
     string Checks,
     IReadOnlyList<int> EmptyContinuations
-);
+)
+{
+    /// <summary>Pays for the evaluation of the instructions.</summary>
+    public DockerfileBudget Budget { get; private init; } = new();
+
+    /// <summary>Returns the file for another evaluation, which has a budget of its own.</summary>
+    public Dockerfile Again() => this with { Budget = new() };
+
+    /// <inheritdoc cref="Expansion.Word"/>
+    public string Expand(string word, Func<string, string?> lookup) => Expansion.Word(word, lookup, Escape, Budget);
+}

@@ -22,6 +22,12 @@ internal sealed record Stage(
 /// <param name="Arguments">The ARG instructions before the first FROM.</param>
 internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IReadOnlyList<Stage> List, int Steps)
 {
+    /// <summary>All stages of a build start at once.</summary>
+    private const int MaxStages = 1000;
+
+    private readonly ILookup<string, int> _named = List.Where(stage => stage.Name.Length > 0)
+        .ToLookup(stage => stage.Name, stage => stage.Index);
+
     /// <param name="target">Name or index of the target stage; empty for the last one. Later stages are dropped.</param>
     /// <param name="labels">Labels added to the last stage.</param>
     /// <exception cref="EngineException">400: there is no stage, or the target does not exist.</exception>
@@ -38,6 +44,11 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
         var stages = new List<Stage>();
         for (var i = 0; i < rest.Count; )
         {
+            if (stages.Count == MaxStages)
+            {
+                throw DockerfileReader.ErrorAt(rest[i].Line, $"the file exceeds the limit of {MaxStages} stages");
+            }
+
             var body = rest.Skip(i + 1).TakeWhile(instruction => instruction.Name != "FROM").ToList();
             stages.Add(Begin(rest[i], body, stages.Count));
             i += 1 + body.Count;
@@ -70,7 +81,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
     /// </summary>
     public int Find(string name, int before)
     {
-        var at = List.Take(before).ToList().FindLastIndex(stage => stage.Name.Length > 0 && stage.Name == name.ToLowerInvariant());
+        var at = _named[name.ToLowerInvariant()].LastOrDefault(index => index < before, -1);
         return at < 0 && int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : at;
     }
 
@@ -85,7 +96,7 @@ internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IRea
         {
             if (needed.Add(at))
             {
-                var sources = List[at].Instructions.SelectMany(InstructionFlags.Sources).Append(expand(List[at].Base));
+                var sources = List[at].Instructions.SelectMany(InstructionFlags.Sources).Append(expand(List[at].Base)).Distinct();
                 sources = sources.Where(source => isReplaced?.Invoke(source) != true);
                 sources.Select(source => Find(source, at)).Where(source => source >= 0 && source < at).ToList().ForEach(open.Push);
             }

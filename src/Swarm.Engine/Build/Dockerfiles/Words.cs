@@ -6,6 +6,9 @@ namespace Swarm.Engine.Build.Dockerfiles;
 /// <summary>Splits the arguments of instructions into words. Quotes and escapes are kept; <see cref="Expansion"/> removes them.</summary>
 internal static class Words
 {
+    /// <summary>Maximum number of words or flags in an instruction.</summary>
+    private const int MaxWords = 50_000;
+
     /// <summary>Splits at white space outside quotes.</summary>
     public static List<string> Split(string text, char escape)
     {
@@ -45,7 +48,17 @@ internal static class Words
             {
                 words.Add(word.ToString());
                 word.Clear();
+                CheckCount(words.Count);
             }
+        }
+    }
+
+    /// <exception cref="EngineException">400: an instruction cannot have so many words.</exception>
+    public static void CheckCount(int words)
+    {
+        if (words > MaxWords)
+        {
+            throw EngineException.BadRequest($"an instruction exceeds the limit of {MaxWords} words");
         }
     }
 
@@ -91,6 +104,7 @@ internal static class Words
         try
         {
             using var document = JsonDocument.Parse(arguments);
+            CheckCount(document.RootElement.GetArrayLength());
             return document.RootElement.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String)
                 ? [.. document.RootElement.EnumerateArray().Select(item => item.GetString()!)]
                 : null;
@@ -98,6 +112,10 @@ internal static class Words
         catch (JsonException)
         {
             return null;
+        }
+        catch (Exception e) when (e is InvalidOperationException or ArgumentException)
+        {
+            throw new EngineException(400, "invalid JSON array: a string has only half of a surrogate pair", e);
         }
     }
 

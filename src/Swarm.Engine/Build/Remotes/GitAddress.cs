@@ -126,6 +126,6 @@ internal sealed partial record GitAddress(string Repository)
         };
 
     /// <summary>Matches USER@HOST:PATH.</summary>
-    [GeneratedRegex(@"^\w[\w-]*@[\w.-]+:.+$")]
+    [GeneratedRegex(@"^\w[\w-]*@[\w.-]+:.+\z")]
     private static partial Regex ScpSyntax();
 }

@@ -45,7 +45,8 @@ internal static class UrlDownload
                 await CopyAsync(body, file, url, cancellation);
             }
 
-            await write(string.Create(CultureInfo.InvariantCulture, $"Downloaded {url}: {new FileInfo(path).Length} bytes\n"));
+            var shown = Model.UrlPasswords.Mask(url);
+            await write(string.Create(CultureInfo.InvariantCulture, $"Downloaded {shown}: {new FileInfo(path).Length} bytes\n"));
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             File.SetLastWriteTimeUtc(path, (response.Content.Headers.LastModified ?? DateTimeOffset.UnixEpoch).UtcDateTime);
             return name;
