@@ -110,9 +110,11 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command =
-                $"swarm chaos run {options.Path} --seed {seed} --yes-break-it"
-                + string.Concat(options.Engines.Select(engine => $" --host {engine.Endpoint}")),
+            Command = RepeatCommand.Of(
+                options.Path,
+                seed,
+                options.Engines.SelectMany(engine => new[] { "--host", $"{engine.Endpoint}" }).Prepend("--yes-break-it")
+            ),
             StartedAt = history.StartedAt,
             FaultsFrom = TimeSpan.Zero,
             FaultsTo = faultsTo,

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Xml;
 using Swarm.Chaos.Checkers;
+using Swarm.Model;
 
 namespace Swarm.Chaos.Reports;
 
@@ -26,7 +27,7 @@ public static class JUnitReport
     {
         var seconds = (report.End - report.FaultsFrom).TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
         xml.WriteStartElement("testsuite");
-        xml.WriteAttributeString("name", $"{report.Scenario}, seed {report.Seed}");
+        xml.WriteAttributeString("name", Printable($"{report.Scenario}, seed {report.Seed}"));
         xml.WriteAttributeString("tests", Count(report, _ => true));
         xml.WriteAttributeString("failures", Count(report, f => f.Verdict == Verdict.Violated));
         xml.WriteAttributeString("errors", Count(report, f => f.Verdict == Verdict.Unknown));
@@ -34,12 +35,12 @@ public static class JUnitReport
         foreach (var finding in report.Findings)
         {
             xml.WriteStartElement("testcase");
-            xml.WriteAttributeString("classname", report.Scenario);
-            xml.WriteAttributeString("name", finding.Property);
+            xml.WriteAttributeString("classname", Printable(report.Scenario));
+            xml.WriteAttributeString("name", Printable(finding.Property));
             if (finding.Verdict != Verdict.Held)
             {
                 xml.WriteStartElement(finding.Verdict == Verdict.Violated ? "failure" : "error");
-                xml.WriteAttributeString("message", finding.Summary);
+                xml.WriteAttributeString("message", Printable(finding.Summary));
                 xml.WriteString(Printable(string.Join('\n', finding.Details.Append($"repeat with: {report.Command}"))));
                 xml.WriteEndElement();
             }
@@ -50,8 +51,12 @@ public static class JUnitReport
         xml.WriteEndElement();
     }
 
-    /// <summary>Output of commands may contain characters that XML does not allow, such as the escapes of colours.</summary>
-    private static string Printable(string text) => string.Concat(text.Where(XmlConvert.IsXmlChar));
+    /// <summary>
+    /// Commands and their output may contain characters that XML 1.0 does not allow (section 2.2), such as the escapes of colours.
+    /// Enumerating runes replaces halves of surrogate pairs.
+    /// </summary>
+    private static string Printable(string text) =>
+        string.Concat(TerminalText.PrintableLines(text).EnumerateRunes().Where(letter => letter.Value is not (0xFFFE or 0xFFFF)));
 
     private static string Count(RunReport report, Func<Finding, bool> which) =>
         report.Findings.Count(which).ToString(CultureInfo.InvariantCulture);

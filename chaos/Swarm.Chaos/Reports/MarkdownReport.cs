@@ -8,11 +8,11 @@ public static class MarkdownReport
 {
     public static void Write(RunReport report, TextWriter output)
     {
-        output.WriteLine($"### {Text(report.Scenario)}, seed {report.Seed}: {TextReport.Word(report.Verdict)}\n");
-        output.WriteLine($"{Text(report.Story)}\n");
+        output.WriteLine($"### {MarkdownText.Plain(report.Scenario)}, seed {report.Seed}: {TextReport.Word(report.Verdict)}\n");
+        output.WriteLine($"{MarkdownText.Plain(report.Story)}\n");
         if (report.Gaps is { } gaps)
         {
-            output.WriteLine($"**{Text(gaps)}**\n");
+            output.WriteLine($"**{MarkdownText.Plain(gaps)}**\n");
         }
 
         output.WriteLine("| | property | result |\n|---|---|---|");
@@ -20,7 +20,7 @@ public static class MarkdownReport
         {
             var details = finding.Verdict == Verdict.Held ? [] : finding.Details;
             var cells = new[] { TextReport.Word(finding.Verdict), finding.Property, string.Join("\n", details.Prepend(finding.Summary)) };
-            output.WriteLine($"| {string.Join(" | ", cells.Select(Text))} |");
+            output.WriteLine($"| {string.Join(" | ", cells.Select(MarkdownText.Plain))} |");
         }
 
         output.WriteLine("\n<details><summary>Faults</summary>\n\n| | from | to | fault |\n|---|---|---|---|");
@@ -30,14 +30,10 @@ public static class MarkdownReport
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"| {fault.Number} | {fault.Start.TotalSeconds:0.0} s | {fault.End.TotalSeconds:0.0} s | "
-                ) + $"{Text($"{fault.Kind}: {(fault.Skipped ? "skipped, " : "")}{fault.What}")} |"
+                ) + $"{MarkdownText.Plain($"{fault.Kind}: {(fault.Skipped ? "skipped, " : "")}{fault.What}")} |"
             );
         }
 
-        output.WriteLine($"\n</details>\n\nRepeat with `{report.Command}`.");
+        output.WriteLine($"\n</details>\n\nRepeat with {MarkdownText.Code(report.Command)}.");
     }
-
-    /// <summary>Keeps text within its cell, and from being read as markup.</summary>
-    private static string Text(string text) =>
-        HtmlReport.Text(text).Replace("|", "\\|", StringComparison.Ordinal).ReplaceLineEndings("<br>");
 }

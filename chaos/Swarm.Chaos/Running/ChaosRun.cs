@@ -196,7 +196,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command = $"swarm chaos run {options.ScenarioPath} --seed {seed}" + (options.Internet ? " --internet" : ""),
+            Command = RepeatCommand.Of(options.ScenarioPath, seed, options.Internet ? ["--internet"] : []),
             StartedAt = history.StartedAt,
             FaultsFrom = faultsFrom,
             FaultsTo = faultsTo,

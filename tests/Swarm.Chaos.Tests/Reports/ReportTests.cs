@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using System.Xml.Linq;
 using Swarm.Chaos.Checkers;
@@ -87,6 +88,49 @@ public sealed class ReportTests
         Assert.Equal("| VIOLATED | b | a &lt;b&gt; is gone<br>set-1 &amp; set-2 |", rows[1]);
         Assert.Equal("| UNKNOWN | c\\|d | ? |", rows[2]);
         Assert.Contains($"Repeat with `{Report.Command}`.", text.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("![t](http://a.test/x)", @"\!\[t\](`http://a.test/x)`")]
+    [InlineData("[x](y) __init__ *a* ~b~ `c` $d$", @"\[x\](y) \_\_init\_\_ \*a\* \~b\~ \`c\` \$d\$")]
+    [InlineData("ask @someone about #12 at www.a.test", "ask `@someone` about `#12` at `www.a.test`")]
+    [InlineData("@a@b#1 a\\|b", @"`@a@b#1` a\\\|b")]
+    [InlineData("    # a\n- b\r\n1. c\n/close", @"\# a<br>\- b<br>1\. c<br>\/close")]
+    [InlineData("\e[32mok\e[0m 😀 1.5 s", @"\[32mok \[0m 😀 1.5 s")]
+    public void Story_stays_text_in_Markdown(string story, string expected)
+    {
+        var text = new StringWriter();
+        MarkdownReport.Write(Report with { Story = story }, text);
+        Assert.Equal(expected, text.ToString().Split('\n')[2]);
+    }
+
+    [Fact]
+    public void Backticks_do_not_end_the_command_in_Markdown()
+    {
+        var text = new StringWriter();
+        MarkdownReport.Write(Report with { Command = "a '`b``'" }, text);
+        Assert.Contains("Repeat with ``` a '`b``' ```.", text.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("my tests/a.yaml")]
+    [InlineData("it's $(echo a) `b` *;~")]
+    [InlineData("a\n\eé7'")]
+    public async Task Command_that_repeats_a_run_passes_its_path_as_one_word(string path)
+    {
+        var script = "swarm() { printf %s \"$3\"; }; " + RepeatCommand.Of(path, seed: 7, []);
+        using var bash = Process.Start(new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true })!;
+        Assert.Equal(path, await bash.StandardOutput.ReadToEndAsync());
+    }
+
+    [Fact]
+    public void JUnit_report_keeps_emoji_and_replaces_what_XML_forbids()
+    {
+        const string text = "\e[32m😀\0\uFFFF\ud83d";
+        var report = Report with { Scenario = text, Findings = [Finding.Unknown(text, text, text)] };
+        var test = XDocument.Parse(JUnitReport.Write(report)).Root!.Element("testcase")!;
+        var texts = test.DescendantsAndSelf().Attributes().Select(attribute => attribute.Value).Append(test.Value.Split('\n')[0]);
+        Assert.Equal(Enumerable.Repeat(" [32m😀 \uFFFD", 4), texts);
     }
 
     [Fact]
