@@ -86,14 +86,15 @@ internal static class NetworkConversion
         return request;
     }
 
-    /// <summary>Reads labels, which are a list of key=value or a map.</summary>
+    /// <summary>Reads labels, which are a list of key=value or a map. The last value of a key counts.</summary>
     internal static IReadOnlyDictionary<string, string?>? LabelsOf(Section section, string key = "labels") =>
         section.Value(key) switch
         {
             ComposeList => section
                 .Texts(key)!
                 .Select(text => text.Split('=', 2))
-                .ToDictionary(parts => parts[0], string? (parts) => parts.Length > 1 ? parts[1] : ""),
+                .GroupBy(parts => parts[0], parts => parts.Length > 1 ? parts[1] : "")
+                .ToDictionary(label => label.Key, string? (label) => label.Last()),
             _ => section.Pairs(key),
         };
 

@@ -103,6 +103,10 @@ public sealed class YamlBudgetTests : IDisposable
     }
 
     [Fact]
+    public void Last_value_of_a_repeated_label_counts() =>
+        Assert.Equal("2", _project.Load(Service + "configs: {c: {content: a, labels: [a=1, a=2]}}").Configs[0].Labels["a"]);
+
+    [Fact]
     public void Timeline_of_faults_that_never_happen_is_refused()
     {
         const string text = """
