@@ -52,7 +52,7 @@ public static class HtmlReport
         return page.Append("</body>\n</html>\n").ToString();
     }
 
-    internal static string Text(string text) => WebUtility.HtmlEncode(Model.TerminalText.PrintableLines(text));
+    internal static string Text(string text) => WebUtility.HtmlEncode(ReportText.Printable(text));
 
     private static void Findings(StringBuilder page, RunReport report)
     {

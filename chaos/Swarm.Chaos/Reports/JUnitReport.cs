@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Xml;
 using Swarm.Chaos.Checkers;
-using Swarm.Model;
 
 namespace Swarm.Chaos.Reports;
 
@@ -27,7 +26,7 @@ public static class JUnitReport
     {
         var seconds = (report.End - report.FaultsFrom).TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
         xml.WriteStartElement("testsuite");
-        xml.WriteAttributeString("name", Printable($"{report.Scenario}, seed {report.Seed}"));
+        xml.WriteAttributeString("name", ReportText.Printable($"{report.Scenario}, seed {report.Seed}"));
         xml.WriteAttributeString("tests", Count(report, _ => true));
         xml.WriteAttributeString("failures", Count(report, f => f.Verdict == Verdict.Violated));
         xml.WriteAttributeString("errors", Count(report, f => f.Verdict == Verdict.Unknown));
@@ -35,13 +34,13 @@ public static class JUnitReport
         foreach (var finding in report.Findings)
         {
             xml.WriteStartElement("testcase");
-            xml.WriteAttributeString("classname", Printable(report.Scenario));
-            xml.WriteAttributeString("name", Printable(finding.Property));
+            xml.WriteAttributeString("classname", ReportText.Printable(report.Scenario));
+            xml.WriteAttributeString("name", ReportText.Printable(finding.Property));
             if (finding.Verdict != Verdict.Held)
             {
                 xml.WriteStartElement(finding.Verdict == Verdict.Violated ? "failure" : "error");
-                xml.WriteAttributeString("message", Printable(finding.Summary));
-                xml.WriteString(Printable(string.Join('\n', finding.Details.Append($"repeat with: {report.Command}"))));
+                xml.WriteAttributeString("message", ReportText.Printable(finding.Summary));
+                xml.WriteString(ReportText.Printable(string.Join('\n', finding.Details.Append($"repeat with: {report.Command}"))));
                 xml.WriteEndElement();
             }
 
@@ -50,13 +49,6 @@ public static class JUnitReport
 
         xml.WriteEndElement();
     }
-
-    /// <summary>
-    /// Commands and their output may contain characters that XML 1.0 does not allow (section 2.2), such as the escapes of colours.
-    /// Enumerating runes replaces halves of surrogate pairs.
-    /// </summary>
-    private static string Printable(string text) =>
-        string.Concat(TerminalText.PrintableLines(text).EnumerateRunes().Where(letter => letter.Value is not (0xFFFE or 0xFFFF)));
 
     private static string Count(RunReport report, Func<Finding, bool> which) =>
         report.Findings.Count(which).ToString(CultureInfo.InvariantCulture);

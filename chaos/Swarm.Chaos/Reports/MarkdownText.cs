@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Swarm.Model;
 
 namespace Swarm.Chaos.Reports;
 
@@ -9,7 +8,7 @@ internal static partial class MarkdownText
     /// <summary>Keeps text within its cell or paragraph, and from being read as markup.</summary>
     public static string Plain(string text)
     {
-        var lines = TerminalText.PrintableLines(text.ReplaceLineEndings("\n")).Split('\n');
+        var lines = ReportText.Printable(text).Split('\n');
         return string.Join("<br>", lines.Select(line => Markup().Replace(line.Trim(), Escaped)));
     }
 
@@ -18,7 +17,7 @@ internal static partial class MarkdownText
     {
         var fence = new string('`', 1 + Backticks().Matches(text).Select(run => run.Length).DefaultIfEmpty().Max());
         var space = fence.Length > 1 ? " " : "";
-        return fence + space + TerminalText.Printable(text) + space + fence;
+        return fence + space + ReportText.Printable(text).Replace('\n', ' ') + space + fence;
     }
 
     private static string Escaped(Match match) =>
