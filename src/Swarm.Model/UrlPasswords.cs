@@ -6,6 +6,7 @@ namespace Swarm.Model;
 public static class UrlPasswords
 {
     private const string Scheme = "://",
+        Masked = "xxxxx",
         Spaces = " \t\r\n";
 
     /// <summary>Masks the password of each scheme://user:password@host in a text. The URLs need not be valid.</summary>
@@ -26,12 +27,23 @@ public static class UrlPasswords
             url = url.IndexOfAny(Spaces) is >= 0 and var space ? url[..space] : url;
             if (PasswordOf(url) is var (start, end))
             {
-                masked.Append(url[..start]).Append("xxxxx");
+                masked.Append(url[..start]).Append(Masked);
                 rest = rest[end..];
             }
         }
 
         return masked.Append(rest).ToString();
+    }
+
+    /// <summary>Also masks a value that the text quotes, if that is user:password@host without a scheme.</summary>
+    public static string Mask(string text, string value)
+    {
+        if (value.Contains(Scheme, StringComparison.Ordinal) || PasswordOf(value) is not var (start, end))
+        {
+            return Mask(text);
+        }
+
+        return Mask(text.Replace(value, value[..start] + Masked + value[end..], StringComparison.Ordinal));
     }
 
     /// <param name="url">The text after the scheme. A password may have a slash or an at sign that its owner did not escape.</param>

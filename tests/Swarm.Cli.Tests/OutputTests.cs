@@ -6,6 +6,13 @@ namespace Swarm.Cli.Tests;
 
 public sealed class OutputTests
 {
+    [Fact]
+    public void Json_of_a_text_that_grows_too_long_is_refused_before_it_is_written()
+    {
+        var error = Assert.Throws<FormatException>(() => Functions.All["json"]([new string('\u0001', 1 << 20)]));
+        Assert.Contains("longer than 4194304", error.Message, StringComparison.Ordinal);
+    }
+
     private static readonly FieldList<(string Name, int Count)> Fields = new()
     {
         { "Name", "NAME", item => item.Name },

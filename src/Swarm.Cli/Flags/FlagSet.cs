@@ -200,7 +200,9 @@ internal sealed class FlagSet
         }
         catch (FormatException e)
         {
-            throw new UsageException($"invalid argument \"{value}\" for \"{flag.Names}\" flag: {e.Message}");
+            throw new UsageException(
+                Model.UrlPasswords.Mask($"invalid argument \"{value}\" for \"{flag.Names}\" flag: {e.Message}", value)
+            );
         }
     }
 }

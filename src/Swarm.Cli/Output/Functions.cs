@@ -9,7 +9,7 @@ internal static partial class Functions
 {
     public static readonly IReadOnlyDictionary<string, TemplateFunction> All = new Dictionary<string, TemplateFunction>
     {
-        ["json"] = arguments => JsonText.Of(One("json", arguments)),
+        ["json"] = arguments => Json(One("json", arguments)),
         ["split"] = arguments =>
             arguments is [string text, string separator] ? text.Split(separator) : throw Wrong("split", "a text and a separator"),
         ["title"] = arguments => CultureInfo.InvariantCulture.TextInfo.ToTitleCase(Text("title", arguments)),
@@ -46,6 +46,17 @@ internal static partial class Functions
 
     [GeneratedRegex(@"[{\s(][.$][\s)|}]")]
     private static partial Regex WholeObject();
+
+    private static string Json(object? value)
+    {
+        // A control character becomes up to six, so a text that would be refused afterwards is not written first.
+        if (value is string text && text.Length + (5L * text.Count(letter => letter is < '\b' or (> '\r' and < ' '))) > Template.MaxLength)
+        {
+            throw new FormatException($"the result is longer than {Template.MaxLength} characters");
+        }
+
+        return JsonText.Of(value);
+    }
 
     private static object? One(string name, IReadOnlyList<object?> arguments) =>
         arguments is [var one] ? one : throw Wrong(name, "one value");

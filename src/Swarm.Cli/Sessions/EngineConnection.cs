@@ -52,7 +52,8 @@ internal static class EngineConnection
         var store = new ContextStore(session.Configuration.Folder);
         var context = store.Find(name)
             ?? throw new CommandException(
-                $"context \"{name}\" not found: choose one with '{session.Program} context use', or create it with "
+                $"context \"{AddressText.WithoutPassword(name)}\" not found: "
+                    + $"choose one with '{session.Program} context use', or create it with "
                     + $"'{session.Program} context create'"
             );
         var folder = store.TlsFolder(name);

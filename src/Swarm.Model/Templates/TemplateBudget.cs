@@ -17,6 +17,7 @@ internal sealed class TemplateBudget
     private const int MaxText = 32 << 20;
 
     private const int CharactersPerStep = 32;
+    private const int StepsOfComputedField = 20;
 
     /// <summary>An item of a list takes about as much memory as this many characters.</summary>
     private const int CharactersPerItem = 16;
@@ -66,6 +67,10 @@ internal sealed class TemplateBudget
                 break;
             case IDictionary fields:
                 VisitAll(fields.Values);
+                break;
+            case IReadOnlyDictionary<string, object?> computed:
+                // The fields of a row are computed when they are read, which may be expensive.
+                Step(computed.Count * StepsOfComputedField);
                 break;
             case ICollection list:
                 VisitAll(list);

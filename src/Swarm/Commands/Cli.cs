@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Swarm.Api.Client;
-using Swarm.Cli.Output;
 using Swarm.Compose;
 using Swarm.Engine;
 using Swarm.Lab;
@@ -21,8 +20,8 @@ internal sealed class Cli(TextWriter output, TextWriter error, TimeProvider time
     /// <summary>128 + SIGINT, as shells report it.</summary>
     private const int Interrupted = 130;
 
-    public TextWriter Out { get; } = new PrintableWriter(output);
-    public TextWriter Error { get; } = new PrintableWriter(error, masksPasswords: true);
+    public TextWriter Out { get; } = new Swarm.Cli.Sessions.PrintableWriter(output);
+    public TextWriter Error { get; } = new Swarm.Cli.Sessions.PrintableWriter(error, masksPasswords: true);
     public TimeProvider Time { get; } = time;
 
     /// <summary>Repeatable because the daemon listens on several addresses. Clients use the last one.</summary>

@@ -169,6 +169,7 @@ public sealed class DaemonFlagsTests : IDisposable
         "username/password not allowed in URI \"https://xxxxx@mirror.example\"",
         "--registry-mirror=https://user:secret@mirror.example"
     )]
+    [InlineData("invalid bind address (bob:xxxxx@h): use tcp://host:port", "-H", "bob:secret@h")]
     public void Invalid_value_is_rejected_without_revealing_secrets(string message, params string[] words)
     {
         var error = ErrorMessage(words);

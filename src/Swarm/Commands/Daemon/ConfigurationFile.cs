@@ -154,7 +154,7 @@ internal sealed class ConfigurationFile
         {
             if (FlagReader.FindError(flag, text) is { } error)
             {
-                throw new FlagException($"{key}: {error}");
+                throw new FlagException(Model.UrlPasswords.Mask($"{key}: {error}", text));
             }
 
             Values.Add(flag.Name, text);

@@ -1,7 +1,7 @@
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Cli.Output;
+namespace Swarm.Cli.Sessions;
 
 /// <summary>Passes text on to a terminal with spaces for its control characters, except for line feeds and tabs.</summary>
 /// <param name="masksPasswords">Also masks passwords in URLs, as far as a URL is written in one call.</param>
