@@ -35,13 +35,15 @@ internal static class UsedPaths
         return paths.Count > 0 ? [.. paths] : null;
     }
 
-    private static IEnumerable<(string From, string Source)> SourcesOf(Instruction instruction, char escape) =>
-        instruction.Name switch
+    private static IEnumerable<(string From, string Source)> SourcesOf(Instruction instruction, char escape)
+    {
+        var from = InstructionFlags.All(instruction, "from").FirstOrDefault("");
+        return instruction.Name switch
         {
             "ADD" or "COPY" => (Words.Json(instruction.Arguments) ?? HereDocumentWords.Split(instruction.Arguments, escape))
                 .SkipLast(1)
                 .Where(word => HereDocumentWords.Parse(word) is null && !RemoteFiles.IsAddress(word))
-                .Select(word => (InstructionFlags.All(instruction, "from").FirstOrDefault(""), word)),
+                .Select(word => (from, word)),
             "RUN" => InstructionFlags
                 .All(instruction, "mount")
                 .Select(text => RunMount.Parse(text, static value => value))
@@ -49,6 +51,7 @@ internal static class UsedPaths
                 .Select(mount => (mount.From, mount.Source)),
             _ => [],
         };
+    }
 
     /// <summary>Clients follow the links that a wildcard matches only if it is in the last name of a path.</summary>
     private static bool TryAdd(SortedSet<string> paths, string source)

@@ -9,7 +9,7 @@ internal sealed class TemplateRun(
     TemplateBudget budget
 )
 {
-    private const int StepsOfCall = 4;
+    private const int StepsOfCall = 12;
 
     private readonly BoundedText _output = new();
     private List<(string Name, object? Value)> _variables = [("$", data)];
@@ -163,7 +163,7 @@ internal sealed class TemplateRun(
             at--;
         }
 
-        budget.Read((long)(_variables.Count - at) * (variable.Length + 2));
+        budget.Read((long)(_variables.Count - at) * (variable.Length + 6));
         if (at < 0)
         {
             throw new FormatException($"undefined variable \"{variable}\"");

@@ -39,6 +39,7 @@ public sealed class DockerfileBudgetTests
         ["here-documents"] = ("1000 heredocs", () => From + "COPY" + " <<E".Times(40_000) + "\nE".Times(40_000)),
         ["shifts"] = (Steps, () => From + "RUN $((1 << 2))\n".Times(900) + "#\n".Times(200_000)),
         ["spaces in a directive"] = ("invalid escape token", () => "# escape=a" + " ".Times(4_000_000) + "b\n" + From),
+        ["an empty mode"] = ("invalid value for mode", () => From + "RUN --mount=type=cache,target=/a,mode= a"),
         ["half of a character"] = ("surrogate", () => From + """CMD ["\ud83d"]"""),
     };
 
@@ -62,6 +63,10 @@ public sealed class DockerfileBudgetTests
     [Fact]
     public void Cost_of_variables_on_one_line_is_linear() =>
         Cost.AssertLinear(5000, size => Dockerfiles.Evaluate(From + "ENV" + Texts.Each(size, n => $" A{n}=a")));
+
+    [Fact]
+    public void Cost_of_flags_and_sources_is_linear() =>
+        Cost.AssertLinear(1000, size => Dockerfiles.Evaluate(From + "COPY" + " --exclude=a".Times(size) + " a".Times(size)));
 
     [Fact]
     public void Ten_thousand_patterns_take_little_memory()

@@ -68,6 +68,10 @@ public sealed class TemplateBudgetTests
         Cost.Of(() => Assert.Equal("x", NewTask().Expand("{{if 0}}" + "{{else if 0}}".Times(490) + "{{else}}x{{end}}")));
 
     [Fact]
+    public void Config_of_a_megabyte_with_a_call_on_each_line_is_expanded() =>
+        Assert.Equal(30_000 * 53, NewTask().Expand("a={{index .Service.Labels `7`}}\n".Times(30_000)).Length);
+
+    [Fact]
     public void Cost_is_linear() =>
         Cost.AssertLinear(4000, size => NewTask().Expand("""a={{index .Service.Labels "7" | printf "%q"}};""".Times(size)));
 

@@ -186,10 +186,12 @@ internal sealed record RunMount
                 Size = ByteSize.TryParse(Required(value), out var bytes) ? bytes : throw Invalid();
                 break;
             case "mode" when Kind is not (RunMountKind.Bind or RunMountKind.Tmpfs):
-                Mode =
-                    Required(value) is { Length: <= 5 } mode && mode.All(c => c is >= '0' and <= '7')
-                        ? Convert.ToInt32(mode, 8)
-                        : throw Invalid();
+                if (Required(value) is not { Length: > 0 and <= 5 } mode || mode.AsSpan().ContainsAnyExceptInRange('0', '7'))
+                {
+                    throw Invalid();
+                }
+
+                Mode = Convert.ToInt32(mode, 8);
                 break;
             case "uid" when Kind is not (RunMountKind.Bind or RunMountKind.Tmpfs):
                 Uid = Number();
