@@ -29,6 +29,7 @@ public sealed class DockerfileBudgetTests
         ["a growing folder"] = (AllTexts, () => From + $"WORKDIR {"a".Times(400)}\n".Times(9000)),
         ["copies of a shell"] = (AllTexts, () => From + $"SHELL [\"{"a".Times(900_000)}\"]\n" + "CMD a\n".Times(9000)),
         ["copies of variables"] = (Steps, () => From + "ENV" + Texts.Each(40_000, n => $" a{n}=") + "\nENV a= b=".Times(9000)),
+        ["copies of triggers"] = (Steps, () => From + "ONBUILD USER a\n".Times(9000)),
         ["inherited arguments"] = (Steps, () => "FROM a AS b\nARG" + Texts.Each(40_000, n => $" a{n}") + "\nFROM b".Times(900)),
         ["suggestions"] = (Steps, () => From + "ARG" + Texts.Each(9000, n => $" a{n}") + "\nUSER " + Texts.Each(9000, n => $"$b{n}")),
         ["warnings"] = (Steps, () => From + ("ARG" + " key".Times(40_000) + "\n").Times(20)),

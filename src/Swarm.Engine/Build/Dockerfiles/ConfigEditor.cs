@@ -265,6 +265,7 @@ internal sealed class ConfigEditor(BuildArguments arguments, Dockerfile file)
         }
 
         var whole = instruction.Arguments + string.Concat(instruction.Documents.Select(document => $"\n{document.Content}{document.Name}"));
+        file.Budget.Entries(Config.OnBuild?.Count ?? 0);
         Config = Config with { OnBuild = [.. Config.OnBuild ?? [], whole] };
         return $"ONBUILD {whole}";
     }
