@@ -6,6 +6,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
+using Swarm.Model;
 
 namespace Swarm.Daemon;
 
@@ -22,12 +23,12 @@ internal sealed class JsonLogLines(TimeProvider time) : ConsoleFormatter(Formatt
         {
             writer.WriteStartObject();
             writer.WriteString("level", NameOf(entry.LogLevel));
-            writer.WriteString("msg", entry.Formatter(entry.State, entry.Exception));
+            writer.WriteString("msg", UrlPasswords.Mask(entry.Formatter(entry.State, entry.Exception)));
             writer.WriteString("time", time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ss.fffffff'00Z'", CultureInfo.InvariantCulture));
             writer.WriteString("module", entry.Category);
             if (entry.Exception is { } failure)
             {
-                writer.WriteString("error", failure.ToString());
+                writer.WriteString("error", UrlPasswords.Mask(failure.ToString()));
             }
 
             writer.WriteEndObject();

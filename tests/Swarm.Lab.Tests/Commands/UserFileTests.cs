@@ -68,6 +68,16 @@ public sealed class UserFileTests : IDisposable
         Assert.EndsWith("Z fail: Agent[7] a  ]0;M \n", _error.ToString());
     }
 
+    [Fact]
+    public void Log_of_the_daemon_has_no_password_of_a_URL_in_either_format()
+    {
+        const string url = "https://bob:MARKER@host/";
+        var entry = new LogEntry<string>(LogLevel.Error, "Agent", 7, url, new IOException(url), (text, _) => text);
+        new TextLogLines(TimeProvider.System).Write(entry, null, _error);
+        new JsonLogLines(TimeProvider.System).Write(entry, null, _error);
+        Assert.Equal(4, _error.ToString().AsSpan().Count("https://bob:xxxxx@host/"));
+    }
+
     private Task<int> RunAsync(params string[] words) =>
         SwarmCommandLine.InvokeAsync(words, (_, _) => Task.FromResult(0), TextWriter.Null, _error);
 }

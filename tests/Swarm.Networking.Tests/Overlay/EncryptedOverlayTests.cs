@@ -70,9 +70,7 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         var (a, b) = await PairAsync();
 
         // Each ping follows the answer to the last one. A fixed rate would fill the queues of a slow machine.
-        using var pinging = a.Start(
-            new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-A", b]) { RedirectStandardOutput = true }
-        );
+        using var pinging = a.Start(new System.Diagnostics.ProcessStartInfo("ping", ["-n", "-A", b]) { RedirectStandardOutput = true });
         var output = pinging.StandardOutput.ReadToEndAsync();
         for (var turn = 0; turn < 6; turn++)
         {
