@@ -24,6 +24,7 @@ internal static class GrpcLink
                     PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
                     PooledConnectionLifetime = Timeout.InfiniteTimeSpan,
                     InitialHttp2StreamWindowSize = StreamWindow,
+                    MaxResponseHeadersLength = MessageLimits.MaxHeaderKibibytes,
                     KeepAlivePingDelay = TimeSpan.FromSeconds(30),
                     ConnectCallback = (_, _) =>
                         Interlocked.Exchange(ref unused, null) is { } connection

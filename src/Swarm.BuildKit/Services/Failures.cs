@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Swarm.BuildKit.Builds;
+using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.Protocol.Gateway;
 using Swarm.Engine;
 
@@ -41,8 +42,8 @@ internal static class Failures
     private static RpcException Of(Exception failure)
     {
         // Clients print any other code in front of the message.
-        var status = new Protocol.Gateway.Status { Code = (int)StatusCode.Unknown, Message = failure.Message };
-        if (failure is StepFailure { Text.Length: > 0 } step)
+        var status = new Protocol.Gateway.Status { Code = (int)StatusCode.Unknown, Message = Shortened(failure.Message) };
+        if (failure is StepFailure { Text.Length: > 0 and <= MessageLimits.MaxSourceLength } step)
         {
             var lines = Enumerable.Range(step.Lines.First, step.Lines.Last - step.Lines.First + 1).Select(line => new SourcePosition(line));
             var source = new SourceDetail(
@@ -59,5 +60,12 @@ internal static class Failures
         }
 
         return Of(status);
+    }
+
+    /// <summary>A message may quote a whole script. Its end tells what went wrong.</summary>
+    private static string Shortened(string message)
+    {
+        const int half = MessageLimits.MaxErrorLength / 2;
+        return message.Length > MessageLimits.MaxErrorLength ? $"{message[..half]}...{message[^half..]}" : message;
     }
 }

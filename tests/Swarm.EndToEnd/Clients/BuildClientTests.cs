@@ -159,6 +159,15 @@ public sealed class BuildClientTests(BuildDaemon builder) : IClassFixture<BuildD
         );
     }
 
+    [Theory]
+    [InlineData(1_000, "1002 | >>> RUN exit 3")]
+    [InlineData(10_000, "exit code: 3")]
+    public async Task Error_of_a_large_Dockerfile_reaches_the_client(int comments, string expected)
+    {
+        Write("Dockerfile", $"FROM box\n{string.Concat(Enumerable.Repeat($"# {new string('x', 100)}\n", comments))}RUN exit 3\n");
+        Assert.Contains(expected, (await BuildAsync("--progress=plain", Context)).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Dockerfile_can_be_checked_without_a_build()
     {
