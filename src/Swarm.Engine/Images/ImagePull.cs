@@ -266,7 +266,7 @@ internal sealed class ImagePull(
     }
 
     /// <summary>
-    /// A registry does not check descriptors with URLs, so whoever may push could name a private blob that this node already has.
+    /// A registry does not check descriptors with URLs, so a user with push access could name a private blob that this node already has.
     /// </summary>
     private static async Task EnsureProvidedAsync(RegistryRepository source, IEnumerable<Descriptor> blobs, CancellationToken cancellation)
     {

@@ -34,7 +34,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         {
             LinkProof.Provided => true,
 
-            // Earlier versions linked whatever a mirrored manifest named. What nobody has pushed came from a registry without a login.
+            // A mirror's link without proof may name any blob. It is valid only if the blob was never pushed, and so is public.
             LinkProof.Unknown => !RegistryMirror.Contains(repository)
                 || blob.Repositories.All(link => RegistryMirror.Contains(link.Repository)),
             _ => false,

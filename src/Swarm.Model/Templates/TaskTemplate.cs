@@ -86,7 +86,7 @@ public sealed class TaskTemplate
         }
         catch (TemplateException)
         {
-            // The failure ends the task. A caller that goes on must not get the same error for another template.
+            // Reset the budget, so that the next template does not fail with this one's error.
             _budget = new TemplateBudget();
             throw;
         }

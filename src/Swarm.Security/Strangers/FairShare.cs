@@ -3,9 +3,9 @@ using Swarm.Linux;
 namespace Swarm.Security.Strangers;
 
 /// <summary>
-/// Divides the connections and the memory of a listener among its clients. A client may use all that nobody else needs, as a load
-/// balancer must. Past a limit, the client that has the most loses the connection that it has not used for the longest time. A newcomer
-/// is therefore always served. Thread-safe.
+/// Divides the connections and the memory of a listener among its clients. One client, such as a load balancer, may use all spare
+/// capacity. At a limit, the least recently used connection of the client with the highest usage is evicted, so a new client is always
+/// served. Thread-safe.
 /// </summary>
 public sealed class FairShare(int maxConnections, long maxBytes)
 {
