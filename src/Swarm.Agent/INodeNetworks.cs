@@ -15,6 +15,7 @@ public interface INodeNetworks
     /// receives the complete state.
     /// </summary>
     /// <param name="nodeId">This node's id, which identifies its own entries in the tables.</param>
+    /// <exception cref="NetworksIncompleteException">Only some networks failed.</exception>
     Task ApplyAsync(string nodeId, ImmutableDictionary<string, NetworkTable> tables, CancellationToken cancellation);
 
     /// <summary>

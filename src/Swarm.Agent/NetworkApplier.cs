@@ -25,7 +25,9 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     private readonly ILogger _logger = logger;
     private ImmutableDictionary<string, NetworkTable> _wanted = networks.Tables;
     private Latch _next = new();
-    private string _fault = "";
+
+    /// <summary>Why the last attempt failed, or <c>null</c> if it succeeded.</summary>
+    private Exception? _fault;
 
     /// <summary>
     /// Store indexes of <see cref="_wanted"/>, of the applied networks, and of the last update in this session; 0 if
@@ -76,22 +78,24 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     }
 
     /// <summary>Applies the assigned networks until cancelled.</summary>
-    internal async Task RunAsync(CancellationToken daemonStopping)
+    internal async Task RunAsync(ConditionBoard conditions, CancellationToken daemonStopping)
     {
         var wait = TaskWorkerContext.FirstRetry;
+
+        // A retry is only a wake-up, so that changes of other networks need not wait for it.
+        using var retry = time.CreateTimer(_ => _wantedChanged.Set(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         try
         {
             while (true)
             {
                 await _wantedChanged.WaitAndResetAsync(daemonStopping);
-                if (await ApplyAsync(daemonStopping))
+                if (await ApplyAsync(conditions, daemonStopping))
                 {
                     wait = TaskWorkerContext.FirstRetry;
                     continue;
                 }
 
-                _wantedChanged.Set();
-                await Task.Delay(wait, time, daemonStopping);
+                retry.Change(wait, Timeout.InfiniteTimeSpan);
                 wait = Backoff.Next(wait, TaskWorkerContext.MaxRetry);
             }
         }
@@ -102,24 +106,25 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     }
 
     /// <summary>Completes when the network is ready and contains the task's endpoint.</summary>
-    /// <param name="progress">Receives descriptions of what the caller is waiting for.</param>
+    /// <param name="progress">Receives what the caller is waiting for, and the error that delays it, if any.</param>
     /// <exception cref="TaskRejectedException">This node can never create the network.</exception>
-    internal Task WaitForNetworkAsync(string networkId, string taskId, Action<string> progress, CancellationToken cancellation) =>
+    internal Task WaitForNetworkAsync(string networkId, string taskId, Action<string, string> progress, CancellationToken cancellation) =>
         WaitForNetworkAsync(networkId, table => table.Endpoints.ContainsKey(taskId), progress, cancellation);
 
     /// <summary>Completes when the network is ready and its table satisfies the condition.</summary>
-    /// <inheritdoc cref="WaitForNetworkAsync(string, string, Action{string}, CancellationToken)"/>
+    /// <inheritdoc cref="WaitForNetworkAsync(string, string, Action{string, string}, CancellationToken)"/>
     internal async Task WaitForNetworkAsync(
         string networkId,
         Func<NetworkTable, bool> isReady,
-        Action<string> progress,
+        Action<string, string> progress,
         CancellationToken cancellation
     )
     {
         while (true)
         {
             Latch next;
-            string text;
+            string name;
+            string? error;
             lock (_lock)
             {
                 if (networks.Tables.TryGetValue(networkId, out var table) && isReady(table))
@@ -132,12 +137,13 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
                     throw new TaskRejectedException(reason);
                 }
 
-                var name = _wanted.GetValueOrDefault(networkId)?.Network.Annotations.Name ?? networkId;
-                text = $"waiting for network {name}{(_fault.Length > 0 ? ": " : "")}{_fault}";
+                name = _wanted.GetValueOrDefault(networkId)?.Network.Annotations.Name ?? networkId;
+                error = _fault is NetworksIncompleteException some ? some.Reasons.GetValueOrDefault(networkId) : _fault?.Message;
                 next = _next;
             }
 
-            progress(text);
+            var text = $"waiting for network {name}{(error is null ? "" : ": ")}{error}";
+            progress(text, error is null ? "" : text);
             await next.WaitAsync(cancellation);
         }
     }
@@ -196,7 +202,7 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         }
     }
 
-    private async Task<bool> ApplyAsync(CancellationToken daemonStopping)
+    private async Task<bool> ApplyAsync(ConditionBoard conditions, CancellationToken daemonStopping)
     {
         ImmutableDictionary<string, NetworkTable> wanted;
         long index;
@@ -206,29 +212,39 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
             (wanted, index, leaving) = (_wanted, _index, _leaving);
         }
 
-        string fault;
+        Exception? fault = null;
         try
         {
             await networks.ApplyAsync(nodeId, wanted, daemonStopping);
-            fault = "";
         }
         catch (Exception error) when (!daemonStopping.IsCancellationRequested)
         {
-            LogNotApplied(error);
-            fault = error.Message;
+            fault = error;
         }
 
+        if (fault is not null && fault.Message != _fault?.Message)
+        {
+            LogNotApplied(fault);
+        }
+
+        // A network that failed alone has a condition of its own, and must not keep the managers waiting for the others.
+        var isApplied = fault is null or NetworksIncompleteException;
+        var message = $"cannot apply the cluster's networks: {fault?.Message}";
+        conditions.Replace(
+            "network",
+            isApplied ? [] : [Condition.Failure("network", "", message, "remove the cause; the node keeps trying")]
+        );
         Latch waiters;
         lock (_lock)
         {
-            _applied = fault.Length == 0 ? index : _applied;
-            _left = leaving && (fault.Length == 0 || ++_failedRemovals >= MaxRemovals);
+            _applied = isApplied ? index : _applied;
+            _left = leaving && (fault is null || ++_failedRemovals >= MaxRemovals);
             _fault = fault;
             (waiters, _next) = (_next, new Latch());
         }
 
         waiters.Open();
         _appliedChanged.Set();
-        return fault.Length == 0;
+        return fault is null;
     }
 }

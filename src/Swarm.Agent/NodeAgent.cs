@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -53,8 +54,14 @@ public sealed partial class NodeAgent(
     /// </summary>
     public Func<string> DataPathAddress { get; init; } = () => "";
 
+    /// <summary>Completes the executor's description of the node. Called at every registration.</summary>
+    public Func<NodeDescription, NodeDescription> Describe { get; init; } = description => description;
+
     /// <summary>The node's HTTP proxy; <c>null</c> if it has none.</summary>
     public INodeProxy? Proxy { get; init; }
+
+    /// <summary>The node's conditions, which the agent reports with its heartbeats and adds its own to.</summary>
+    public ConditionBoard Conditions { get; init; } = new(time);
 
     /// <summary>Completes when the managers have registered this node as ready for the first time.</summary>
     public Task Registered => _registered.Task;
@@ -76,10 +83,13 @@ public sealed partial class NodeAgent(
             _networks,
             time,
             loggers.CreateLogger<TaskWorker>()
-        );
+        )
+        {
+            Conditions = Conditions.OpenSection(),
+        };
         var tasks = new TaskTable(context, loggers.CreateLogger<TaskTable>());
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(daemonStopping);
-        var applying = _networks.RunAsync(stopping.Token);
+        var applying = _networks.RunAsync(context.Conditions, stopping.Token);
         try
         {
             await tasks.AdoptAsync(daemonStopping);
@@ -93,6 +103,7 @@ public sealed partial class NodeAgent(
             await tasks.DrainAsync();
             stopping.Cancel();
             await applying;
+            context.Conditions.Close();
         }
     }
 
@@ -101,12 +112,12 @@ public sealed partial class NodeAgent(
     /// <see cref="RunAsync"/> is running.
     /// </summary>
     public Task WaitForNetworkAsync(string networkId, string taskId, CancellationToken cancellation) =>
-        _networks.WaitForNetworkAsync(networkId, taskId, _ => { }, cancellation);
+        _networks.WaitForNetworkAsync(networkId, taskId, (_, _) => { }, cancellation);
 
     /// <inheritdoc cref="WaitForNetworkAsync(string, string, CancellationToken)"/>
     /// <param name="isReady">Condition that the network's table must satisfy.</param>
     public Task WaitForNetworkAsync(string networkId, Func<NetworkTable, bool> isReady, CancellationToken cancellation) =>
-        _networks.WaitForNetworkAsync(networkId, isReady, _ => { }, cancellation);
+        _networks.WaitForNetworkAsync(networkId, isReady, (_, _) => { }, cancellation);
 
     /// <summary>Ends the current session, so that the next one reports the complete state of this node.</summary>
     public void RestartSession() => _restart.TrySetResult();
@@ -169,7 +180,7 @@ public sealed partial class NodeAgent(
 
         // Create this before collecting the state to report, so that later changes restart the session.
         var restart = _restart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var description = await executor.DescribeAsync(daemonStopping);
+        var description = Describe(await executor.DescribeAsync(daemonStopping));
         var tls = Tls?.Current;
         var request = new SessionRequest
         {
@@ -178,6 +189,7 @@ public sealed partial class NodeAgent(
             DataPathAddress = DataPathAddress(),
             HasNetworks = true,
             Attachments = networks.Attachments,
+            Conditions = Conditions.Current,
         };
         _networks.BeginSession();
         Task heartbeats = Task.CompletedTask;
@@ -218,7 +230,7 @@ public sealed partial class NodeAgent(
                     isOpen = true;
                     registered();
                     LogRegistered(message.SessionId);
-                    heartbeats = EndSessionAfterAsync(BeatAsync(message.SessionId, tls, session.Token), session);
+                    heartbeats = EndSessionAfterAsync(BeatAsync(message.SessionId, tls, request.Conditions, session.Token), session);
                     reports = EndSessionAfterAsync(_reporter.RunAsync(client, message.SessionId, session.Token), session);
                     acknowledgements = EndSessionAfterAsync(
                         _networks.AcknowledgeAsync(client, message.SessionId, Proxy, session.Token),
@@ -253,7 +265,7 @@ public sealed partial class NodeAgent(
     /// disconnected. The limit is at most two periods, so that the node registers with the next leader before being
     /// considered down.
     /// </summary>
-    private async Task BeatAsync(string sessionId, NodeTls? reported, CancellationToken session)
+    private async Task BeatAsync(string sessionId, NodeTls? reported, ImmutableArray<Condition> known, CancellationToken session)
     {
         var timeout = TimeSpan.FromSeconds(2);
         var roundTrip = TimeSpan.MaxValue;
@@ -263,14 +275,18 @@ public sealed partial class NodeAgent(
             using var call = CancellationTokenSource.CreateLinkedTokenSource(session, timeoutSource.Token);
             HeartbeatResponse response;
             var tls = Tls?.Current;
+            var conditions = Conditions.Current;
+            var request = new HeartbeatRequest
+            {
+                SessionId = sessionId,
+                Tls = ReferenceEquals(tls, reported) ? null : tls,
+                Conditions = conditions.SequenceEqual(known) ? null : conditions,
+            };
             var sent = time.GetTimestamp();
             try
             {
-                response = await client.HeartbeatAsync(
-                    new HeartbeatRequest { SessionId = sessionId, Tls = ReferenceEquals(tls, reported) ? null : tls },
-                    call.Token
-                );
-                reported = tls;
+                response = await client.HeartbeatAsync(request, call.Token);
+                (reported, known) = (tls, conditions);
             }
             catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested && !session.IsCancellationRequested)
             {

@@ -198,6 +198,8 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         catch (Exception error)
         {
             LogWorkerFailed(id, error);
+            var message = $"the node no longer manages task {id}: {error.Message}";
+            context.Conditions.Raise(Condition.Failure("task", id, message, "restart the daemon: systemctl restart swarm"));
         }
     }
 

@@ -154,7 +154,7 @@ internal sealed partial class TaskWorker
             await _context.Networks.WaitForNetworkAsync(
                 attachment.NetworkId,
                 _task.Id,
-                text => Report(TaskState.Preparing, text),
+                (text, error) => Report(TaskState.Preparing, text, error),
                 cancellation
             );
         }
@@ -220,11 +220,14 @@ internal sealed partial class TaskWorker
             try
             {
                 await act();
+                _context.Conditions.Clear("task", _task.Id);
                 return;
             }
             catch (Exception error) when (!daemonStopping.IsCancellationRequested)
             {
                 LogRetrying(what, _task.Id, error);
+                var message = $"cannot {what} task {_task.Name}: {error.Message}";
+                _context.Conditions.Raise(Condition.Failure("task", _task.Id, message, "remove the cause; the node keeps trying"));
                 await System.Threading.Tasks.Task.Delay(wait, _context.Time, daemonStopping);
             }
         }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Model;
 
 namespace Swarm.Agent;
 
@@ -21,6 +22,8 @@ internal sealed record TaskWorkerContext(
 
     internal static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     internal static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(10);
+
+    internal ConditionBoard Conditions { get; init; } = new(Time);
 
     internal FifoSemaphore Prepares { get; } = new(Width);
 

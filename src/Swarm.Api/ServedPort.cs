@@ -1,4 +1,5 @@
 using Swarm.Engine;
+using Swarm.Model;
 
 namespace Swarm.Api;
 
@@ -16,6 +17,12 @@ public sealed class ServedPort
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private volatile Attempt _last = new("", 0, null);
+
+    /// <summary>Returns the condition of a server that cannot open its port, or <c>null</c>.</summary>
+    /// <param name="server">The subject of the message.</param>
+    /// <param name="port">The port on which it should listen; 0 if it is switched off.</param>
+    public Condition? ConditionOf(string server, int port) =>
+        _last is { Failure: { } failure } last && last.Port == port ? Condition.OfListener(server, port, failure) : null;
 
     /// <param name="port">0 if the server has stopped.</param>
     /// <param name="failure">Why the port could not be opened; <c>null</c> if it is open.</param>

@@ -9,7 +9,4 @@ public sealed partial class ManagerLoops
 
     [LoggerMessage(4202, LogLevel.Information, "This node is no longer the leader (term {Term}); stopping the control loops")]
     private partial void LogStopping(long term);
-
-    [LoggerMessage(4203, LogLevel.Error, "Loop {Name} failed; restarting")]
-    private partial void LogFailed(string name, Exception failure);
 }

@@ -8,6 +8,7 @@ using Swarm.Manager.Orchestration;
 using Swarm.Manager.Reaping;
 using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Scheduling;
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager;
@@ -30,6 +31,9 @@ public sealed partial class ManagerLoops(
 
     /// <summary>The leader's loops that need more than the store, such as other nodes or a CA.</summary>
     public IReadOnlyList<LeaderLoop> Others { get; init; } = [];
+
+    /// <summary>Is told when a loop fails.</summary>
+    public ConditionBoard Conditions { get; init; } = new(time);
 
     /// <summary>Follows changes of leadership until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -74,7 +78,8 @@ public sealed partial class ManagerLoops(
 
     private Task LeadAsync(CancellationToken leading)
     {
-        var runner = new ControlLoopRunner(store, time, loggers.CreateLogger<ControlLoopRunner>());
+        var supervisor = new LoopSupervisor(Conditions, time, _logger);
+        var runner = new ControlLoopRunner(store, supervisor, time, loggers.CreateLogger<ControlLoopRunner>());
         return Task.WhenAll([
             runner.RunAsync(new OrchestrationLoop(random), leading),
             runner.RunAsync(new AllocationLoop(random), leading),
@@ -83,30 +88,9 @@ public sealed partial class ManagerLoops(
             runner.RunAsync(new RebalancingLoop(), leading),
             runner.RunAsync(new CronLoop(), leading),
             runner.RunAsync(new KeyRotationLoop(), leading),
-            dispatcher.LeadAsync(leading),
-            .. Others.Select(loop => KeepRunningAsync(loop, leading)),
+            dispatcher.LeadAsync(supervisor, leading),
+            .. Others.Select(loop => supervisor.RunAsync(loop, RestartDelay, leading)),
         ]);
-    }
-
-    private async Task KeepRunningAsync(LeaderLoop loop, CancellationToken leading)
-    {
-        while (!leading.IsCancellationRequested)
-        {
-            try
-            {
-                await loop.RunAsync(leading);
-            }
-            catch (OperationCanceledException) when (leading.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception failure)
-            {
-                LogFailed(loop.Name, failure);
-            }
-
-            await Task.Delay(RestartDelay, time, leading);
-        }
     }
 
     private static async Task StopAsync(CancellationTokenSource leading, Task loops)

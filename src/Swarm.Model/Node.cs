@@ -129,6 +129,14 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>ADDRESS:PORT at which the node listens for Prometheus, or empty if it does not.</summary>
     [Key(10)]
     public string MetricsAddress { get; init; } = "";
+
+    /// <summary>Subnets in which the machine has addresses, or to which it has routes. The cluster chooses its own elsewhere.</summary>
+    [Key(11)]
+    public ImmutableArray<string> Subnets { get; init; } = [];
+
+    /// <summary>MTU of the link that carries the overlay networks, or 0 if it is unknown.</summary>
+    [Key(12)]
+    public int Mtu { get; init; }
 }
 
 [MessagePackObject]
@@ -174,6 +182,10 @@ public sealed record NodeStatus : VersionedRecord
     /// </summary>
     [Key(4)]
     public string DataPathAddress { get; init; } = "";
+
+    /// <summary>The problems that the node reports. Empty while it is down.</summary>
+    [Key(5)]
+    public ImmutableArray<Condition> Conditions { get; init; } = [];
 }
 
 [MessagePackObject]

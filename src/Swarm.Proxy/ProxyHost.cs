@@ -19,6 +19,9 @@ public sealed record ProxyHost(Func<ImmutableDictionary<string, NetworkTable>> T
     /// <summary>What the connections of all visitors may use.</summary>
     public FairShare Share { get; init; } = FairShare.OfNode(maxConnections: 65_536, parts: 4);
 
+    /// <summary>Is told while a port cannot be opened.</summary>
+    public ConditionBoard Conditions { get; init; } = new(TimeProvider.System);
+
     /// <summary>Receives the webhooks of automatic updates. Without it, their path belongs to the sites.</summary>
     public IUpdateHooks? Hooks { get; init; }
 

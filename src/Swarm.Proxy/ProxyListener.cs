@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Swarm.Model;
 using Swarm.Proxy.Tls;
 using Swarm.Rpc.Hosting;
 using Swarm.Security.Strangers;
@@ -30,6 +31,7 @@ internal sealed partial class ProxyListener(
     ListenerGuard guard,
     RequestDelegate respond,
     TlsChoice? tls,
+    ConditionBoard conditions,
     TimeProvider time,
     ILogger logger
 )
@@ -44,11 +46,18 @@ internal sealed partial class ProxyListener(
     private int _port;
     private string _failure = "";
 
+    private string Name => tls is null ? "the HTTP proxy" : "the HTTPS proxy";
+
     /// <summary>Listens on a port instead of the current one.</summary>
     /// <param name="port">0 closes the port.</param>
     /// <returns>False if the port could not be opened.</returns>
     internal async Task<bool> TryMoveAsync(int port, CancellationToken cancellation)
     {
+        if (port == 0)
+        {
+            conditions.Clear(Condition.ListenerTopic, Name);
+        }
+
         if (port == _port)
         {
             return true;
@@ -65,12 +74,14 @@ internal sealed partial class ProxyListener(
             _server = Build(port);
             await _server.StartAsync(cancellation);
             (_port, _failure) = (port, "");
+            conditions.Clear(Condition.ListenerTopic, Name);
             LogStarted(port);
             return true;
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
             await CloseAsync();
+            conditions.Raise(Condition.OfListener(Name, port, e.Message));
             if (e.Message != _failure)
             {
                 LogNotStarted(port, _failure = e.Message);

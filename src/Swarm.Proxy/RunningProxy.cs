@@ -18,6 +18,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     private readonly ServiceProvider _yarp = new ServiceCollection().AddLogging().AddHttpForwarder().BuildServiceProvider();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
+    private readonly ConditionBoard _conditions;
     private readonly BackendClients _clients;
     private readonly SiteHandler _sites;
     private readonly HookHandler? _hooks;
@@ -29,7 +30,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
 
     internal RunningProxy(ProxyHost host, TimeProvider time, ILogger logger)
     {
-        (_host, _logger) = (host, logger);
+        (_host, _logger, _conditions) = (host, logger, host.Conditions.OpenSection());
         Pools = new BackendPools(host.Tables, time);
         _clients = new BackendClients(host.BindToIngress, time);
         var forwarder = new SiteForwarder(_yarp.GetRequiredService<IHttpForwarder>(), Pools, _clients, time, logger);
@@ -40,8 +41,8 @@ internal sealed partial class RunningProxy : IAsyncDisposable
 
         // Browsers and load balancers open connections before they need them.
         var guard = new ListenerGuard(host.Share, time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
-        _http = new ProxyListener(host.Address, guard, RespondAsync, tls: null, time, logger);
-        _https = new ProxyListener(host.Address, guard, RespondAsync, ChooseTlsAsync, time, logger);
+        _http = new ProxyListener(host.Address, guard, RespondAsync, tls: null, _conditions, time, logger);
+        _https = new ProxyListener(host.Address, guard, RespondAsync, ChooseTlsAsync, _conditions, time, logger);
     }
 
     internal BackendPools Pools { get; }
@@ -63,6 +64,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_http.CloseAsync(), _https.CloseAsync());
+        _conditions.Close();
         _clients.Dispose();
         _hooks?.Dispose();
         await _yarp.DisposeAsync();

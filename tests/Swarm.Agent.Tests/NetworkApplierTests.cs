@@ -19,7 +19,7 @@ public sealed class NetworkApplierTests : IAsyncDisposable
     {
         _networks.Tables = _networks.Tables.Add("old", Table("old", "t0"));
         _applier = new NetworkApplier("n1", _networks, _time, NullLogger.Instance);
-        _running = _applier.RunAsync(_daemon.Token);
+        _running = _applier.RunAsync(new ConditionBoard(_time), _daemon.Token);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class NetworkApplierTests : IAsyncDisposable
                 Networks = [NetworkChange.Between(null, Table("a", "t1"))],
             }
         );
-        await _applier.WaitForNetworkAsync("a", "t1", _ => { }, _daemon.Token);
+        await _applier.WaitForNetworkAsync("a", "t1", (_, _) => { }, _daemon.Token);
         Assert.Equal(["a"], _networks.Tables.Keys);
         _applier.Take(
             new Assignments
@@ -42,7 +42,7 @@ public sealed class NetworkApplierTests : IAsyncDisposable
                 Networks = [NetworkChange.Between(Table("a", "t1"), Table("a", "t1", "t2")), NetworkChange.Between(null, Table("b", "t3"))],
             }
         );
-        await _applier.WaitForNetworkAsync("a", "t2", _ => { }, _daemon.Token);
+        await _applier.WaitForNetworkAsync("a", "t2", (_, _) => { }, _daemon.Token);
         Assert.Equal(["a", "b"], _networks.Tables.Keys.Order());
         _applier.Take(new Assignments { NetworksIndex = 7, RemovedNetworks = ["a"] });
         await _networks.UntilAsync(tables => !tables.ContainsKey("a"));
@@ -61,7 +61,7 @@ public sealed class NetworkApplierTests : IAsyncDisposable
                 Networks = [NetworkChange.Between(null, Table("a", "t1"))],
             }
         );
-        await _applier.WaitForNetworkAsync("a", "t1", _ => { }, _daemon.Token);
+        await _applier.WaitForNetworkAsync("a", "t1", (_, _) => { }, _daemon.Token);
         _applier.BeginSession();
         _applier.Take(new Assignments { Complete = true });
         using var session = new CancellationTokenSource();
@@ -79,9 +79,9 @@ public sealed class NetworkApplierTests : IAsyncDisposable
         var acknowledging = _applier.AcknowledgeAsync(_manager, "session", proxy: null, _daemon.Token);
         _applier.Take(new Assignments { NetworksIndex = 9, Networks = [NetworkChange.Between(null, Table("a", "t1"))] });
         var progress = new List<string>();
-        void OnProgress(string text)
+        void OnProgress(string text, string error)
         {
-            progress.Add(text);
+            progress.Add(error);
             _networks.Failures = text.Contains(": ") ? 0 : _networks.Failures;
         }
 
@@ -100,13 +100,28 @@ public sealed class NetworkApplierTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Network_that_fails_alone_delays_neither_the_acknowledgement_nor_the_next_change()
+    {
+        _networks.Broken = "a";
+        var acknowledging = _applier.AcknowledgeAsync(_manager, "session", proxy: null, _daemon.Token);
+        _applier.Take(new Assignments { NetworksIndex = 9, Networks = [NetworkChange.Between(null, Table("a", "t1"))] });
+        Assert.Equal(9, await _manager.NextAsync());
+
+        // The clock stands still, so no retry is due.
+        _applier.Take(new Assignments { NetworksIndex = 10, Networks = [NetworkChange.Between(null, Table("b", "t2"))] });
+        await _applier.WaitForNetworkAsync("b", "t2", (_, error) => Assert.Equal("", error), _daemon.Token);
+        _daemon.Cancel();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acknowledging);
+    }
+
+    [Fact]
     public async Task Task_on_a_network_that_this_node_cannot_create_is_rejected()
     {
         _networks.Failures = int.MaxValue;
         _networks.Unsupported = _networks.Unsupported.Add("a", "encrypted networks need /dev/net/tun");
         _applier.Take(new Assignments { NetworksIndex = 9, Networks = [NetworkChange.Between(null, Table("a", "t1"))] });
         var rejected = await Assert.ThrowsAsync<TaskRejectedException>(() =>
-            _applier.WaitForNetworkAsync("a", "t1", _ => { }, _daemon.Token)
+            _applier.WaitForNetworkAsync("a", "t1", (_, _) => { }, _daemon.Token)
         );
         Assert.Equal("encrypted networks need /dev/net/tun", rejected.Message);
     }
@@ -175,6 +190,9 @@ public sealed class NetworkApplierTests : IAsyncDisposable
 
         internal int Failures { get; set; }
 
+        /// <summary>Id of a network that cannot be created.</summary>
+        internal string Broken { get; set; } = "";
+
         /// <summary>Pauses the next call until the test resumes it.</summary>
         internal PausedCall PauseNextCall() => _pausedCall = new PausedCall();
 
@@ -193,9 +211,13 @@ public sealed class NetworkApplierTests : IAsyncDisposable
                 await paused.WaitAsync();
             }
 
-            Tables = tables;
+            Tables = tables.Remove(Broken);
             (var changed, _changed) = (_changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             changed.SetResult();
+            if (tables.ContainsKey(Broken))
+            {
+                throw new NetworksIncompleteException(new Dictionary<string, string> { [Broken] = "no link" }, new IOException("no link"));
+            }
         }
 
         internal async Task UntilAsync(Func<ImmutableDictionary<string, NetworkTable>, bool> done)

@@ -8,7 +8,7 @@ namespace Swarm.Manager.Tests;
 public sealed class LeaderLoopTests
 {
     [Fact]
-    public async Task Loop_that_fails_or_times_out_is_started_again_in_the_same_term()
+    public async Task Loop_that_fails_or_times_out_is_reported_and_started_again_in_the_same_term()
     {
         var (time, loggers) = (TimeProvider.System, NullLoggerFactory.Instance);
         var store = new MemoryStore(time);
@@ -22,6 +22,13 @@ public sealed class LeaderLoopTests
         using var stop = new CancellationTokenSource();
         var leading = loops.RunAsync(stop.Token);
         var term = await running.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (loops.Conditions.Current.IsEmpty)
+        {
+            await Task.Delay(10, limit.Token);
+        }
+
+        Assert.Equal(("loop", "test"), loops.Conditions.Current.Select(one => (one.Topic, one.Subject)).Single());
         await stop.CancelAsync();
         await leading;
         Assert.True(term.IsCancellationRequested);

@@ -24,6 +24,15 @@ internal static class NodeMetrics
         text.Gauge("swarm_node_memory_used_bytes", "Memory of the machine that is not available").Add(machine.MemoryBytes);
     }
 
+    internal static void WriteConditions(PrometheusText text, IReadOnlyList<Condition> conditions)
+    {
+        text.Gauge("swarm_node_conditions", "Problems that this node reports");
+        foreach (var (labels, count) in conditions.CountBy(condition => (condition.Topic, condition.Level)))
+        {
+            text.Add(count, ("topic", labels.Topic), ("level", labels.Level));
+        }
+    }
+
     internal static void WriteContainers(PrometheusText text, ContainerEngine engine)
     {
         var rows = engine

@@ -52,11 +52,22 @@ internal static class NodeMapping
             Status = new Wire.NodeStatus
             {
                 State = State(node.Status.State),
-                Message = NullIfEmpty(node.Status.Message),
+                Message = NullIfEmpty(MessageOf(node.Status)),
                 Addr = NullIfEmpty(node.Status.Address),
+                Conditions = NullIfEmpty(node.Status.Conditions, Write),
             },
             ManagerStatus = Manager(node, leadership, managers),
         };
+
+    /// <summary>Docker's clients show only the message, so it includes the conditions.</summary>
+    internal static string MessageOf(NodeStatus status) =>
+        string.Join(
+            "; ",
+            status.Conditions.Select(one => $"{one.Message} ({one.Remedy})").Prepend(status.Message).Where(text => text != "")
+        );
+
+    private static Wire.ReportedCondition Write(Condition condition) =>
+        new(condition.Topic, condition.Subject, condition.Level, condition.Message, condition.Remedy, condition.Since.UtcDateTime);
 
     private static Wire.NodeDescription Description(NodeDescription description) =>
         new()

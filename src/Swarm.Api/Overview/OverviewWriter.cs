@@ -1,3 +1,4 @@
+using Swarm.Api.Nodes;
 using Swarm.Api.Services;
 using Swarm.Manager.Control;
 using Swarm.Manager.Load;
@@ -42,9 +43,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             node.Description.Resources.NanoCpus / 1e9,
             usage?.MemoryBytes,
             node.Description.Resources.MemoryBytes,
-            load.Errors.TryGetValue(node.Id, out var error) ? $"no figures: {error}"
-                : node.Status.State == NodeState.Ready ? ""
-                : node.Status.Message
+            load.Errors.TryGetValue(node.Id, out var error) ? $"no figures: {error}" : NodeMapping.MessageOf(node.Status)
         );
     }
 

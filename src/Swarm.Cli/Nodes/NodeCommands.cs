@@ -34,6 +34,7 @@ internal static class NodeCommands
                 list.Format(session),
                 nodes.OrderBy(node => node.Description?.Hostname, NaturalOrder.Instance)
             );
+            NodeWarnings.Write(session, list.Format(session), list.IsQuiet ? [] : nodes);
             return 0;
         });
     }

@@ -12,9 +12,13 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
     public async Task WriteAsync(IReadOnlyList<TaskInspect> tasks, string format, bool isQuiet, CancellationToken cancellation)
     {
         var engine = session.Engine;
-        var nodes = resolvesNames
-            ? (await engine.NodesAsync(cancellation)).ToDictionary(node => node.ID, node => node.Description?.Hostname ?? node.ID)
-            : [];
+        IReadOnlyList<Node> all = [];
+        if (resolvesNames)
+        {
+            all = await engine.NodesAsync(cancellation);
+        }
+
+        var nodes = all.ToDictionary(node => node.ID, node => node.Description?.Hostname ?? node.ID);
         var services = resolvesNames
             ? (await engine.ServicesAsync(cancellation)).ToDictionary(service => service.ID, service => service.Spec?.Name ?? service.ID)
             : [];
@@ -41,6 +45,7 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
                 "id: {{.ID}}\nname: {{.Name}}\nimage: {{.Image}}\nnode: {{.Node}}\ndesired_state: {{.DesiredState}}\n"
                 + "current_state: {{.CurrentState}}\nerror: {{.Error}}\nports: {{.Ports}}\n";
         await new ListFormat<Row>(Fields(isQuiet), table) { Raw = isQuiet ? "id: {{.ID}}" : raw }.WriteAsync(session, format, rows);
+        NodeWarnings.Write(session, format, isQuiet ? [] : all);
     }
 
     private FieldList<Row> Fields(bool isQuiet) =>

@@ -59,7 +59,13 @@ public sealed record NodeStatus
     public string? State { get; init; }
     public string? Message { get; init; }
     public string? Addr { get; init; }
+
+    /// <summary>An extension of Docker's API: the problems that the node reports.</summary>
+    public IReadOnlyList<ReportedCondition>? Conditions { get; init; }
 }
+
+/// <param name="Level">failure or warning.</param>
+public sealed record ReportedCondition(string Topic, string Subject, string Level, string Message, string Remedy, DateTime Since);
 
 public sealed record ManagerStatus
 {

@@ -13,6 +13,9 @@ public sealed record EngineOptions
     /// </summary>
     public required string ExecRoot { get; init; }
 
+    /// <summary>Is told when the state of a container cannot be written.</summary>
+    public Model.ConditionBoard Conditions { get; init; } = new(TimeProvider.System);
+
     /// <summary>Parent of the containers' cgroups.</summary>
     public string CgroupParent { get; init; } = "/swarm";
 

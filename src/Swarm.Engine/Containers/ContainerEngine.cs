@@ -97,7 +97,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         Execs = new ExecEngine(options, _store, _index, rootfs, namespaces, Specs, _shims, Streams, _events, time);
 
         // Starting, supervising and removing containers.
-        var states = new ContainerStates(_store, time, logger, _ended.Token);
+        var states = new ContainerStates(_store, options.Conditions, time, logger, _ended.Token);
         var health = new ContainerHealth(Execs, _events, time, _ended.Token);
         _teardown = new ContainerTeardown(_store, _index, _runtime, resources, rootfs, _imageMounts, VolumeUsers, logger);
         _removal = new ContainerRemoval(_store, _index, _teardown, Logs, _events);

@@ -5,7 +5,13 @@ namespace Swarm.Engine.Containers;
 
 /// <summary>Changes the states of containers, in memory and on disk.</summary>
 /// <param name="ended">Cancelled when the daemon ends.</param>
-internal sealed partial class ContainerStates(ContainerStore store, TimeProvider time, ILogger logger, CancellationToken ended)
+internal sealed partial class ContainerStates(
+    ContainerStore store,
+    Model.ConditionBoard conditions,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken ended
+)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
@@ -34,6 +40,7 @@ internal sealed partial class ContainerStates(ContainerStore store, TimeProvider
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             StateNotSaved(e, container.Id);
+            conditions.RaiseIncident(Model.Condition.OfWrite("the state of containers", e.Message));
             return false;
         }
     }

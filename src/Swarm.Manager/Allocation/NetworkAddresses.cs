@@ -20,6 +20,9 @@ internal sealed class NetworkAddresses
 
     internal ImmutableArray<string> LastGiven => [.. _pools.Select(pool => pool.LastGiven)];
 
+    /// <summary>How many more attachments fit. Each takes one address of every family.</summary>
+    internal long Free => _pools.GroupBy(pool => pool.IsIPv6).Min(family => family.Sum(pool => pool.Free));
+
     /// <summary>Message shown to users whose task waits for an address.</summary>
     internal string Exhausted =>
         $"waiting for a free address: network {Network.Annotations.Name} ({string.Join(", ", _pools)}) has none left";

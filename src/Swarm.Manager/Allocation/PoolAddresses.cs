@@ -47,6 +47,9 @@ internal sealed class PoolAddresses
 
     internal bool IsIPv6 => _subnet.IsIPv6;
 
+    /// <summary>The number of free addresses, which is capped for IPv6.</summary>
+    internal long Free => (long)UInt128.Min(_range.Last - _range.First, uint.MaxValue) + 1 - (long)_heldInRange;
+
     internal bool Contains(IPAddress address) => address.AddressFamily == _subnet.Family && _subnet.Contains(IpAddresses.ToNumber(address));
 
     /// <summary>The last assigned address in CIDR notation; the search for the next one starts after it.</summary>

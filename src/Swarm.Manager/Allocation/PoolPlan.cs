@@ -26,7 +26,14 @@ internal static class PoolPlan
     /// Returns the network with its pools and identifier, or <c>null</c> and the reason. The request must have been
     /// validated.
     /// </summary>
-    internal static Network? Complete(Network requested, Cluster cluster, StoreView view, out string problem)
+    /// <param name="alsoUsed">Subnets of a node that is not in the view yet.</param>
+    internal static Network? Complete(
+        Network requested,
+        Cluster cluster,
+        StoreView view,
+        out string problem,
+        params IReadOnlyList<string> alsoUsed
+    )
     {
         problem = "";
         if (requested.IsNodeLocal)
@@ -60,7 +67,16 @@ internal static class PoolPlan
 
         foreach (var family in Families(requested).Where(family => pools.All(pool => Block(pool.Subnet).Family != family)).ToList())
         {
-            var candidates = family == AddressFamily.InterNetwork ? Candidates(cluster) : Candidates6(cluster, vni);
+            var candidates = Candidates6(cluster, vni);
+            if (family == AddressFamily.InterNetwork)
+            {
+                candidates = DefaultSubnets.Of(
+                    cluster,
+                    view.Nodes.SelectMany(node => node.Description.Subnets).Concat(alsoUsed),
+                    requested.Ingress
+                );
+            }
+
             if (candidates.Cast<Cidr?>().FirstOrDefault(one => taken.All(other => !other.Block.Overlaps(one!.Value))) is not { } free)
             {
                 problem =
@@ -83,7 +99,7 @@ internal static class PoolPlan
     /// <summary>
     /// Creates the default ingress network. Returns <c>null</c> if there are no free addresses for it.
     /// </summary>
-    internal static Network? Ingress(string id, Cluster cluster, StoreView view) =>
+    internal static Network? Ingress(string id, Cluster cluster, StoreView view, params IReadOnlyList<string> alsoUsed) =>
         Complete(
             new Network
             {
@@ -94,7 +110,8 @@ internal static class PoolPlan
             },
             cluster,
             view,
-            out _
+            out _,
+            alsoUsed
         );
 
     private static AddressFamily[] Families(Network requested) =>
@@ -123,20 +140,6 @@ internal static class PoolPlan
 
         problem = "every VXLAN identifier is in use";
         return null;
-    }
-
-    private static IEnumerable<Cidr> Candidates(Cluster cluster)
-    {
-        foreach (
-            var pool in cluster.DefaultAddressPool.Select(Block).Where(pool => !pool.IsIPv6 && pool.PrefixLength <= cluster.SubnetSize)
-        )
-        {
-            var size = UInt128.One << (32 - cluster.SubnetSize);
-            for (var first = pool.First; first <= pool.Last; first += size)
-            {
-                yield return new Cidr(pool.Family, first, cluster.SubnetSize);
-            }
-        }
     }
 
     /// <summary>

@@ -22,11 +22,15 @@ public sealed record FoundingOptions(
 /// </summary>
 public sealed record FoundedCluster(NodeCredentials Credentials, Cluster Cluster, Node FirstManager)
 {
+    /// <summary>Subnets of the first node's own networks, which the ingress network avoids.</summary>
+    public IReadOnlyList<string> NodeSubnets { get; init; } = [];
+
     /// <summary>Returns the transaction that creates the records and the default ingress network.</summary>
     public StoreTransaction Write(Random random)
     {
         var records = new StoreTransaction().Create(Cluster with { NetworksCreated = 1 }).Create(FirstManager);
-        return PoolPlan.Ingress(Ids.New(random), Cluster, StoreView.Empty) is { } ingress ? records.Create(ingress) : records;
+        var ingress = PoolPlan.Ingress(Ids.New(random), Cluster, StoreView.Empty, NodeSubnets);
+        return ingress is null ? records : records.Create(ingress);
     }
 }
 

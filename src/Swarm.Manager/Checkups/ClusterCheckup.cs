@@ -34,7 +34,12 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             nodes.Select(node =>
                 AskAsync(
                     node,
-                    new CheckupRequest { Peers = PeersOf(node, peers), DataPathPort = view.Cluster?.DataPathPort ?? 0 },
+                    new CheckupRequest
+                    {
+                        Peers = PeersOf(node, peers),
+                        DataPathPort = view.Cluster?.DataPathPort ?? 0,
+                        Ports = [.. PortsOf(node, view)],
+                    },
                     cancellation
                 )
             )
@@ -67,6 +72,29 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                     : [Silence(answer.Node, answer.Fault!)]
             )),
         ];
+    }
+
+    private static IEnumerable<string> PortsOf(Node node, StoreView view)
+    {
+        yield return $"{TaskExecs.AddressOf(node).Split(':')[^1]}/tcp";
+        if (view.Networks.Any(network => network.Keys is not null))
+        {
+            yield return $"{view.Cluster?.DataPathPort + 1}/udp";
+        }
+
+        if (SiteCatalog.SitesOf(view).Any())
+        {
+            var proxy = SiteCatalog.SettingsOf(view);
+            foreach (var port in new[] { proxy.HttpPort, proxy.HttpsPort }.Where(port => port > 0))
+            {
+                yield return $"{port}/tcp";
+            }
+        }
+
+        if (node.Role == NodeRole.Manager && view.Cluster?.Registry is { IsEnabled: true } registry)
+        {
+            yield return $"{registry.Port}/tcp";
+        }
     }
 
     private static ImmutableArray<CheckupPeer> PeersOf(Node node, List<Node> peers) =>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Loops;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
 using Swarm.Store;
@@ -11,7 +12,7 @@ namespace Swarm.Manager.Dispatch;
 /// <param name="addressOf">
 /// Returns the host:port of a manager if it is known more recently than in the store, otherwise <c>null</c>.
 /// </param>
-public sealed partial class Dispatcher(
+public sealed class Dispatcher(
     IObjectStore store,
     TimeProvider time,
     Random random,
@@ -22,7 +23,6 @@ public sealed partial class Dispatcher(
     /// <summary>Delay before a failed dispatcher restarts.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly ILogger<Dispatcher> _logger = loggers.CreateLogger<Dispatcher>();
     private volatile DispatcherTerm? _term;
 
     /// <inheritdoc/>
@@ -60,32 +60,22 @@ public sealed partial class Dispatcher(
         Term().DetachNetworkAsync(caller, request, cancellation);
 
     /// <summary>Serves requests for one term of leadership.</summary>
-    internal async Task LeadAsync(CancellationToken cancellation)
-    {
-        while (!cancellation.IsCancellationRequested)
-        {
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            var term = new DispatcherTerm(store, time, random, loggers, stop.Token);
-            _term = term;
-            try
-            {
-                await term.RunAsync(stop);
-            }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception error)
-            {
-                LogFailed(error);
-            }
-            finally
-            {
-                _term = null;
-                term.End();
-            }
+    internal Task LeadAsync(LoopSupervisor supervisor, CancellationToken cancellation) =>
+        supervisor.RunAsync(new("dispatcher", token => ServeAsync(supervisor, token)), Pause, cancellation);
 
-            await Task.Delay(Pause, time, cancellation);
+    private async Task ServeAsync(LoopSupervisor supervisor, CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var term = new DispatcherTerm(store, time, random, loggers, supervisor, stop.Token);
+        _term = term;
+        try
+        {
+            await term.RunAsync(stop);
+        }
+        finally
+        {
+            _term = null;
+            term.End();
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Loops;
@@ -29,12 +30,19 @@ internal sealed class DispatcherTerm
     private readonly ContainerAttachments _attachments;
     private readonly TimeProvider _time;
 
-    internal DispatcherTerm(IObjectStore store, TimeProvider time, Random random, ILoggerFactory loggers, CancellationToken leading)
+    internal DispatcherTerm(
+        IObjectStore store,
+        TimeProvider time,
+        Random random,
+        ILoggerFactory loggers,
+        LoopSupervisor supervisor,
+        CancellationToken leading
+    )
     {
         (_store, _random, _time, _leading) = (store, random, time, leading);
         _sessions = new SessionTable(time);
         _writer = new StatusWriter(store, loggers.CreateLogger<StatusWriter>());
-        _runner = new ControlLoopRunner(store, time, loggers.CreateLogger<ControlLoopRunner>());
+        _runner = new ControlLoopRunner(store, supervisor, time, loggers.CreateLogger<ControlLoopRunner>());
         _liveness = new LivenessLoop(_sessions, time);
         _tables = new NetworkTables(store);
         _drains = new DrainTracker(_sessions, time);
@@ -69,6 +77,11 @@ internal sealed class DispatcherTerm
         if (request.Tls is { } tls)
         {
             await UpdateAsync(caller, node => node with { Description = tls.In(node.Description) }, cancellation);
+        }
+
+        if (request.Conditions is { } conditions)
+        {
+            await UpdateAsync(caller, node => node with { Status = node.Status with { Conditions = Checked(conditions) } }, cancellation);
         }
 
         var view = _store.View;
@@ -205,10 +218,15 @@ internal sealed class DispatcherTerm
                         Address = HostOf(request.Address),
                         RpcAddress = request.Address,
                         DataPathAddress = request.DataPathAddress,
+                        Conditions = Checked(request.Conditions),
                     },
                 },
             cancellation
         );
+
+    /// <summary>A worker chooses the number and the texts of its conditions.</summary>
+    private static ImmutableArray<Condition> Checked(ImmutableArray<Condition> reported) =>
+        reported.IsDefault ? [] : [.. reported.OfType<Condition>().Take(Condition.MaxPerNode).Select(condition => condition.Printable())];
 
     private async Task UpdateAsync(NodeIdentity caller, Func<Node, Node> change, CancellationToken cancellation)
     {

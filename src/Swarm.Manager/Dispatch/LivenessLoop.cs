@@ -105,7 +105,8 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
     {
         if (node.Status.State != state)
         {
-            batch.Update(node with { Status = node.Status with { State = state, Message = message } });
+            var status = node.Status with { State = state, Message = message };
+            batch.Update(node with { Status = state == NodeState.Down ? status with { Conditions = [] } : status });
         }
     }
 }

@@ -8,9 +8,6 @@ internal sealed partial class ControlLoopRunner
     [LoggerMessage(4001, LogLevel.Information, "The {Loop} fell behind the store; restarting it from a new view")]
     private partial void LogLagged(string loop);
 
-    [LoggerMessage(4002, LogLevel.Error, "The {Loop} failed; restarting it")]
-    private partial void LogFailed(string loop, Exception error);
-
     [LoggerMessage(4003, LogLevel.Debug, "A decision of the {Loop} was not committed: {Status} {ObjectId}")]
     private partial void LogRefused(string loop, CommitStatus status, string? objectId);
 }

@@ -4,7 +4,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Loops;
 
 /// <summary>Drives a <see cref="ControlLoop"/> while this node is the leader.</summary>
-internal sealed partial class ControlLoopRunner(IObjectStore store, TimeProvider time, ILogger logger)
+internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervisor supervisor, TimeProvider time, ILogger logger)
 {
     /// <summary>Number of consecutive rejected commits after which the loop pauses before the next decision.</summary>
     private const int MaxImmediateRetries = 16;
@@ -15,28 +15,21 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, TimeProvider
     /// <summary>Maximum duration of one wait. For later deadlines, the loop wakes up and waits again.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    internal async Task RunAsync(ControlLoop loop, CancellationToken cancellation)
+    internal Task RunAsync(ControlLoop loop, CancellationToken cancellation) =>
+        supervisor.RunAsync(new(loop.Name, token => WatchAsync(loop, token)), Pause, cancellation);
+
+    private async Task WatchAsync(ControlLoop loop, CancellationToken cancellation)
     {
-        while (!cancellation.IsCancellationRequested)
+        while (true)
         {
             try
             {
                 using var watch = store.Watch();
                 await FollowAsync(loop, watch, cancellation);
             }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                return;
-            }
             catch (WatchLaggedException)
             {
                 LogLagged(loop.Name);
-            }
-            catch (Exception error)
-            {
-                // A loop that stops silently would block its part of the cluster, so it restarts from a new view.
-                LogFailed(loop.Name, error);
-                await Delay(Pause, cancellation);
             }
         }
     }

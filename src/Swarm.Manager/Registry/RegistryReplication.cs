@@ -28,6 +28,9 @@ public sealed partial class RegistryReplication(
 
     private readonly Dictionary<string, long> _downSince = new(StringComparer.Ordinal);
 
+    /// <summary>Is told when a copy fails.</summary>
+    public ConditionBoard Conditions { get; init; } = new(time);
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
@@ -156,6 +159,9 @@ public sealed partial class RegistryReplication(
             catch (RpcFault fault)
             {
                 LogNotCopied(blob.Id, target.Id, fault.Message);
+                var name = target.Description.Hostname;
+                var message = $"cannot copy the registry's content to manager {name}: {fault.Message}";
+                Conditions.RaiseIncident(Condition.Failure("registry", name, message, "check that manager's disk and its connections"));
             }
         }
 

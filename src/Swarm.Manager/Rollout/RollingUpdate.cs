@@ -53,8 +53,9 @@ internal static class RollingUpdate
         var overlapping = config.Order == UpdateOrder.StopFirst ? progress.Overlapping : [];
         var isBehind = progress.Stale.Count + overlapping.Count > 0;
 
-        // While the service waits for its dependencies, the old tasks keep running.
+        // While the service waits for its dependencies or for addresses, the old tasks keep running.
         var waitReason = isBehind ? DependencyGate.Reason(pass.View, pass.Service) : null;
+        waitReason ??= config.Order == UpdateOrder.StopFirst ? AddressGate.Reason(pass, progress.Stale) : null;
         if (state is not (UpdateState.Updating or UpdateState.RollbackStarted))
         {
             if (!isBehind)

@@ -73,6 +73,8 @@ internal sealed class ServicePass(
         return false;
     }
 
+    internal void WakeIn(TimeSpan wait) => wakeIn(wait);
+
     internal void Start(SlotKey slot, TaskState desired) => Batch.Create(NewTask(slot, desired));
 
     internal void SetDesiredState(SwarmTask task, TaskState desired)

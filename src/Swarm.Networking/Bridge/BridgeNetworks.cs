@@ -15,10 +15,15 @@ namespace Swarm.Networking.Bridge;
 /// <remarks>Disposing leaves all containers connected; <see cref="TeardownAsync"/> removes everything.</remarks>
 public sealed class BridgeNetworks : IAsyncDisposable
 {
+    /// <summary>Time between the checks of what the kernel does not announce.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(3);
+
     private readonly NetworkStack _stack;
     private readonly ChangeLoop _loop;
     private NetlinkMonitor? _monitor;
+    private ITimer? _checks;
     private int _isRepairQueued;
+    private int _isCheckQueued;
 
     private BridgeNetworks(BridgeOptions options, NetworkNamespace host, TimeProvider time, Random random, ILoggerFactory logging)
     {
@@ -43,6 +48,9 @@ public sealed class BridgeNetworks : IAsyncDisposable
     /// <summary>The cluster's networks that this node cannot create as it is configured, with the reasons.</summary>
     public ImmutableDictionary<string, string> Unsupported => _stack.Pending.Unsupported;
 
+    /// <summary>All of the cluster's networks that this node failed to create, with the reasons.</summary>
+    public ImmutableDictionary<string, string> Failed => _stack.Pending.Failed;
+
     /// <summary>
     /// Creates the bridges and their rules, and takes over containers of an earlier run whose namespaces still exist.
     /// Deletes what belongs to no network or container.
@@ -63,6 +71,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
         {
             await networks._loop.RunAsync(() => networks._stack.RestoreAsync(cancellation), cancellation);
             networks._monitor = new NetlinkMonitor(host, networks.RequestRepair);
+            networks._checks = time.CreateTimer(_ => networks.RequestCheck(), null, CheckInterval, CheckInterval);
             return networks;
         }
         catch
@@ -141,6 +150,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
     /// </summary>
     public async Task TeardownAsync(CancellationToken cancellation)
     {
+        await StopChecksAsync();
         _monitor?.Dispose(); // or it would request repairs of what is removed
         await _loop.RunAsync(_stack.TeardownAsync, cancellation);
         await DisposeAsync();
@@ -148,6 +158,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await StopChecksAsync();
         _monitor?.Dispose();
         await _loop.DisposeAsync();
         await _stack.DisposeAsync();
@@ -168,6 +179,22 @@ public sealed class BridgeNetworks : IAsyncDisposable
         {
             Volatile.Write(ref _isRepairQueued, 0);
         }
+    }
+
+    private ValueTask StopChecksAsync() => _checks?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private void RequestCheck()
+    {
+        if (Interlocked.Exchange(ref _isCheckQueued, 1) == 0 && !_loop.TryPost(CheckAsync))
+        {
+            Volatile.Write(ref _isCheckQueued, 0);
+        }
+    }
+
+    private async Task CheckAsync()
+    {
+        await _stack.CheckAsync();
+        Volatile.Write(ref _isCheckQueued, 0);
     }
 
     private Task RepairAsync()

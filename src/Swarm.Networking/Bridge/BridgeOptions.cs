@@ -95,5 +95,8 @@ public sealed record BridgeOptions(string RunFolder, string InstanceId)
     public ImmutableDictionary<string, ImmutableDictionary<string, string>> DefaultNetworkOptions { get; init; } =
         ImmutableDictionary<string, ImmutableDictionary<string, string>>.Empty;
 
+    /// <summary>Is told about networks, ports and rules that do not work.</summary>
+    public Model.ConditionBoard Conditions { get; init; } = new(TimeProvider.System);
+
     internal NetworkDefaults NewNetworks => new(DefaultPools, InstanceId, DefaultNetworkOptions);
 }

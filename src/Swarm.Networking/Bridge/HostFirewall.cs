@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Nftables;
+using Swarm.Networking.Overlay;
 using Swarm.Networking.Ports;
 
 namespace Swarm.Networking.Bridge;
@@ -16,6 +18,7 @@ internal sealed partial class HostFirewall(
     SandboxStore sandboxes,
     PortRoutes routes,
     NftCoprocess nft,
+    OtherFirewalls others,
     ILogger logger
 )
 {
@@ -58,6 +61,17 @@ internal sealed partial class HostFirewall(
         var table = _rules.Whole([.. networks.Bridges], sandboxes.All.Values.SelectMany(routes.ForwardsOf));
         await NftOneShot.ApplyAsync(host, table + "\n", cancellation);
         _ruleCount = table.Split("; add rule ").Length - 1;
+        await CheckAsync();
+    }
+
+    /// <summary>Lets the bridges and the link of the ingress network through the host's other firewalls.</summary>
+    public async Task CheckAsync()
+    {
+        if (options.ManagesFirewall)
+        {
+            var links = networks.Bridges.Select(network => network.Link.Name).Append(Ingress.LinkOf(options.LinkName));
+            await others.AllowAsync([.. links.Order(StringComparer.Ordinal)]);
+        }
     }
 
     /// <summary>Reloads the table if another program removed rules from it.</summary>
@@ -66,6 +80,7 @@ internal sealed partial class HostFirewall(
         if (options.ManagesFirewall && RuleCount.Of(host, _rules.Name) != _ruleCount)
         {
             LogRulesGone(logger, _rules.Name);
+            options.Conditions.RaiseIncident(RuleCount.Removed);
             await ReloadAsync(CancellationToken.None);
         }
     }
@@ -74,6 +89,7 @@ internal sealed partial class HostFirewall(
     public async Task RemoveAsync()
     {
         await nft.DisposeAsync();
+        await others.AllowAsync([]);
         await NftOneShot.ApplyAsync(host, _rules.Delete(), CancellationToken.None);
     }
 }

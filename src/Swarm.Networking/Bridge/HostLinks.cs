@@ -53,6 +53,19 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
 
     public void Delete(NetworkRecord record) => route.TryDeleteLink(LinkNameOf(record));
 
+    /// <summary>Reports forwarding that was switched off. That may be the operator's wish, so it stays off.</summary>
+    public void CheckForwarding(bool isNeeded)
+    {
+        var off = Model.Condition.Failure(
+            "forwarding",
+            "",
+            "IP forwarding is switched off, so containers and published ports are cut off from other machines",
+            "sysctl -w net.ipv4.ip_forward=1, and remove the setting from /etc/sysctl.d"
+        );
+        var isOff = isNeeded && options.Forwards && host.Run(() => Sysctl.Get("net/ipv4/ip_forward")) == "0";
+        options.Conditions.Replace(off.Topic, isOff ? [off] : []);
+    }
+
     /// <summary>Returns the subnets that the host has addresses in or routes to.</summary>
     public List<IPNetwork> UsedSubnets() =>
         [

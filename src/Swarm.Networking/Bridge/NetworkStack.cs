@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Networking.Dns;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Nftables;
@@ -32,6 +33,9 @@ internal sealed partial class NetworkStack : IAsyncDisposable
     private readonly SandboxEndpoints _endpoints;
     private readonly HostLinks _links;
     private readonly HostFirewall _firewall;
+    private readonly OtherFirewalls _otherFirewalls;
+    private readonly ServiceIngress _ingress;
+    private bool _needsRepair;
 
     /// <param name="requestRepair">Called from any thread when something may be missing; must not block.</param>
     public NetworkStack(
@@ -54,18 +58,28 @@ internal sealed partial class NetworkStack : IAsyncDisposable
 
         var overlayFolder = Path.Combine(options.RunFolder, "overlay");
         var tables = new ClusterTables(overlayFolder);
-        var pending = new PendingNetworks();
+        var pending = new PendingNetworks(options.Conditions);
         _sealedPath = new SealedPath(host, overlayFolder, time, logging.CreateLogger<SealedPath>(), requestRepair);
         _overlayLinks = new OverlayLinks(_route, _sealedPath, overlayFolder);
 
         Networks = new LiveNetworks();
         Sandboxes = new SandboxStore(options.RunFolder);
         var routes = new PortRoutes(options, Networks);
-        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _nft, _logger);
+        _otherFirewalls = new OtherFirewalls(host, options.LinkName, options.Conditions, time);
+        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _nft, _otherFirewalls, _logger);
         _links = new HostLinks(options, host, _route);
 
-        var serviceRules = new Ingress(host, _route, _claims, _flows, _overlayLinks, options.LinkName, logging.CreateLogger<Ingress>());
-        var ingress = new ServiceIngress(options, Networks, tables, _overlayLinks, serviceRules, _logger);
+        var serviceRules = new Ingress(
+            host,
+            _route,
+            _claims,
+            _flows,
+            _overlayLinks,
+            options.LinkName,
+            options.Conditions,
+            logging.CreateLogger<Ingress>()
+        );
+        var ingress = _ingress = new ServiceIngress(options, Networks, tables, _overlayLinks, serviceRules, _logger);
         var planner = new NetworkPlanner(options, _links, time, random);
         var files = new NetworkFiles(options.StateFolder);
         Local = new LocalNetworks(Networks, Sandboxes, planner, files, _links, _firewall, ingress, _logger);
@@ -74,7 +88,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var names = new ContainerNames();
         var servers = new NameServers(names, host, time, new Random(random.Next()), logging.CreateLogger<NameServers>());
         _names = new SandboxNames(names, servers);
-        _services = new SandboxServices(Networks, Sandboxes, tables, _sweeper, _logger);
+        _services = new SandboxServices(Networks, Sandboxes, tables, _sweeper, options.Conditions, _logger);
         _endpoints = new SandboxEndpoints(_route, Networks, Sandboxes, _overlayLinks, random);
         var gateway = new OverlayGateway(Networks, Sandboxes, tables, Local, _links);
         var ports = new PortPublisher(Networks, Sandboxes, routes, _claims, _firewall, _flows);
@@ -144,18 +158,30 @@ internal sealed partial class NetworkStack : IAsyncDisposable
     }
 
     /// <summary>Restores links and rules that another program removed. Costs little if nothing is missing.</summary>
-    public async Task RepairAsync()
-    {
-        try
+    public Task RepairAsync() =>
+        TryAsync(async () =>
         {
             RepairBridges();
             await _firewall.RepairAsync();
             Cluster.Repair();
-        }
-        catch (Exception error) when (error is NetworkFault or IOException)
+        });
+
+    /// <summary>Repeats what has failed, and looks for changes of the host that the kernel does not announce as deletions.</summary>
+    public async Task CheckAsync()
+    {
+        if (_needsRepair)
         {
-            LogNotRepaired(_logger, error.Message); // the next change or deletion tries again
+            await RepairAsync();
+            return;
         }
+
+        await TryAsync(async () =>
+        {
+            _links.CheckForwarding(isNeeded: Networks.Bridges.Any());
+            _ingress.Check();
+            _services.Retry();
+            await _firewall.CheckAsync();
+        });
     }
 
     /// <summary>Removes all networks, namespaces and rules, with their files.</summary>
@@ -184,9 +210,31 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         await _flows.DisposeAsync();
         await _nft.DisposeAsync();
         _claims.Dispose();
+        _otherFirewalls.Dispose();
         _overlayLinks.Dispose();
         _sealedPath.Dispose();
         _route.Dispose();
+    }
+
+    private async Task TryAsync(Func<Task> repair)
+    {
+        try
+        {
+            await repair();
+            _needsRepair = false;
+            _options.Conditions.Clear("repair", "");
+        }
+        catch (Exception error) when (error is NetworkFault or IOException or UnauthorizedAccessException or NftException)
+        {
+            if (!_needsRepair)
+            {
+                LogNotRepaired(_logger, error.Message);
+            }
+
+            _needsRepair = true;
+            var message = $"cannot restore the links and rules of the networks: {error.Message}";
+            _options.Conditions.Raise(Model.Condition.Failure("repair", "", message, "remove the cause; the node keeps trying"));
+        }
     }
 
     private void RepairBridges()

@@ -38,10 +38,14 @@ internal sealed partial class OverlayNetworks(
                 Create(table);
                 pending.Remove(table.Network.Id);
             }
-            catch (NetworkFault fault)
+            catch (Exception error) when (error is NetworkFault or IOException or UnauthorizedAccessException)
             {
-                LogNotCreated(logger, table.Network.Annotations.Name, fault.Message);
-                pending.SetUnsupported(table.Network.Id, fault.Kind == NetworkFaultKind.Unsupported ? fault.Message : null);
+                var fault = error as NetworkFault ?? new NetworkFault(NetworkFaultKind.Refused, error.Message, error);
+                if (pending.Fail(table.Network, fault.Message, fault.Kind == NetworkFaultKind.Unsupported))
+                {
+                    LogNotCreated(logger, table.Network.Annotations.Name, fault.Message);
+                }
+
                 faults.Add(fault);
             }
         }

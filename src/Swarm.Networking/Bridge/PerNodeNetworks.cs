@@ -34,8 +34,13 @@ internal sealed partial class PerNodeNetworks(
             catch (Exception error) when (error is NetworkFault or IOException)
             {
                 var fault = error as NetworkFault ?? Refusal(network, error);
-                LogNotCreated(logger, network.Annotations.Name, fault.Message);
-                pending.SetUnsupported(network.Id, fault.Message); // another node may have the link that is missing here
+
+                // Another node may have the link that is missing here, so the task is rejected.
+                if (pending.Fail(network, fault.Message, isUnsupported: true))
+                {
+                    LogNotCreated(logger, network.Annotations.Name, fault.Message);
+                }
+
                 faults.Add(fault);
             }
         }

@@ -18,6 +18,7 @@ internal sealed partial class SandboxServices(
     SandboxStore sandboxes,
     ClusterTables tables,
     EndpointSweeper sweeper,
+    ConditionBoard conditions,
     ILogger logger
 ) : IDisposable
 {
@@ -30,6 +31,9 @@ internal sealed partial class SandboxServices(
 
     /// <summary>The ports that the filter of each container on the ingress network has open.</summary>
     private readonly Dictionary<string, ImmutableArray<PortConfig>> _openPorts = [];
+
+    /// <summary>Containers whose rules could not be reloaded.</summary>
+    private readonly HashSet<string> _outdated = [];
 
     /// <param name="Rules">Changes the virtual IPs; `null` on the ingress network, which has none.</param>
     private sealed record TableChange(NetworkTable? Before, NetworkTable Now, RuleBatch? Rules);
@@ -116,6 +120,17 @@ internal sealed partial class SandboxServices(
     {
         _sockets.Close(containerId);
         _openPorts.Remove(containerId);
+        _outdated.Remove(containerId);
+        conditions.Clear("service rules", containerId);
+    }
+
+    /// <summary>Reloads the rules that are out of date.</summary>
+    public void Retry()
+    {
+        foreach (var sandbox in _outdated.Select(sandboxes.All.GetValueOrDefault).OfType<ContainerSandbox>().ToList())
+        {
+            TryReload(sandbox);
+        }
     }
 
     /// <summary>Returns a line for each difference between the rules in a container and the tables.</summary>
@@ -172,17 +187,25 @@ internal sealed partial class SandboxServices(
     }
 
     /// <summary>
-    /// Reloads the rules of a running container. A failure is logged and does not affect other containers.
+    /// Reloads the rules of a running container. A failure is reported and does not affect other containers.
     /// </summary>
     private void TryReload(ContainerSandbox sandbox)
     {
         try
         {
             Reload(sandbox);
+            _outdated.Remove(sandbox.ContainerId);
+            conditions.Clear("service rules", sandbox.ContainerId);
         }
         catch (Exception error) when (error is IOException or NetworkFault)
         {
-            LogOutdated(logger, sandbox.ContainerId, error.Message);
+            if (_outdated.Add(sandbox.ContainerId))
+            {
+                LogOutdated(logger, sandbox.ContainerId, error.Message);
+            }
+
+            var message = $"container {sandbox.Name} may not reach its services: {error.Message}";
+            conditions.Raise(Condition.Failure("service rules", sandbox.ContainerId, message, "restart the container"));
         }
     }
 

@@ -16,6 +16,7 @@ internal sealed partial class ServiceIngress(
 )
 {
     private string? _networkId;
+    private string? _failure;
 
     /// <summary>
     /// Publishes the service ports listed in the ingress network's table. The network's links must exist.
@@ -33,13 +34,31 @@ internal sealed partial class ServiceIngress(
         try
         {
             ingress.Apply(tables.NodeId, table, localSubnets);
+            SetFailure(null);
             return null;
         }
         catch (IOException error)
         {
-            LogNotPublished(logger, error.Message);
-            return new NetworkFault(NetworkFaultKind.Refused, $"cannot publish service ports on this node: {error.Message}", error);
+            if (_failure is null)
+            {
+                LogNotPublished(logger, error.Message);
+            }
+
+            var fault = new NetworkFault(NetworkFaultKind.Refused, $"cannot publish service ports on this node: {error.Message}", error);
+            SetFailure(fault.Message);
+            return fault;
         }
+    }
+
+    /// <summary>Publishes the ports that failed or were taken, and keeps the routing rules in front of those of other programs.</summary>
+    public void Check()
+    {
+        if (_failure is not null || ingress.HasRefusedPorts)
+        {
+            Update();
+        }
+
+        ingress.KeepRouting();
     }
 
     /// <summary>Restores what another program removed.</summary>
@@ -60,5 +79,15 @@ internal sealed partial class ServiceIngress(
     {
         ingress.Remove();
         _networkId = null;
+        SetFailure(null);
+    }
+
+    private void SetFailure(string? message)
+    {
+        _failure = message;
+        options.Conditions.Replace(
+            "ingress",
+            message is null ? [] : [Model.Condition.Failure("ingress", "", message, "remove the cause; the node keeps trying")]
+        );
     }
 }

@@ -213,11 +213,13 @@ internal static class RouteConstants
         RouteHeaderBytes = 12,
         NeighbourHeaderBytes = 12;
     public const byte RouteTableMain = 254,
+        RouteTableLocal = 255,
         RouteProtocolStatic = 4,
         RouteProtocolBoot = 3,
         RouteTypeUnicast = 1;
     public const byte RouteScopeUniverse = 0,
-        RouteScopeLink = 253;
+        RouteScopeLink = 253,
+        RouteScopeHost = 254;
     public const ushort RouteDestination = 1,
         RouteOutputLink = 4,
         RouteGateway = 5,
@@ -229,6 +231,7 @@ internal static class RouteConstants
     public const byte NeighbourSelf = 2,
         NeighbourMaster = 4; // NTF_SELF: the link's own table; NTF_MASTER: the table of its bridge
     public const ushort NewPolicy = 32,
+        GetPolicy = 34,
         DeletePolicy = 33; // RTM_NEWRULE
     public const int PolicyHeaderBytes = 12;
     public const ushort PolicyPriority = 6,

@@ -143,6 +143,53 @@ public sealed partial class RouteSocket
         );
     }
 
+    /// <summary>Returns all routing rules of a family. Fields that a rule lacks are 0.</summary>
+    internal List<MarkRule> Rules(bool ipv6) =>
+        _netlink.Dump(
+            () =>
+            {
+                var request = new NetlinkRequest(GetPolicy, FlagDump, PolicyHeaderBytes);
+                request.Fixed[0] = ipv6 ? FamilyInet6 : FamilyInet;
+                return request;
+            },
+            "list routing rules",
+            ParseRule
+        );
+
+    /// <summary>Moves the route that makes an address local from the kernel's table to another one. Idempotent.</summary>
+    internal void MoveLocalRoute(IPAddress address, int linkIndex, int table)
+    {
+        _netlink.ChangeMany([Request(NewRoute, FlagCreate | FlagReplace, table)], "write a local route");
+        _netlink.ChangeMany([Request(RouteConstants.DeleteRoute, 0, RouteTableLocal)], "delete a local route", error => error.IsMissing);
+
+        NetlinkRequest Request(ushort type, int flags, int inTable)
+        {
+            var request = TableRouteRequest(type, flags, new TableRoute(inTable, new IPNetwork(address, 32), null, linkIndex));
+            (request.Fixed[5], request.Fixed[6], request.Fixed[7]) = (PolicyOfKernel, RouteScopeHost, RouteTypeLocal);
+            return request;
+        }
+    }
+
+    private static MarkRule ParseRule(ReadOnlySpan<byte> payload)
+    {
+        var rule = new MarkRule(payload[0] == FamilyInet6, 0, 0, 0, 0);
+        var attributes = new NetlinkAttributes(payload[PolicyHeaderBytes..]);
+        while (attributes.Next())
+        {
+            rule = attributes.Type switch
+            {
+                PolicyPriority => rule with { Priority = attributes.Int32 },
+                PolicyMark => rule with { Mark = attributes.Int32 },
+                PolicyMask => rule with { Mask = attributes.Int32 },
+                PolicyTable => rule with { Table = attributes.Int32 },
+                PolicyProtocol => rule with { IsOfKernel = attributes.Value[0] == PolicyOfKernel },
+                _ => rule,
+            };
+        }
+
+        return rule;
+    }
+
     private static NetlinkRequest EntryRequest(ushort type, int flags, LinkEntry entry)
     {
         var request = new NetlinkRequest(type, (ushort)flags, NeighbourHeaderBytes, SmallRequestBytes);

@@ -7,6 +7,13 @@ namespace Swarm.Networking.Nftables;
 /// <summary>Counts the rules of a table, which is a cheap way to notice that another program flushed it.</summary>
 internal static class RuleCount
 {
+    public static readonly Model.Condition Removed = Model.Condition.Warning(
+        "firewall",
+        "removed rules",
+        "another program removed this node's firewall rules, which were restored",
+        "if this repeats, remove \"flush ruleset\" from /etc/nftables.conf"
+    );
+
     /// <param name="table">Name of a table of the family inet, without the family.</param>
     /// <returns>0 if there is no such table.</returns>
     public static int Of(NetworkNamespace ns, string table)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Model;
@@ -23,13 +22,13 @@ internal sealed partial class Ingress(
     FlowSweeper flows,
     OverlayLinks overlays,
     string bridge,
+    ConditionBoard conditions,
     ILogger logger
 )
 {
-    private const int RoutePriority = 900;
-
     private readonly string _link = LinkOf(bridge);
     private readonly IngressRules _rules = new(bridge, LinkOf(bridge));
+    private readonly IngressRouting _routing = new(route, new IngressRules(bridge, LinkOf(bridge)));
     private readonly HashSet<IngressPort> _claimed = [];
     private readonly HashSet<IngressPort> _refused = [];
     private State? _applied;
@@ -41,6 +40,9 @@ internal sealed partial class Ingress(
         HashSet<IPAddress> Endpoints,
         Dictionary<IngressPort, IngressTarget> Ports
     );
+
+    /// <summary>Whether other programs had some of the ports at the last <see cref="Apply"/>.</summary>
+    public bool HasRefusedPorts => _refused.Count > 0;
 
     /// <summary>Publishes the ports listed in the ingress network's table, and withdraws all others.</summary>
     /// <param name="localSubnets">
@@ -77,7 +79,13 @@ internal sealed partial class Ingress(
                 .Endpoints.Values.Where(endpoint => TableServices.Addresses(endpoint).Any(added.Contains))
                 .SelectMany(endpoint => NeighboursOf(endpoint, index)),
         ]);
-        route.Put([.. added.Select(address => RouteTo(address, index))], _applied is null ? MarkRules() : []);
+        route.Put([.. added.Select(address => RouteTo(address, index))], []);
+        if (_applied is null)
+        {
+            _routing.PutRules();
+            _routing.Hide(own, index);
+        }
+
         UpdateRules(new State(overlay, localSubnets, endpoints, ports));
         var gone = known.Except(endpoints).ToList();
         route.Remove([.. gone.Select(address => RouteTo(address, index))], []);
@@ -98,9 +106,9 @@ internal sealed partial class Ingress(
 
         host.Run(() => _rules.Delete().Apply("withdraw published ports"));
         Release(_claimed.ToList());
-
-        // Earlier versions wrote the rules without an origin.
-        route.Remove([], [.. MarkRules(), .. MarkRules().Select(rule => rule with { IsOfKernel = false })]);
+        _refused.Clear();
+        conditions.Replace("ports", []);
+        _routing.RemoveRules();
         DeleteLink();
         _applied = null;
     }
@@ -117,11 +125,21 @@ internal sealed partial class Ingress(
         if (RuleCount.Of(host, _rules.Name) != _rules.Count)
         {
             LogRepairing(logger, _rules.Name);
+            conditions.RaiseIncident(RuleCount.Removed);
             Reload(_applied);
         }
 
-        route.Put([], MarkRules());
+        _routing.PutRules();
         return route.FindLink(_link) is null;
+    }
+
+    /// <inheritdoc cref="IngressRouting.PutRules"/>
+    public void KeepRouting()
+    {
+        if (_applied is not null)
+        {
+            _routing.PutRules();
+        }
     }
 
     private bool IsLinkComplete(OverlayLink overlay, IReadOnlyList<IPAddress> own) =>
@@ -179,6 +197,7 @@ internal sealed partial class Ingress(
     {
         Release(_claimed.Where(port => !wanted.ContainsKey(port)).ToList());
         _refused.IntersectWith(wanted.Keys);
+        List<Condition> taken = [];
         foreach (var (port, target) in wanted)
         {
             try
@@ -203,9 +222,14 @@ internal sealed partial class Ingress(
                 {
                     LogPortTaken(logger, port.Number, port.Protocol, fault.Message);
                 }
+
+                var name = $"{port.Number}/{port.Protocol}";
+                var remedy = $"stop the program that has it; ss -lnp sport {port.Number} names it";
+                taken.Add(Condition.Failure("ports", name, $"service port {name} is not published on this node: {fault.Message}", remedy));
             }
         }
 
+        conditions.Replace("ports", taken);
         return wanted.Where(pair => _claimed.Contains(pair.Key)).ToDictionary();
     }
 
@@ -254,13 +278,6 @@ internal sealed partial class Ingress(
 
     private void Reload(State now) =>
         host.Run(() => _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets).Apply("write the rules of published ports"));
-
-    /// <summary>A kernel that was started with ipv6.disable=1 refuses rules of that family, and also their deletion.</summary>
-    private List<MarkRule> MarkRules()
-    {
-        var rule = new MarkRule(false, RoutePriority, _rules.Mark, IngressRules.Mask, _rules.RoutingTable) { IsOfKernel = true };
-        return Socket.OSSupportsIPv6 ? [rule, rule with { IPv6 = true }] : [rule];
-    }
 
     private TableRoute RouteTo(IPAddress address, int index) =>
         new(_rules.RoutingTable, new IPNetwork(address, IpAddresses.Bits(address.AddressFamily)), null, index);

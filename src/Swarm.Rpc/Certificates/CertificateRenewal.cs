@@ -21,6 +21,8 @@ public sealed class CertificateRenewal(
     ILogger<CertificateRenewal> log
 )
 {
+    private const string Topic = "node certificate";
+
     internal const double Earliest = 0.5;
     internal const double Latest = 0.8;
     internal static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
@@ -45,6 +47,9 @@ public sealed class CertificateRenewal(
     private bool _mustRenewNow;
     private bool _isExpiryLogged;
     private volatile bool _isRetrying;
+
+    /// <summary>Is told while renewals fail.</summary>
+    public ConditionBoard Conditions { get; init; } = new(time);
 
     /// <summary>Sets the role in the node's record (<see cref="Node.Role"/>). Idempotent.</summary>
     public void RequireRole(NodeRole role) => Require(() => _role = role);
@@ -86,6 +91,7 @@ public sealed class CertificateRenewal(
             _isRetrying = wait <= TimeSpan.Zero;
             if (wait > TimeSpan.Zero)
             {
+                Conditions.Clear(Topic, "");
                 await WaitForChangeAsync(wait, cancellation);
                 continue;
             }
@@ -161,6 +167,9 @@ public sealed class CertificateRenewal(
         catch (Exception failure) when (failure is RpcFault or CryptographicException or IOException)
         {
             log.NotRenewed(failure.Message, credentials.Current.NotAfter);
+            var message = $"cannot renew this node's certificate, which expires at {credentials.Current.NotAfter.ToUniversalTime():u}";
+            var remedy = "make sure that the managers have a quorum, that their CA works, and that the clocks agree";
+            Conditions.Raise(Condition.Failure(Topic, "", $"{message}: {failure.Message}", remedy));
             if (time.GetUtcNow() is var now && credentials.Current.NotAfter <= now && !_isExpiryLogged)
             {
                 _isExpiryLogged = true;

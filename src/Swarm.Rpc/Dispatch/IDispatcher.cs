@@ -74,6 +74,9 @@ public sealed record SessionRequest
     /// </summary>
     [Key(4)]
     public string DataPathAddress { get; init; } = "";
+
+    [Key(5)]
+    public ImmutableArray<Condition> Conditions { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -182,6 +185,10 @@ public sealed record HeartbeatRequest
     /// <summary>The node's trusted roots and certificate issuer, if they have changed since the last report.</summary>
     [Key(1)]
     public NodeTls? Tls { get; init; }
+
+    /// <summary>All conditions of the node, if they have changed since the last report.</summary>
+    [Key(2)]
+    public ImmutableArray<Condition>? Conditions { get; init; }
 }
 
 /// <summary>A node's trusted roots and the issuer of its certificate, as in its description.</summary>

@@ -14,6 +14,10 @@ public sealed record CheckupRequest
     /// <summary>The UDP port of overlay networks, or 0 outside a cluster.</summary>
     [Key(1)]
     public int DataPathPort { get; init; }
+
+    /// <summary>The node's other ports that machines must reach, such as 2377/tcp.</summary>
+    [Key(2)]
+    public ImmutableArray<string> Ports { get; init; } = [];
 }
 
 [MessagePackObject]

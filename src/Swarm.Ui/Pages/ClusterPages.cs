@@ -38,7 +38,10 @@ internal static class ClusterPages
         var notes = snapshot
             .Overview.Services.Where(service => service.Note.Length > 0)
             .Select(service => Html.Of($"<p>{ServiceLink(service.Name)}: {service.Note}</p>"));
-        return $"""<div class="nodes">{nodes}{waiting}</div>{notes}""";
+        var problems = snapshot
+            .Overview.Nodes.Where(node => node.Note.Length > 0)
+            .Select(node => Html.Of($"<p>{node.Hostname}: {node.Note}</p>"));
+        return $"""<div class="nodes">{nodes}{waiting}</div>{problems}{notes}""";
     }
 
     private static Html Tasks(Snapshot snapshot, List<TaskOverview> tasks)

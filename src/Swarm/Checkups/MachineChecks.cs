@@ -1,4 +1,3 @@
-using System.Globalization;
 using Swarm.Api.Client;
 using Swarm.Rpc.Work;
 
@@ -15,9 +14,9 @@ internal static class MachineChecks
     private static readonly string[] RequiredModules = ["overlay", "bridge", "veth", "vxlan", "nf_tables", "nft_nat", "nft_masq"],
         RequiredControllers = ["cpu", "memory", "pids"];
 
-    /// <param name="dataPathPort">The UDP port of overlay networks, or 0 outside a cluster.</param>
+    /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
     /// <param name="bridge">Name of the default bridge.</param>
-    public static IEnumerable<Finding> Of(Machine machine, int dataPathPort, string bridge) =>
+    public static IEnumerable<Finding> Of(Machine machine, IReadOnlyList<string> ports, string bridge) =>
         [
             Kernel(machine),
             ControlGroups(machine),
@@ -27,7 +26,7 @@ internal static class MachineChecks
                 ? Finding.Ok("time service", "keeps the clock")
                 : Finding.Warning("time service", "nothing keeps the clock", "install systemd-timesyncd or chrony"),
             .. OrOk(Ports(machine.TakenPorts), "ports", "no other program listens on 80, 443 or 2377"),
-            .. OrOk(Firewall(machine.Firewall, dataPathPort, bridge), "firewall", "no nftables policy drops the traffic of containers"),
+            .. OrOk(FirewallChecks.Of(machine.Firewall, ports, bridge), "firewall", "no nftables policy drops the traffic of containers"),
         ];
 
     public static IEnumerable<Finding> OrOk(IEnumerable<Finding> problems, string topic, string text) =>
@@ -89,47 +88,4 @@ internal static class MachineChecks
             $"another program listens on {port}, which {(port == "2377/tcp" ? "a manager needs" : "sites need")}",
             $"stop it; ss -lnp --tcp sport {port[..^4]} names it"
         );
-
-    /// <summary>
-    /// A packet must pass every table, so another program's policy overrules our rules. A table that names the bridge or the
-    /// port is assumed to accept it.
-    /// </summary>
-    private static IEnumerable<Finding> Firewall(string? rules, int dataPathPort, string bridge)
-    {
-        if (rules is null)
-        {
-            yield return Finding.Warning("firewall", "the rules cannot be read", "run nft list ruleset as root to see why");
-            yield break;
-        }
-
-        var port = dataPathPort.ToString(CultureInfo.InvariantCulture);
-        foreach (var table in ("\n" + rules).Split("\ntable ").Skip(1))
-        {
-            var name = table.Split(" {")[0];
-            if (Drops(table, "forward") && !table.Contains(bridge, StringComparison.Ordinal))
-            {
-                yield return Finding.Warning(
-                    "firewall",
-                    $"table {name} drops forwarded packets, so containers may reach nothing",
-                    $"accept forwarded packets from and to the links {bridge}, docker_gwbridge, br-* and si*"
-                );
-            }
-
-            if (dataPathPort != 0 && Drops(table, "input") && !table.Contains(port, StringComparison.Ordinal))
-            {
-                yield return Finding.Warning(
-                    "firewall",
-                    $"table {name} drops incoming packets and has no rule for port {port}",
-                    $"accept {port}/udp and {dataPathPort + 1}/udp from the other nodes"
-                );
-            }
-        }
-    }
-
-    private static bool Drops(string table, string hook) =>
-        table
-            .Split('\n')
-            .Any(line =>
-                line.Contains($"hook {hook} ", StringComparison.Ordinal) && line.Contains("policy drop", StringComparison.Ordinal)
-            );
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Swarm.Cli.Sessions;
+using Swarm.Model;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Checkups;
@@ -13,6 +14,8 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
 {
     /// <summary>Maximum time for connections and for nft.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
+
+    public ConditionBoard Conditions { get; init; } = new(time);
 
     public async Task<CheckupResponse> RunAsync(CheckupRequest request, CancellationToken cancellation)
     {
@@ -29,8 +32,9 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             Started = started,
             Findings =
             [
-                .. MachineChecks.Of(machine, request.DataPathPort, bridge),
+                .. MachineChecks.Of(machine, PortsOf(request), bridge),
                 .. tried,
+                .. Conditions.Current.Select(FindingOf),
                 .. request.Peers.IsEmpty
                     ? []
                     : MachineChecks.OrOk(refused, "network", "connects to " + string.Join(", ", request.Peers.Select(peer => peer.Name))),
@@ -38,6 +42,14 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             Finished = time.GetUtcNow(),
         };
     }
+
+    private static List<string> PortsOf(CheckupRequest request) =>
+        request.DataPathPort == 0 ? [] : [$"{request.DataPathPort}/udp", .. request.Ports];
+
+    private static Finding FindingOf(Condition condition) =>
+        condition.IsWarning
+            ? Finding.Warning(condition.Topic, condition.Message, condition.Remedy)
+            : Finding.Failure(condition.Topic, condition.Message, condition.Remedy);
 
     /// <summary>Returns `null` if the peer accepts a connection.</summary>
     private static async Task<Finding?> ConnectAsync(CheckupPeer peer, CancellationToken limit)

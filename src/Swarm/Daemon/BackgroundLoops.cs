@@ -1,12 +1,13 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Model;
 
 namespace Swarm.Daemon;
 
 /// <summary>
-/// Runs loops for the lifetime of their owner. A loop that fails is logged and restarted, because a node without one of
+/// Runs loops for the lifetime of their owner. A loop that fails is reported and restarted, because a node without one of
 /// its loops would look healthy and do nothing.
 /// </summary>
-internal sealed partial class BackgroundLoops(TimeProvider time, ILogger logger) : IAsyncDisposable
+internal sealed partial class BackgroundLoops(ConditionBoard conditions, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
@@ -51,6 +52,7 @@ internal sealed partial class BackgroundLoops(TimeProvider time, ILogger logger)
             catch (Exception failure)
             {
                 LogFailed(name, failure);
+                conditions.RaiseIncident(Condition.OfLoop(name, failure));
                 await Task.Delay(RestartDelay, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

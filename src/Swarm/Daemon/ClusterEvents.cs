@@ -58,6 +58,7 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
                 break;
             case Node node:
                 Publish("node", node, action, node.Description.Hostname, NodeAttributes(change.Old as Node, change.New as Node));
+                PublishConditions(node, (change.Old as Node)?.Status.Conditions ?? [], (change.New as Node)?.Status.Conditions ?? []);
                 break;
             case Secret secret:
                 Publish("secret", secret, action, secret.Annotations.Name, []);
@@ -72,6 +73,26 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
                 Publish("task", task, action, task.Name, TaskAttributes(task, change.Old as SwarmTask, change.New as SwarmTask));
                 break;
         }
+    }
+
+    private void PublishConditions(Node node, IReadOnlyList<Condition> old, IReadOnlyList<Condition> now)
+    {
+        var cleared = old.ExceptBy(now.Select(KeyOf), KeyOf).Select(condition => ("condition_cleared", condition));
+        var raised = now.ExceptBy(old.Select(KeyOf), KeyOf).Select(condition => ("condition", condition));
+        foreach (var (action, one) in cleared.Concat(raised))
+        {
+            (string, string)[] attributes =
+            [
+                ("topic", one.Topic),
+                ("subject", one.Subject),
+                ("level", one.Level),
+                ("message", one.Message),
+                ("remedy", one.Remedy),
+            ];
+            Publish("node", node, action, node.Description.Hostname, attributes);
+        }
+
+        static (string, string, bool) KeyOf(Condition condition) => (condition.Topic, condition.Subject, condition.IsWarning);
     }
 
     private void Publish(string type, IStoreObject record, string action, string name, IEnumerable<(string Key, string Value)> changes)

@@ -57,7 +57,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _server = server;
         _membership = new MembershipClient(channels, book, parts.Random, parts.Time);
         _role = new RoleSwitch(parts, channels, book, _membership, _address, server, _logger);
-        _loops = new BackgroundLoops(parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
+        _loops = new BackgroundLoops(writes.Conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
         _tls = new AgentTls(NodeTls.Of(parts.Credentials.Current));
         _renewal = new CertificateRenewal(
             parts.Credentials,
@@ -65,7 +65,10 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             parts.Random,
             parts.Time,
             parts.Loggers.CreateLogger<CertificateRenewal>()
-        );
+        )
+        {
+            Conditions = writes.Conditions,
+        };
         parts.Credentials.Replaced += OnCertificateReplaced;
         parts.Tasks.Images?.Trust(parts.Credentials.Current.Trust);
         parts.Keys.Locked += _renewal.RenewSoon;
@@ -117,7 +120,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     internal static async Task<ClusterMember> StartAsync(Parts parts, RaftBootstrap bootstrap, CancellationToken cancellation)
     {
         var book = new PeerAddressBook(new NodeDirectory(parts.Directory));
-        var writes = new PendingWrites(parts.Time, parts.Loggers.CreateLogger<PendingWrites>());
+        var conditions = parts.Tasks.Conditions.OpenSection();
+        var writes = new PendingWrites(parts.Time, parts.Loggers.CreateLogger<PendingWrites>()) { Conditions = conditions };
         book.WriteFailed = refusal => writes.ScheduleRetry("the managers' addresses", book.Save, refusal);
         ClusterMember? member = null;
         var channels = new RpcChannels(parts.Credentials, parts.Time)
@@ -225,6 +229,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         )
         {
             Tls = _tls,
+            Conditions = _parts.Tasks.Conditions,
+            Describe = description => NodeSubnets.In(description, _record),
             Proxy = _parts.Tasks.Sites is { } host ? StartProxy(host) : null,
             DataPathAddress = () => NodeAddresses.DataPath(_record.DataPathAddress),
         };
@@ -274,6 +280,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _channels.Dispose();
         _journal?.Dispose();
         _role.Dispose();
+        _writes.Conditions.Close();
     }
 
     private NodeProxy StartProxy(ProxyHost host)

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
@@ -28,7 +26,6 @@ using Swarm.Registry;
 using Swarm.RegistryServer.Content;
 using Swarm.Security.Audit;
 using ContainerStatus = Swarm.Engine.Records.ContainerStatus;
-using NodeDescription = Swarm.Model.NodeDescription;
 
 namespace Swarm.Daemon;
 
@@ -96,8 +93,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var registry = new RegistryClient(options.Registry, time);
         var local = await LocalImages.OpenAsync(options.DataRoot, registry, time, loggers, options.Ids);
         var host = NetworkNamespace.Current();
+        var conditions = new ConditionBoard(time);
         var bridge = await BridgeNetworks.StartAsync(
-            NetworksOf(options, bridgeName, id),
+            NetworksOf(options, bridgeName, id) with
+            {
+                Conditions = conditions,
+            },
             host,
             time,
             NodeDaemon.Random,
@@ -116,6 +117,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             Ids = options.Ids,
             CdiFolders = options.CdiFolders,
             BindFolders = options.BindFolders,
+            Conditions = conditions,
         };
         var cluster = new ClusterNetworks();
         var attachments = new LocalAttachments(Path.Combine(options.ExecRoot, "network", "places"));
@@ -193,7 +195,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 loggers
             ),
             Tasks = new NodeTasks(
-                new ContainerExecutor(containers, local.Images, taskFiles, Description(facts, options)),
+                new ContainerExecutor(containers, local.Images, taskFiles, EngineDescription.Of(facts, options)),
                 new NodeWork(
                     containers,
                     networks,
@@ -202,7 +204,10 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     new NodeMeter(containers, traffic, time)
                 )
                 {
-                    Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time),
+                    Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time)
+                    {
+                        Conditions = conditions,
+                    },
                     Floating = floating,
                     Audit = audit,
                 },
@@ -211,7 +216,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 cluster
             )
             {
-                Sites = new ProxyHost(() => bridge.Tables, new IngressSockets(bridgeName).Bind, traffic) { SetFloating = floating.Set },
+                Sites = new ProxyHost(() => bridge.Tables, new IngressSockets(bridgeName).Bind, traffic)
+                {
+                    SetFloating = floating.Set,
+                    Conditions = conditions,
+                },
+                Conditions = conditions,
                 Floating = floating,
                 WebProxy = options.Registry.Proxies.Proxy,
                 Images = images,
@@ -267,7 +277,13 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
 
     /// <summary>Maps the engine's metrics, for `--metrics-addr`.</summary>
     internal void MapMetrics(IEndpointRouteBuilder routes, DaemonFacts facts, Api.INodeLifecycle node) =>
-        MetricsEndpoint.Map(routes, facts, this, _containers.Events, new(node, _containers, Tasks.Traffic, Tasks.Monitoring!.Statistics));
+        MetricsEndpoint.Map(
+            routes,
+            facts,
+            this,
+            _containers.Events,
+            new(node, _containers, Tasks.Traffic, Tasks.Monitoring!.Statistics) { Conditions = Tasks.Conditions }
+        );
 
     /// <summary>Applies the settings that a running daemon can change, and publishes the reload event.</summary>
     internal void Reconfigure(DaemonOptions now)
@@ -320,40 +336,6 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             DefaultNetworkOptions = options.Network.DriverOptions,
         };
 
-    /// <summary>Returns the description that this node sends to its managers.</summary>
-    private static NodeDescription Description(HostFacts host, DaemonOptions options) =>
-        new()
-        {
-            Hostname = host.Hostname,
-            Platform = new Model.Platform { Architecture = host.Machine, Os = "linux" },
-            Resources = new Model.Resources
-            {
-                NanoCpus = host.Cpus * 1_000_000_000L,
-                MemoryBytes = host.MemoryBytes,
-                Generic = GenericResources(options.GenericResources),
-            },
-            EngineVersion = EngineVersion.Text,
-            SharesImages = true,
-            MetricsAddress = options.Metrics?.ToString() ?? "",
-            EngineLabels = ImmutableSortedDictionary.CreateRange(
-                StringComparer.Ordinal,
-                options
-                    .Labels.Select(label => label.Split('=', 2))
-                    .Select(pair => KeyValuePair.Create(pair[0], pair.ElementAtOrDefault(1) ?? ""))
-                    .DistinctBy(pair => pair.Key)
-            ),
-            Plugins =
-            [
-                .. Plugins("Authorization", options.AuthorizationPlugins),
-                .. Plugins("Log", BuiltInDrivers.Log),
-                .. Plugins("Network", BuiltInDrivers.Network),
-                .. Plugins("Volume", BuiltInDrivers.Volume),
-            ],
-        };
-
-    private static IEnumerable<Model.EnginePlugin> Plugins(string type, IEnumerable<string> names) =>
-        names.Select(name => new Model.EnginePlugin { Type = type, Name = name });
-
     private static string EngineId(string dataRoot)
     {
         var path = Path.Combine(dataRoot, "engine-id");
@@ -364,26 +346,6 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
 
         return File.ReadAllText(path);
     }
-
-    /// <summary>Converts generic resources. A kind with only integer values is counted; any other is a set of names.</summary>
-    private static ImmutableArray<Model.GenericResource> GenericResources(IReadOnlyList<string> given) =>
-        [
-            .. given
-                .Select(text => text.Split('=', 2))
-                .GroupBy(pair => pair[0], pair => pair[1])
-                .SelectMany(kind =>
-                    kind.All(value => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                        ?
-                        [
-                            new Model.GenericResource
-                            {
-                                Kind = kind.Key,
-                                Value = kind.Sum(value => long.Parse(value, CultureInfo.InvariantCulture)),
-                            },
-                        ]
-                        : kind.Select(value => new Model.GenericResource { Kind = kind.Key, NamedValue = value })
-                ),
-        ];
 
     /// <summary>
     /// Returns the small shim program next to this binary, or the binary itself, which uses about 0.7 MiB more per

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Manager;
 using Swarm.Manager.Certificates;
+using Swarm.Manager.Checkups;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Images;
 using Swarm.Manager.Logs;
@@ -36,11 +37,13 @@ internal sealed class ManagerRole : IAsyncDisposable
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(2);
 
     private readonly BackgroundLoops _loops;
+    private readonly ConditionBoard _conditions;
     private readonly WakeUp _joins = new();
 
-    private ManagerRole(ReplicatedStore store, BackgroundLoops loops)
+    private ManagerRole(ReplicatedStore store, BackgroundLoops loops, ConditionBoard conditions)
     {
         Store = store;
+        _conditions = conditions;
         _loops = loops;
     }
 
@@ -108,7 +111,8 @@ internal sealed class ManagerRole : IAsyncDisposable
             throw;
         }
 
-        var loops = new BackgroundLoops(parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
+        var conditions = parts.Tasks.Conditions.OpenSection();
+        var loops = new BackgroundLoops(conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
         loops.Run("log failure", async token => parts.Fatal(await consensus!.Failed.WaitAsync(token)));
         var changes = new MembershipQueue();
         var dispatcher = new Dispatcher(store, parts.Time, NodeDaemon.Random, parts.Loggers, book.Find);
@@ -149,13 +153,22 @@ internal sealed class ManagerRole : IAsyncDisposable
         {
             var peers = new RegistryPeers(channels);
             var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>()) { Audit = parts.Tasks.Audit };
-            var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>());
+            var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>())
+            {
+                Conditions = conditions,
+            };
             loops.Run("registry", new RegistryService(member, nodeId, registry, registryPort, parts.Time, parts.Loggers).RunAsync);
             leading.Add(new("registry copies", replication.RunAsync));
             leading.Add(new("registry garbage", new RegistryGarbage(store, parts.Time).RunAsync));
         }
 
-        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers) { Others = leading };
+        loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
+        leading.Add(new("cluster conditions", new ClusterConditions(store, conditions, parts.Time).RunAsync));
+        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
+        {
+            Others = leading,
+            Conditions = conditions,
+        };
         loops.Run("control loops", controlLoops.RunAsync);
         var authority = new NodeCertificateAuthority(
             store,
@@ -163,7 +176,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<NodeCertificateAuthority>(),
             externalAuthority
         );
-        return new ManagerRole(store, loops)
+        return new ManagerRole(store, loops, conditions)
         {
             Authority = authority,
             Follower = follower,
@@ -259,6 +272,7 @@ internal sealed class ManagerRole : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _loops.DisposeAsync();
+        _conditions.Close();
         await Store.DisposeAsync();
     }
 

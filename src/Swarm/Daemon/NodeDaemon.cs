@@ -85,7 +85,7 @@ internal static partial class NodeDaemon
             await api.StartAsync(stop);
             supervisor.Ready();
             LogReady(logger, string.Join(", ", options.Hosts));
-            await using var background = new BackgroundLoops(time, logger);
+            await using var background = new BackgroundLoops(engine.Tasks.Conditions, time, logger);
             background.Run("supervisor's watchdog", supervisor.WatchAsync);
             background.Run("memory trim", cancellation => MemoryTrim.RunAsync(time, cancellation));
             var failed = await WaitForStopAsync(stop, fatal.Task);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Agent;
 using Swarm.Model;
+using Swarm.Networking;
 using Swarm.Networking.Bridge;
 using Swarm.Rpc.Dispatch;
 
@@ -23,6 +24,10 @@ internal sealed class NodeOverlays(BridgeNetworks networks, LocalAttachments att
         try
         {
             await networks.ApplyAsync(nodeId, tables, cancellation);
+        }
+        catch (NetworkFault fault) when (networks.Failed is { IsEmpty: false } failed && failed.ContainsValue(fault.Message))
+        {
+            throw new NetworksIncompleteException(failed, fault);
         }
         finally
         {

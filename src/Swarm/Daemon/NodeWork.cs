@@ -41,6 +41,8 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
 
     internal AuditTrail Audit { get; init; } = AuditTrail.None;
 
+    internal Model.ConditionBoard Conditions { get; init; } = new(TimeProvider.System);
+
     /// <summary>The requests that this node's HTTP proxy has answered.</summary>
     internal ProxyTraffic Traffic { get; init; } = new();
 

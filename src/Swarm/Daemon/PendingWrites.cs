@@ -15,6 +15,8 @@ internal sealed partial class PendingWrites(TimeProvider time, ILogger logger)
     private readonly ConcurrentDictionary<string, Action> _failed = new(StringComparer.Ordinal);
     private readonly WakeUp _wakeUp = new();
 
+    internal ConditionBoard Conditions { get; init; } = new(time);
+
     /// <param name="file">Name of the file for the log.</param>
     /// <param name="write">Writes the current content. May run again later on another thread.</param>
     internal void Write(string file, Action write)
@@ -23,6 +25,7 @@ internal sealed partial class PendingWrites(TimeProvider time, ILogger logger)
         {
             write();
             _failed.TryRemove(file, out _);
+            Conditions.Clear("storage", file);
         }
         catch (IOException failure)
         {
@@ -39,6 +42,7 @@ internal sealed partial class PendingWrites(TimeProvider time, ILogger logger)
         }
 
         _failed[file] = write;
+        Conditions.Raise(Condition.OfWrite(file, failure.Message));
         _wakeUp.Set();
     }
 

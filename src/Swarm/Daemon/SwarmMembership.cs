@@ -154,7 +154,7 @@ internal sealed partial class SwarmMembership(
         );
         var folder = CertificatesFolder();
         var nodeLock = NodeLock.LoadOrCreate(folder);
-        var founded = ClusterFounding.Found(founding, folder, random, time, nodeLock);
+        var founded = ClusterFounding.Found(founding, folder, random, time, nodeLock) with { NodeSubnets = NodeSubnets.Read() };
         var record = NodeRecords.Create(founded.Credentials, addresses, request.DataPathAddress);
         var keys = _keys = NodeKeyRing.Open(folder, nodeLock, founded.Credentials);
         await JoinClusterAsync(

@@ -84,6 +84,19 @@ public sealed class MachineChecksTests
         Assert.Equal(expected, Problems(Good with { Firewall = rules }).SingleOrDefault()?.Text.Split(" packets")[0]);
     }
 
+    [Theory]
+    [InlineData("inet firewalld", "filter_INPUT", "accept", "", "firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload")]
+    [InlineData("ip filter", "INPUT", "drop", "jump ufw-user-input", "ufw allow 4789/udp")]
+    [InlineData("ip6 filter", "INPUT", "drop", "counter packets 4789 bytes 4789", "ip6tables -I INPUT -p udp --dport 4789 -j ACCEPT")]
+    [InlineData("inet own", "in", "drop", "tcp dport 47890 accept", "nft insert rule inet own in udp dport 4789 accept")]
+    public void Closed_port_comes_with_the_command_of_its_firewall(string table, string chain, string policy, string rule, string command)
+    {
+        var rules =
+            $"table {table} {{\n\tchain {chain} {{\n\t\ttype filter hook input priority 0; policy {policy};\n\t\t{rule}\n\t}}\n}}\n";
+
+        Assert.Equal(command, Assert.Single(Problems(Good with { Firewall = rules })).Advice);
+    }
+
     [Fact]
     public void Only_listening_sockets_take_a_port() =>
         Assert.Equal(
@@ -96,5 +109,5 @@ public sealed class MachineChecksTests
         );
 
     private static List<Finding> Problems(Machine machine) =>
-        [.. MachineChecks.Of(machine, 4789, "swarm0").Where(finding => finding.Level != FindingLevel.Ok)];
+        [.. MachineChecks.Of(machine, ["4789/udp"], "swarm0").Where(finding => finding.Level != FindingLevel.Ok)];
 }

@@ -11,10 +11,13 @@ public sealed class PortAllocationTests : AllocationScenario
         Cluster.Node("node1");
         Cluster.Settle();
         Assert.Equal(
-            ("ingress", "10.0.0.0/24", "10.0.0.1", 4097),
+            ("ingress", "10.255.224.0/19", "10.255.224.1", 4097),
             (Ingress.Annotations.Name, Ingress.Pools[0].Subnet, Ingress.Pools[0].Gateway, Ingress.Vni)
         );
-        Assert.Equal(["10.0.0.2/24", "10.0.0.3/24"], Cluster.View.Nodes.SelectMany(node => node.Networks.Single().Addresses).Order());
+        Assert.Equal(
+            ["10.255.224.2/19", "10.255.224.3/19"],
+            Cluster.View.Nodes.SelectMany(node => node.Networks.Single().Addresses).Order()
+        );
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
@@ -18,6 +19,7 @@ public sealed class SessionTests
         Description = new NodeDescription { Hostname = "n1" },
     };
     private static readonly NodeIdentity Caller = new("n1", NodeRole.Worker, "cluster");
+    private static readonly LoopSupervisor Supervisor = new(new(TimeProvider.System), TimeProvider.System, NullLogger.Instance);
 
     /// <summary>
     /// For a node whose record is unchanged, nothing is written, so no failed commit would reveal that another manager
@@ -30,7 +32,7 @@ public sealed class SessionTests
         var store = new DeposedStore(new MemoryStore(new FakeTimeProvider()));
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
         var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
-        var leading = dispatcher.LeadAsync(end.Token);
+        var leading = dispatcher.LeadAsync(Supervisor, end.Token);
         await using (var first = dispatcher.SessionAsync(Caller, Request, end.Token).GetAsyncEnumerator(end.Token))
         {
             Assert.True(await first.MoveNextAsync());
@@ -52,7 +54,7 @@ public sealed class SessionTests
         var store = new MemoryStore(new FakeTimeProvider());
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
         var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
-        var leading = dispatcher.LeadAsync(end.Token);
+        var leading = dispatcher.LeadAsync(Supervisor, end.Token);
         var request = Request with { Description = new NodeDescription { Hostname = "a\n\e]0;M" } };
         await using (var session = dispatcher.SessionAsync(Caller, request, end.Token).GetAsyncEnumerator(end.Token))
         {

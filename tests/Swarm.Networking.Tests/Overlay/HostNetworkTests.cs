@@ -29,6 +29,48 @@ public sealed class HostNetworkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Routing_rule_moves_in_front_of_those_of_a_full_tunnel_and_back()
+    {
+        await PublishAsync();
+        var host = _net.Hosts["h1"];
+        const string tunnel = "ip route add blackhole default table 51820 && ip rule add not fwmark 51820 table 51820";
+        Assert.Equal("", Cluster.Shell(host, tunnel + " && ip rule add table main suppress_prefixlength 0"));
+        await Waiting.UntilAsync("the rule is the first", () => Cluster.Shell(host, "ip rule show pref 897").Length > 0);
+        Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
+
+        Assert.Equal("", Cluster.Shell(host, "ip rule del pref 898 && ip rule del pref 899"));
+        await Waiting.UntilAsync("the rule is back", () => Cluster.Shell(host, "ip rule | grep fwmark | cut -d: -f1") == "900\n");
+    }
+
+    [Fact]
+    public async Task Node_does_not_take_the_address_of_a_machine_on_its_own_network()
+    {
+        await PublishAsync();
+        var host = _net.Hosts["h1"];
+        var own = Cluster.Shell(host, "ip -o -4 address | grep ' si' | grep -o '[0-9.]*/32'").Trim()[..^3];
+        Assert.Equal("", Cluster.Shell(host, $"ip route add {own} via {Cluster.ClientAddress}"));
+        Assert.Contains($"via {Cluster.ClientAddress} dev up0", Cluster.Shell(host, $"ip route get {own}"));
+        Assert.StartsWith("web", Cluster.Ask(host, "127.0.0.1", Port));
+    }
+
+    [Fact]
+    public async Task Published_port_passes_iptables_that_drop_forwarded_packets_also_after_their_reload()
+    {
+        var host = _net.Hosts["h1"];
+        const string rules = "*filter\\n:FORWARD DROP\\n:DOCKER-USER -\\n-A FORWARD -j DOCKER-USER\\n-A FORWARD -j REJECT\\nCOMMIT\\n";
+        await PublishAsync();
+        for (var reload = 0; reload < 2; reload++)
+        {
+            Assert.Equal("", Cluster.Shell(host, $"printf '{rules}' | iptables-nft-restore"));
+            await Waiting.UntilAsync("the chain is written", () => Forward().Contains("SWARM-"));
+            Assert.Matches(@"-j DOCKER-USER\n-A FORWARD -j SWARM-\S+\n-A FORWARD -j REJECT", Forward());
+            Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
+        }
+
+        string Forward() => Cluster.Shell(host, "iptables-nft -S FORWARD");
+    }
+
+    [Fact]
     public async Task Large_answer_reaches_a_client_behind_a_narrow_link()
     {
         await PublishAsync();

@@ -1,0 +1,51 @@
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Allocation;
+
+/// <summary>How many addresses a network has, and how many its services, tasks and nodes hold or wait for.</summary>
+internal sealed record AddressUse(Network Network, long Capacity, long Demand)
+{
+    internal string Name => $"{Network.Annotations.Name} ({string.Join(", ", Network.Pools.Select(pool => pool.Subnet))})";
+
+    /// <summary>Returns the use of all networks that have addresses, by network id.</summary>
+    internal static Dictionary<string, AddressUse> Of(StoreView view)
+    {
+        var ingress = NetworkNeeds.IngressOf(view)?.Id;
+        var demand = view
+            .Tasks.SelectMany(task => NetworksOf(task, view, ingress))
+            .Concat(view.Services.Where(HasVirtualIps).SelectMany(service => NetworksOf(service.Spec, ingress)))
+            .Concat(view.Nodes.Select(_ => ingress).OfType<string>())
+            .CountBy(id => id)
+            .ToDictionary();
+        return view
+            .Networks.Where(network => !network.Pools.IsEmpty)
+            .ToDictionary(
+                network => network.Id,
+                network => new AddressUse(network, new NetworkAddresses(network).Free, demand.GetValueOrDefault(network.Id))
+            );
+    }
+
+    /// <summary>Returns the networks on which each task of the spec needs an address.</summary>
+    internal static IEnumerable<string> NetworksOf(ServiceSpec spec, string? ingress)
+    {
+        var requested = NetworkNeeds.Requested(spec).Select(network => network.Target);
+        return ingress is not null && NetworkNeeds.NeedsIngress(spec) ? requested.Append(ingress) : requested;
+    }
+
+    private static IEnumerable<string> NetworksOf(SwarmTask task, StoreView view, string? ingress)
+    {
+        if (
+            task is { Status.State: TaskState.New, DesiredState: <= TaskState.Running }
+            && view.Services.Find(task.ServiceId) is { } service
+        )
+        {
+            return NetworksOf(service.Spec, ingress);
+        }
+
+        return task.Status.State.IsTerminal() ? [] : task.Networks.Select(attachment => attachment.NetworkId);
+    }
+
+    private static bool HasVirtualIps(Service service) =>
+        !service.PendingDelete && service.Spec.Endpoint?.Mode != ResolutionMode.DnsRoundRobin;
+}

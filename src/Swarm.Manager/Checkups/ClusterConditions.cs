@@ -1,0 +1,103 @@
+using Swarm.Manager.Allocation;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Checkups;
+
+/// <summary>Finds the problems of the cluster as a whole in the store. The leader reports them as its own conditions.</summary>
+public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditions, TimeProvider time)
+{
+    private const int CrowdedPercent = 90;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    public async Task RunAsync(CancellationToken leading)
+    {
+        var section = conditions.OpenSection();
+        try
+        {
+            long index = -1;
+            while (true)
+            {
+                if (store.View is var view && view.Index != index)
+                {
+                    index = view.Index;
+                    Report(view, section);
+                }
+
+                await Task.Delay(Interval, time, leading);
+            }
+        }
+        finally
+        {
+            section.Close();
+        }
+    }
+
+    internal static void Report(StoreView view, ConditionBoard board)
+    {
+        board.Replace("addresses", AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
+        board.Replace("overlap", Overlaps(view));
+        board.Replace("mtu", DifferentMtus(view));
+        board.Replace("site certificate", view.Cluster?.Proxy?.Orders.Where(order => order.Error.Length > 0).Select(FailedOrder) ?? []);
+    }
+
+    private static bool IsCrowded(AddressUse use) => use.Demand * 100 >= use.Capacity * CrowdedPercent;
+
+    private static Condition Crowded(AddressUse use)
+    {
+        const string remedy = "remove services from it, or create it again with a larger --subnet";
+        var name = use.Network.Annotations.Name;
+        return use.Demand > use.Capacity
+            ? Condition.Failure("addresses", name, $"network {use.Name} has no address left, and tasks or services wait for one", remedy)
+            : Condition.Warning("addresses", name, $"network {use.Name} has given out {CrowdedPercent}% or more of its addresses", remedy);
+    }
+
+    private static IEnumerable<Condition> Overlaps(StoreView view)
+    {
+        var used = view
+            .Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)
+            .SelectMany(node =>
+                DefaultSubnets.Parse(node.Description.Subnets).Select(subnet => (node.Description.Hostname, Subnet: subnet))
+            )
+            .DistinctBy(pair => pair.Subnet)
+            .ToList();
+        return from network in view.Networks
+            from subnet in DefaultSubnets.Parse(network.Pools.Select(pool => pool.Subnet))
+            from other in used.Where(other => other.Subnet.Overlaps(subnet)).Take(1)
+            select Condition.Warning(
+                "overlap",
+                network.Annotations.Name,
+                $"network {network.Annotations.Name} ({subnet}) overlaps {other.Subnet} of node {other.Hostname}, "
+                    + "so its containers cannot reach machines that have addresses in both",
+                "create the network again with another --subnet"
+            );
+    }
+
+    private static IEnumerable<Condition> DifferentMtus(StoreView view)
+    {
+        var nodes = view
+            .Nodes.Where(node => node.Status.State != NodeState.Down && node.Description.Mtu > 0)
+            .Select(node => node.Description)
+            .OrderBy(node => (node.Mtu, node.Hostname))
+            .ToList();
+        if (nodes is [var least, .., var most] && least.Mtu != most.Mtu)
+        {
+            yield return Condition.Warning(
+                "mtu",
+                "",
+                $"node {least.Hostname} has an MTU of {least.Mtu} and {most.Hostname} one of {most.Mtu}, "
+                    + "so overlay networks can lose large UDP packets between them",
+                "give the nodes' links the same MTU, and restart their daemons"
+            );
+        }
+    }
+
+    private static Condition FailedOrder(CertificateOrder order) =>
+        Condition.Failure(
+            "site certificate",
+            order.Host,
+            $"cannot get a certificate for {order.Host}: {order.Error}",
+            "make sure that the name leads to the cluster's ports 80 and 443; swarm proxy ls shows the next attempt"
+        );
+}
