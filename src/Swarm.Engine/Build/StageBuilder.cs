@@ -271,6 +271,7 @@ internal sealed partial class StageBuilder
         }
 
         _build.Pin(hit.Id);
+        _build.Configurations.Add(Images, hit.Id);
         _image = hit;
         _cached = true;
         await _output.WriteTextAsync(" ---> Using cache\n", cancellation);

@@ -9,15 +9,15 @@ namespace Swarm.Engine.Build;
 /// </summary>
 internal sealed class StepConfigurations
 {
-    private const int MaxBytes = 256 << 20;
+    private const int MaxBytes = 32 << 20;
 
     /// <summary>Unlike the history, variables and labels stay in memory once for each step.</summary>
-    private const int MaxSettings = 32 << 20;
+    private const int MaxSettings = 4 << 20;
 
     private long _bytes;
     private long _settings;
 
-    /// <param name="id">An image that a step has made.</param>
+    /// <param name="id">An image that a step has made, or has found in the cache.</param>
     /// <exception cref="EngineException">400: the build has written too much.</exception>
     public void Add(ImageStore store, string id)
     {

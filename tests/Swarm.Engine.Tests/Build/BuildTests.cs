@@ -6,8 +6,9 @@ namespace Swarm.Engine.Tests.Build;
 public sealed class BuildTests
 {
     [Theory]
-    [InlineData(60, 0, "limit of 1048576 characters")]
-    [InlineData(19, 9000, "limit of 33554432 bytes")]
+    [InlineData(60, 0, "limit of 131072 characters")]
+    [InlineData(19, 9000, "limit of 131072 characters")]
+    [InlineData(17, 9000, "limit of 4194304 bytes")]
     public async Task Build_that_multiplies_a_variable_is_refused(int doublings, int steps, string limit)
     {
         using var fixture = await BuildFixture.OpenAsync();

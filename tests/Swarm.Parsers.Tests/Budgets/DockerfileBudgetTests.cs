@@ -6,12 +6,12 @@ namespace Swarm.Parsers.Tests.Budgets;
 public sealed class DockerfileBudgetTests
 {
     private const string Steps = "limit of 100000000 steps",
-        AllTexts = "limit of 10485760 characters",
+        AllTexts = "limit of 1310720 characters",
         Inserted = "limit of 1048576 characters",
         From = "FROM a\n";
 
-    /// <summary>Makes a variable of half a million characters.</summary>
-    private static readonly string Large = From + "ENV A=a\n" + "ENV A=$A$A\n".Times(19);
+    /// <summary>Makes a variable of 131,072 characters.</summary>
+    private static readonly string Large = From + "ENV A=a\n" + "ENV A=$A$A\n".Times(17);
 
     private static readonly Dictionary<string, (string Limit, Func<string> Text)> Cases = new()
     {

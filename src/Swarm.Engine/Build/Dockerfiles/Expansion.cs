@@ -12,7 +12,7 @@ internal sealed class Expansion
     private const int MaxDepth = 64;
 
     /// <summary>Maximum number of characters that variables insert into one text. The kernel passes 128 KiB in a variable.</summary>
-    private const int MaxInserted = 1 << 20;
+    private const int MaxInserted = 128 << 10;
 
     /// <summary>Messages quote this much of a text.</summary>
     private const int MaxQuoted = 1000;
