@@ -73,7 +73,7 @@ public static partial class DurableFile
     /// <inheritdoc cref="Sync"/>
     public static void SyncDirectory(string directory)
     {
-        const int readOnlyDirectoryCloseOnExec = 0x10000 | 0x80000;
+        var readOnlyDirectoryCloseOnExec = FileDescriptors.Directory | FileDescriptors.CloseOnExec;
         using var handle = open(directory, readOnlyDirectoryCloseOnExec);
         if (handle.IsInvalid)
         {

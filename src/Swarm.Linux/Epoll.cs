@@ -6,6 +6,7 @@ namespace Swarm.Linux;
 public sealed unsafe partial class Epoll : IDisposable
 {
     public const uint In = 0x1,
+        Priority = 0x2,
         Out = 0x4,
         Error = 0x8,
         HangUp = 0x10;
@@ -52,8 +53,7 @@ public sealed unsafe partial class Epoll : IDisposable
     {
         if (_watched.Remove(fd))
         {
-            Event unused = default;
-            _ = epoll_ctl(_fd, DeleteOperation, fd, &unused);
+            _ = epoll_ctl(_fd, DeleteOperation, fd, null);
         }
     }
 
@@ -63,30 +63,37 @@ public sealed unsafe partial class Epoll : IDisposable
     /// </summary>
     public int Wait(Span<Event> ready, int milliseconds)
     {
-        fixed (Event* events = ready)
+        var abi = KernelAbi.Current;
+        var events = stackalloc byte[ready.Length * abi.EpollEventSize];
+        var count = epoll_wait(_fd, events, ready.Length, milliseconds);
+        if (count < 0 && Marshal.GetLastPInvokeError() != LinuxError.Interrupted)
         {
-            var count = epoll_wait(_fd, events, ready.Length, milliseconds);
-            return count >= 0 ? count
-                : Marshal.GetLastPInvokeError() == LinuxError.Interrupted ? 0
-                : throw LinuxError.Last("epoll_wait");
+            throw LinuxError.Last("epoll_wait");
         }
+
+        for (var i = 0; i < count; i++)
+        {
+            var entry = events + (i * abi.EpollEventSize);
+            ready[i] = new Event { Events = *(uint*)entry, Data = *(long*)(entry + abi.EpollDataOffset) };
+        }
+
+        return Math.Max(count, 0);
     }
 
     public void Dispose() => FileDescriptors.Close(_fd);
 
     private void Control(int operation, int fd, uint events)
     {
-        var entry = new Event { Events = events, Data = fd };
-        if (epoll_ctl(_fd, operation, fd, &entry) != 0)
+        var entry = stackalloc byte[KernelAbi.Current.EpollEventSize];
+        *(uint*)entry = events;
+        *(long*)(entry + KernelAbi.Current.EpollDataOffset) = fd;
+        if (epoll_ctl(_fd, operation, fd, entry) != 0)
         {
             throw LinuxError.Last("epoll_ctl");
         }
     }
 
-    /// <summary>
-    /// struct epoll_event as packed on x86-64. Other architectures align <see cref="Data"/> and need another layout.
-    /// </summary>
-    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    /// <summary>The fields of struct epoll_event, whose layout is in <see cref="KernelAbi"/>.</summary>
     public struct Event
     {
         public uint Events;
@@ -97,8 +104,8 @@ public sealed unsafe partial class Epoll : IDisposable
     private static partial int epoll_create1(int flags);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial int epoll_ctl(int epoll, int operation, int fd, Event* entry);
+    private static partial int epoll_ctl(int epoll, int operation, int fd, byte* entry);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial int epoll_wait(int epoll, Event* events, int count, int timeout);
+    private static partial int epoll_wait(int epoll, byte* events, int count, int timeout);
 }

@@ -16,11 +16,12 @@ public static partial class FileDescriptors
         Append = 0x400,
         NonBlocking = 0x800,
         CloseOnExec = 0x80000,
-        Directory = 0x10000,
         PathOnly = 0x200000;
 
+    public static readonly int Directory = KernelAbi.Current.OpenDirectory;
+
     /// <summary>O_TMPFILE: creates an unnamed file in the opened directory.</summary>
-    public const int Unnamed = 0x410000;
+    public static readonly int Unnamed = KernelAbi.Current.OpenUnnamed;
     private const int WriteAccess = 2;
     private const int DuplicateCloseOnExec = 1030,
         GetFlags = 3,
@@ -167,6 +168,16 @@ public static partial class FileDescriptors
             throw LinuxError.Last("chdir " + path);
         }
     }
+
+    /// <summary>Creates a counter that is readable while it is not zero (eventfd(2)).</summary>
+    public static int EventCounter()
+    {
+        var fd = eventfd(0, CloseOnExec | NonBlocking);
+        return fd >= 0 ? fd : throw LinuxError.Last("eventfd");
+    }
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int eventfd(uint initial, int flags);
 
     [LibraryImport("libc", SetLastError = true)]
     private static unsafe partial int poll(ulong* descriptors, nuint count, int milliseconds);

@@ -17,9 +17,8 @@ internal static unsafe partial class DirectoryCalls
     public const int O_CLOEXEC = 0x8_0000;
     public const int O_PATH = 0x20_0000;
 
-    // These two differ between x86 and ARM.
-    public static readonly int O_DIRECTORY = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? 0x4000 : 0x1_0000;
-    public static readonly int O_NOFOLLOW = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? 0x8000 : 0x2_0000;
+    public static readonly int O_DIRECTORY = Linux.KernelAbi.Current.OpenDirectory;
+    public static readonly int O_NOFOLLOW = Linux.KernelAbi.Current.OpenNoFollow;
 
     public const int ENOENT = 2;
     public const int EAGAIN = 11;

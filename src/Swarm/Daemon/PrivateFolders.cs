@@ -15,7 +15,7 @@ namespace Swarm.Daemon;
 internal sealed class PrivateFolders(string root, IdMap ids)
 {
     /// <summary>Minimum size in bytes that a file occupies on the tmpfs.</summary>
-    private const int PageSize = 4096;
+    private static readonly int PageSize = Environment.SystemPageSize;
 
     /// <summary>Removes the files of all owners that are not in <paramref name="owners"/>.</summary>
     internal void Sweep(IReadOnlySet<string> owners)
