@@ -9,7 +9,7 @@ namespace Swarm.Engine.Archives;
 /// </summary>
 internal sealed class PaxRecords
 {
-    public const string AttributePrefix = "SCHILY.xattr.";
+    private const string AttributePrefix = "SCHILY.xattr.";
 
     public byte[]? Path { get; private set; }
     public byte[]? LinkPath { get; private set; }
@@ -18,6 +18,13 @@ internal sealed class PaxRecords
     public long? Gid { get; private set; }
     public TarTime? Modified { get; private set; }
     public ImmutableArray<TarAttribute>.Builder Attributes { get; } = ImmutableArray.CreateBuilder<TarAttribute>();
+
+    /// <summary>Returns the key of an extended attribute. A key ends at "=", which is escaped as GNU tar does.</summary>
+    public static string AttributeKey(string name) =>
+        AttributePrefix + name.Replace("%", "%25", StringComparison.Ordinal).Replace("=", "%3D", StringComparison.Ordinal);
+
+    private static string AttributeName(string key) =>
+        key[AttributePrefix.Length..].Replace("%3D", "=", StringComparison.Ordinal).Replace("%25", "%", StringComparison.Ordinal);
 
     public void Parse(ReadOnlySpan<byte> data)
     {
@@ -64,7 +71,7 @@ internal sealed class PaxRecords
                 Modified = Time(value);
                 break;
             case var _ when key.StartsWith(AttributePrefix, StringComparison.Ordinal):
-                Attributes.Add(new TarAttribute(key[AttributePrefix.Length..], value.ToArray()));
+                Attributes.Add(new TarAttribute(AttributeName(key), value.ToArray()));
                 break;
             case var _ when key.StartsWith("GNU.sparse.", StringComparison.Ordinal):
                 throw new InvalidDataException("sparse tar members are not supported: write the archive without --sparse");

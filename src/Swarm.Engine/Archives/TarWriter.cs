@@ -137,7 +137,7 @@ public sealed class TarWriter(Stream output)
 
         foreach (var attribute in entry.ExtendedAttributes)
         {
-            Add(PaxRecords.AttributePrefix + attribute.Name, attribute.Value);
+            Add(PaxRecords.AttributeKey(attribute.Name), attribute.Value);
         }
 
         return records.ToArray();

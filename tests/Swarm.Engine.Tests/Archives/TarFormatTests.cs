@@ -107,6 +107,15 @@ public sealed class TarFormatTests
         Assert.Equal(Tar.Run("stat", "-c", "%f %Y", folder["in/sub"]), Tar.Run("stat", "-c", "%f %Y", folder["out/sub"]));
     }
 
+    [Theory]
+    [InlineData("user.a=b")]
+    [InlineData("user.a%3Db%")]
+    public void Name_of_an_attribute_is_preserved(string name)
+    {
+        var entry = Tar.File("a", "x") with { ExtendedAttributes = [new TarAttribute(name, [1])] };
+        Assert.Equal(name, Assert.Single(Tar.Read(Tar.Of(entry))[0].ExtendedAttributes).Name);
+    }
+
     [Fact]
     public void File_capabilities_are_preserved()
     {
