@@ -74,14 +74,17 @@ public sealed record SiteCertificate(
     public (X509Certificate2 Certificate, X509Certificate2Collection Chain) Load()
     {
         X509Certificate2Collection chain = [];
-        chain.ImportFromPem(Encoding.ASCII.GetString(Secret.Data));
+        chain.ImportFromPem(PemOf(Secret));
         chain.RemoveAt(0);
         return (Load(Secret), chain);
     }
 
+    /// <summary>Editors on Windows begin a file with a byte order mark, so joined files have several.</summary>
+    private static string PemOf(Secret secret) => Encoding.UTF8.GetString(secret.Data).Replace('\uFEFF', '\n');
+
     private static X509Certificate2 Load(Secret secret)
     {
-        var pem = Encoding.ASCII.GetString(secret.Data);
+        var pem = PemOf(secret);
         return X509Certificate2.CreateFromPem(pem, pem);
     }
 }
