@@ -292,14 +292,14 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
         }
         catch (UsageException e)
         {
-            return await RefuseAsync(session, e.Message, Help.Usage(found), found.Path, WrongFlag);
+            return await RefuseAsync(session, e.Message + HintFor(session, found), Help.Usage(found), found.Path, WrongFlag);
         }
 
         if (command.Count.Check(arguments.Count) is { } wrong)
         {
             return await RefuseAsync(
                 session,
-                $"{session.Program}: '{found.Path}' {wrong}",
+                $"{session.Program}: '{found.Path}' {wrong}{HintFor(session, found)}",
                 Help.Usage(found),
                 found.Path,
                 WrongCommand,
@@ -313,6 +313,12 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
     /// <summary>Returns `null` with DOCKER_BUILDKIT=0, which selects the client's own builder.</summary>
     private static PluginCommand? FindPlugin(Session session, string name) =>
         GlobalOptions.DisablesBuildKit ? null : PluginCommand.Find(session, name);
+
+    /// <summary>`docker update` changes a container, so its users try the same here.</summary>
+    private static string HintFor(Session session, FoundCommand found) =>
+        !session.IsDocker && found.Path == $"{session.Program} update"
+            ? $"\n'{found.Path}' changes the cluster. For a container, use '{session.Program} container update'"
+            : "";
 
     private static string DidYouMean(string word, IEnumerable<string> known) =>
         Suggestions.Nearest(word, known) is { } near ? $" (did you mean {near}?)" : "";

@@ -55,6 +55,13 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public async Task Update_of_a_container_names_the_right_command()
+    {
+        Assert.Equal(125, await RunAsync(["update", "--memory", "100m", "web"]));
+        Assert.Contains("'swarm container update'", Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Every_command_has_help()
     {
         var tree = new CommandTree("docker");
