@@ -141,5 +141,8 @@ internal sealed record ContainerRun(ShimConnection Control, int ShimPid)
     /// </summary>
     public Task Gone => _gone.Task;
 
+    /// <inheritdoc cref="ContainerState.AppArmorProfile"/>
+    public string? AppArmorProfile { get; init; }
+
     public void CompleteGone() => _gone.TrySetResult();
 }

@@ -68,6 +68,7 @@ internal sealed class ContainerRuns(
                 StartedAt = time.GetUtcNow(),
                 FinishedAt = container.State.FinishedAt,
                 RestartCount = restartCount,
+                AppArmorProfile = run.AppArmorProfile,
             }
         );
         events.PublishConnections(container, begins: true);

@@ -51,15 +51,17 @@ internal sealed class ContainerStarter(
         {
             var release = await runtimes.ReleaseAsync(container.Record, cancellation);
             release.RequireSupported();
+            var host = container.Record.HostConfig;
+            var profile = await specs.AppArmor.ChooseAsync(SecurityOptions.Parse(host.SecurityOpt).AppArmor, host.Privileged, cancellation);
             var input = await PrepareAsync(container, cancellation);
             var record = input.Container;
-            var (spec, uncompiled) = specs.Write(input with { Runtime = release });
+            var (spec, uncompiled) = specs.Write(input with { Runtime = release, AppArmorProfile = profile });
             var bundle = PrepareBundle(record.Id, spec);
 
             // The state already has the exit of the previous run. From here on an exit record belongs to this run.
             File.Delete(store.ExitFile(record.Id));
             var (shimPid, control) = await shims.LaunchAsync(ShimOptionsOf(record, bundle, spec), cancellation);
-            var run = new ContainerRun(control, shimPid);
+            var run = new ContainerRun(control, shimPid) { AppArmorProfile = profile };
             var isStarting = false;
             try
             {

@@ -292,6 +292,7 @@ public sealed class ExecEngine
             _store.Bundle(container.Id),
             _rootfs.Mount(container.Id)
         );
+        await _specs.AppArmor.RequireAsync(process.ApparmorProfile, cancellation);
         await File.WriteAllBytesAsync(
             Path.Combine(bundle, processName),
             JsonSerializer.SerializeToUtf8Bytes(process, OciJson.Default.OciProcess),

@@ -23,6 +23,12 @@ public sealed record ContainerState
     public string Error { get; init; } = "";
     public bool OomKilled { get; init; }
 
+    /// <summary>The out-of-memory kills of this run that have been reported. The shim repeats the number to each new daemon.</summary>
+    public int OomKills { get; init; }
+
+    /// <summary>The AppArmor profile that the run was started with; `null` where AppArmor is not used.</summary>
+    public string? AppArmorProfile { get; init; }
+
     /// <summary>
     /// Whether the end was not observed, because the host went down or the shim was killed. The exit code is then 255.
     /// </summary>

@@ -31,6 +31,7 @@ public sealed record OciProcess
     public IReadOnlyList<OciRlimit>? Rlimits { get; init; }
     public int? OomScoreAdj { get; init; }
     public bool NoNewPrivileges { get; init; }
+    public string? ApparmorProfile { get; init; }
 }
 
 public sealed record OciConsoleSize(int Height, int Width);

@@ -3,11 +3,10 @@ using Swarm.Engine.Configuration;
 namespace Swarm.Engine.Runtime;
 
 /// <summary>
-/// Parsed SecurityOpt of HostConfig. Options of AppArmor and SELinux are accepted without effect, like Docker does on
-/// hosts that lack them.
+/// Parsed SecurityOpt of HostConfig. Options of SELinux are accepted without effect, like Docker does on hosts that lack it.
 /// </summary>
 /// <param name="Seccomp">JSON of a profile, or "unconfined"; empty for the default profile.</param>
-/// <param name="AppArmor">Unchanged, for `docker inspect`.</param>
+/// <param name="AppArmor">Name of a profile, or "unconfined"; empty for the default profile.</param>
 internal sealed record SecurityOptions(string Seccomp, string AppArmor, bool NoNewPrivileges, bool WritableCgroups)
 {
     public const string Unconfined = "unconfined";

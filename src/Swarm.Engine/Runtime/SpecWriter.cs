@@ -41,6 +41,9 @@ public sealed record SpecInput(
     /// <summary>Host path of the init program that runs as pid 1 and starts the command; empty for none.</summary>
     public string InitProgram { get; init; } = "";
 
+    /// <summary>A loaded AppArmor profile or "unconfined"; `null` where AppArmor is not used.</summary>
+    internal string? AppArmorProfile { get; init; }
+
     /// <summary>The runtime that will read the configuration.</summary>
     internal RuntimeRelease Runtime { get; init; } = RuntimeRelease.Unknown;
 }
@@ -53,6 +56,8 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
     private const string DefaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private readonly ulong _bounding = ProcessCapabilities.BoundingSet();
     private readonly SpecLimits _limits = new(ProcessCapabilities.CanExceedLimits());
+
+    internal AppArmorProfiles AppArmor { get; } = new(AppArmorHost.Detect(), options.ExecRoot);
 
     /// <summary>Capabilities of privileged containers and execs.</summary>
     internal IReadOnlyList<string> AllCapabilities => [.. CapabilitySet.Of(["ALL"], null, _bounding)];
@@ -146,6 +151,7 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
             Rlimits = _limits.Rlimits(host.Ulimits),
             OomScoreAdj = _limits.Score(host.OomScoreAdj),
             NoNewPrivileges = noNewPrivileges,
+            ApparmorProfile = input.AppArmorProfile == SecurityOptions.Unconfined ? null : input.AppArmorProfile,
         };
     }
 

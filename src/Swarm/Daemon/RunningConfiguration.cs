@@ -105,6 +105,11 @@ internal sealed class RunningConfiguration(DaemonOptions started)
             _ => "custom",
         };
         List<string> all = [$"name=seccomp,profile={profile}"];
+        if (AppArmorHost.Detect().HasDefaultProfile)
+        {
+            all.Insert(0, "name=apparmor");
+        }
+
         if (cgroups.Mode == CgroupMode.V2)
         {
             all.Add("name=cgroupns");
