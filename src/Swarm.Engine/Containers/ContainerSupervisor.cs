@@ -20,13 +20,23 @@ internal sealed partial class ContainerSupervisor(
     ILogger logger
 )
 {
+    private volatile bool _isShuttingDown;
+
+    /// <summary>Starts nothing from now on. The next daemon applies the restart policies.</summary>
+    public void BeginShutdown() => _isShuttingDown = true;
+
     /// <summary>Starts a container and supervises the run. Call from within its mailbox.</summary>
     /// <param name="restartCount">Restarts by the restart policy since the user started it.</param>
     /// <exception cref="EngineException">The start was refused.</exception>
     public async Task StartAsync(Container container, int restartCount)
     {
+        if (_isShuttingDown)
+        {
+            throw new EngineException(503, $"cannot start container {container.Record.Name}: the machine is shutting down");
+        }
+
         var run = await runs.StartAsync(container, restartCount);
-        _ = monitor.FollowAsync(container, run, HandleExitAsync);
+        _ = monitor.FollowAsync(container, run, HandleExitAsync, HandleOomAsync);
         container.CompleteStart();
     }
 
@@ -34,7 +44,7 @@ internal sealed partial class ContainerSupervisor(
     public void Adopt(Container container, ContainerRun run)
     {
         runs.Observe(container);
-        _ = monitor.FollowAsync(container, run, HandleExitAsync);
+        _ = monitor.FollowAsync(container, run, HandleExitAsync, HandleOomAsync);
     }
 
     /// <summary>
@@ -65,7 +75,7 @@ internal sealed partial class ContainerSupervisor(
     /// <returns>The delay before the next attempt, or `null` if the container runs or must not be started.</returns>
     private async Task<TimeSpan?> RestartAsync(Container container)
     {
-        if (container.State is not { Status: ContainerStatus.Restarting, StoppedByUser: false })
+        if (_isShuttingDown || container.State is not { Status: ContainerStatus.Restarting, StoppedByUser: false })
         {
             return null;
         }
@@ -86,6 +96,18 @@ internal sealed partial class ContainerSupervisor(
             return delay;
         }
     }
+
+    private Task HandleOomAsync(Container container, int kills) =>
+        container.Mailbox.RunAsync(() =>
+        {
+            if (container.State.IsRunning && kills > container.State.OomKills)
+            {
+                states.Save(container, container.State with { OomKilled = true, OomKills = kills });
+                events.Publish(container, "oom");
+            }
+
+            return Task.CompletedTask;
+        });
 
     private async Task HandleExitAsync(Container container, ExitRecord exit)
     {
@@ -114,11 +136,13 @@ internal sealed partial class ContainerSupervisor(
             Status = ContainerStatus.Exited,
             Pid = 0,
             ExitCode = exit.ExitCode,
-            OomKilled = exit.OomKilled,
+            OomKilled = exit.OomKilled || container.State.OomKilled,
             EndUnseen = exit.IsLost,
             FinishedAt = exit.FinishedAt,
         };
-        if (exit.OomKilled)
+
+        // Shims of older versions report kills only at the exit.
+        if (exit.OomKilled && !container.State.OomKilled)
         {
             events.Publish(container, "oom");
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Shim;
 using Swarm.Linux;
@@ -16,7 +17,13 @@ internal sealed partial class RunMonitor(
 {
     /// <summary>Follows a run until its shim is gone.</summary>
     /// <param name="exited">Handles the exit of the process. It is not called if the daemon ends first.</param>
-    public async Task FollowAsync(Container container, ContainerRun run, Func<Container, ExitRecord, Task> exited)
+    /// <param name="oomKilled">Handles a new number of out-of-memory kills.</param>
+    public async Task FollowAsync(
+        Container container,
+        ContainerRun run,
+        Func<Container, ExitRecord, Task> exited,
+        Func<Container, int, Task> oomKilled
+    )
     {
         ExitRecord? exit = null;
         try
@@ -27,6 +34,10 @@ internal sealed partial class RunMonitor(
                 {
                     exit = ExitRecord.Parse(frame.Payload.Span);
                     _ = exited(container, exit);
+                }
+                else if (frame.Kind == ShimFrameKind.OomKilled)
+                {
+                    _ = oomKilled(container, int.Parse(frame.Payload.Span, CultureInfo.InvariantCulture));
                 }
             }
         }

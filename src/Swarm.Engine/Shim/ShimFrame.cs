@@ -37,6 +37,9 @@ public enum ShimFrameKind : byte
     /// <summary>Reply to <see cref="Hello"/>. The client receives everything from here on.</summary>
     Attached = 15,
 
+    /// <summary>The kernel has killed a process for lack of memory. Payload: the kills of this run so far, in decimal.</summary>
+    OomKilled = 16,
+
     /// <summary>First frame of a client. Payload: one byte of <see cref="ShimInterest"/>.</summary>
     Hello = 20,
     Start = 21,

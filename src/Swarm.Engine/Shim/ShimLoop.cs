@@ -34,6 +34,7 @@ internal sealed class ShimLoop : IDisposable
     private readonly ShimLog? _log;
     private readonly ShimInput _input;
     private readonly Epoll _epoll = new();
+    private readonly OomKills _oomKills;
     private readonly ShimClients _clients;
     private readonly byte[] _frame = new byte[ShimFrame.HeaderSize + ShimFrame.MaximumPayload];
     private readonly int _listener;
@@ -46,6 +47,7 @@ internal sealed class ShimLoop : IDisposable
     {
         (_options, _time) = (options, time);
         _processes = new ShimProcesses(new OciRuntimeProcess(options), _epoll);
+        _oomKills = new OomKills(options.OomFile, _epoll);
         _stdio = new ContainerStdio(options.Tty, options.Stdin, options.StreamOwner, _epoll.Forget);
         _input = new ShimInput(_stdio, options.StdinOnce);
         _log = options.Log.Length > 0 ? new ShimLog(options, time) : null;
@@ -62,7 +64,12 @@ internal sealed class ShimLoop : IDisposable
         while (!_done)
         {
             Rearm();
-            var count = _epoll.Wait(ready, milliseconds: -1);
+            var count = _epoll.Wait(ready, _oomKills.Timeout);
+            if (count == 0)
+            {
+                ReportOomKills();
+            }
+
             for (var i = 0; i < count && !_done; i++)
             {
                 Handle((int)ready[i].Data, ready[i].Events);
@@ -94,6 +101,10 @@ internal sealed class ShimLoop : IDisposable
         else if (fd == _processes.Watched)
         {
             Reap();
+        }
+        else if (fd == _oomKills.Watched)
+        {
+            ReportOomKills();
         }
         else if (fd == _stdio.Output || fd == _stdio.Error)
         {
@@ -198,7 +209,8 @@ internal sealed class ShimLoop : IDisposable
         var alive = ShimClients.Send(client, ShimFrameKind.Attached, default);
         if (alive && client.Interest.HasFlag(ShimInterest.Lifecycle))
         {
-            alive = _processes.Pid == 0 || ShimClients.Send(client, ShimFrameKind.Started, PidText());
+            alive = _processes.Pid == 0 || ShimClients.Send(client, ShimFrameKind.Started, Text(_processes.Pid));
+            alive = alive && (_oomKills.Count == 0 || ShimClients.Send(client, ShimFrameKind.OomKilled, Text(_oomKills.Count)));
             alive = alive && (_exit is null || ShimClients.Send(client, ShimFrameKind.Exited, _exit));
         }
 
@@ -239,7 +251,17 @@ internal sealed class ShimLoop : IDisposable
         {
             _stdio.ReceiveTerminal();
             ContinueInput();
-            _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Started, PidText());
+            _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Started, Text(_processes.Pid));
+            _oomKills.Start();
+            ReportOomKills();
+        }
+    }
+
+    private void ReportOomKills()
+    {
+        if (_oomKills.Update())
+        {
+            _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.OomKilled, Text(_oomKills.Count));
         }
     }
 
@@ -271,13 +293,9 @@ internal sealed class ShimLoop : IDisposable
 
     private void RecordExit(WaitStatus status)
     {
-        var record = new ExitRecord(status.ExitCode, status.Signal, OomKills.Any(_options.OomFile), _time.GetUtcNow()).ToUtf8();
-        if (_options.ExitFile.Length > 0 && !TryRecord(_options.ExitFile, record))
-        {
-            // The disk may be full. The bundle is on another file system.
-            TryRecord(ExitName, record);
-        }
-
+        ReportOomKills();
+        var record = new ExitRecord(status.ExitCode, status.Signal, _oomKills.Count > 0, _time.GetUtcNow()).ToUtf8();
+        ExitFile.Write(_options, record);
         _exit = record;
         _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Exited, record);
         if (!_options.IsExec)
@@ -286,21 +304,6 @@ internal sealed class ShimLoop : IDisposable
         }
 
         _clients.DropWhere(client => !client.Interest.HasFlag(ShimInterest.Lifecycle) && client.SaidHello && !client.HasPending);
-    }
-
-    /// <summary>Writes the exit record. Returns `false` if that fails; clients are notified in either case.</summary>
-    private bool TryRecord(string file, byte[] record)
-    {
-        try
-        {
-            DurableFile.Write(file, record);
-            return true;
-        }
-        catch (IOException e)
-        {
-            Console.Error.WriteLine($"the exit of {_options.Id} could not be recorded in {file}: {e.Message}");
-            return false;
-        }
     }
 
     /// <summary>Reads output once and passes it to the log and the clients.</summary>
@@ -383,5 +386,5 @@ internal sealed class ShimLoop : IDisposable
         }
     }
 
-    private byte[] PidText() => Encoding.ASCII.GetBytes(_processes.Pid.ToString(CultureInfo.InvariantCulture));
+    private static byte[] Text(int number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 }

@@ -22,6 +22,9 @@ public static class ShimProgram
             ChildProcess.Ignore(Signal.HangUp);
             ChildProcess.Ignore(Signal.Interrupt);
             ChildProcess.Ignore(Signal.BrokenPipe);
+
+            // At the end of a shutdown every process gets it, and the container's last output and exit code are still to come.
+            ChildProcess.Ignore(Signal.Terminate);
             ChildProcess.BecomeSubreaper();
             if (ReadOptions() is not { } options)
             {
