@@ -57,9 +57,9 @@ prepare_program() {
     export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date -d "$commit_time" +%s)}
     case $(uname -m) in
     x86_64) arch=amd64 ;;
-    aarch64) arch=arm64 ;;
-    *) die "there are no packages for $(uname -m)" ;;
+    *) die "there are no packages for $(uname -m): Swarm is tested only on x86-64" ;;
     esac
+    glibc=$("$packaging/node/needed-glibc" "$work/bin/swarm")
 
     local assets=$root/src/Swarm/obj/project.assets.json
     if ! grep -qs Runtime.NativeAOT "$assets"; then
@@ -86,7 +86,7 @@ system_version() { printf '%s' "$version" | tr - '~'; }
 package_tar() {
     local name=swarm-$version-linux-$arch
     lay_out /usr/local "$work/$name/files"
-    install -t "$work/$name" "$packaging"/node/{install.sh,uninstall}
+    install -t "$work/$name" "$packaging"/node/{install.sh,needed-glibc,uninstall}
     install -m 644 -t "$work/$name" "$packaging/node/purge"
     archive "$work" "$name" | gzip -n "-${SWARM_COMPRESSION:-6}" >"$work/out/$name.tar.gz"
 }
@@ -99,7 +99,7 @@ package_deb() {
     install -D -t "$tree/DEBIAN" "$packaging"/deb/{preinst,postinst,prerm,postrm}
     # The package's files are gone when it is purged.
     cat "$packaging/node/purge" >>"$tree/DEBIAN/postrm"
-    sed "s/@VERSION@/$(system_version)/; s/@ARCH@/$arch/; s/@SIZE@/$size/" "$packaging/deb/control" >"$tree/DEBIAN/control"
+    sed "s/@VERSION@/$(system_version)/; s/@ARCH@/$arch/; s/@SIZE@/$size/; s/@GLIBC@/$glibc/" "$packaging/deb/control" >"$tree/DEBIAN/control"
     (cd "$tree" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
     fix_times "$tree"
     dpkg-deb --root-owner-group -Zgzip "-z${SWARM_COMPRESSION:-6}" --build "$tree" "$work/out/swarm-engine_${version}_$arch.deb" >/dev/null
@@ -113,7 +113,7 @@ package_rpm() {
     rpmbuild -bb --quiet "$packaging/swarm-engine.spec" \
         --define "_topdir $top" --define "_tmppath $top" --define "_dbpath $top/db" --define "_rpmdir $work/out" \
         --define "_build_name_fmt swarm-engine-$version.%%{ARCH}.rpm" \
-        --define "swarm_version $(system_version)" --define "swarm_files $top/files" \
+        --define "swarm_version $(system_version)" --define "swarm_files $top/files" --define "swarm_glibc $glibc" \
         --define "_buildhost reproducible" --define "use_source_date_epoch_as_buildtime 1" \
         --define "clamp_mtime_to_source_date_epoch 1" --define "_binary_payload w${SWARM_COMPRESSION:-6}.gzdio" >&2 ||
         die "rpmbuild failed (its output is above)"

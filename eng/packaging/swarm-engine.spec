@@ -3,7 +3,7 @@ Version: %{swarm_version}
 Release: 1
 Summary: Container runtime for small clusters
 License: See /usr/share/doc/swarm-engine
-Requires: glibc >= 2.34, openssl-libs, ca-certificates, crun, nftables, iproute, tzdata
+Requires: glibc >= %{swarm_glibc}, openssl-libs, ca-certificates, crun, nftables, iproute, tzdata
 Requires(post): shadow-utils
 Recommends: git-core, procps-ng, slirp4netns, xz
 AutoReqProv: no

@@ -11,7 +11,8 @@ die() { echo "install.sh: $*" >&2 && exit 1; }
 [ $# -eq 0 ] || die "takes no arguments; $record/uninstall removes Swarm"
 [ "$(id -u)" -eq 0 ] || die "run it as root"
 [ ! -e /usr/lib/swarm/setup ] || die "the package swarm-engine is installed: upgrade it with a newer package"
-"$here/files/bin/swarm" --version || die "the program does not run on this machine: it needs the same processor type and glibc 2.34"
+"$here/files/bin/swarm" --version ||
+    die "the program does not run here: it needs the same processor type and glibc $(sh "$here/needed-glibc" "$here/files/bin/swarm")"
 
 missing=
 command -v crun >/dev/null || missing="$missing crun"

@@ -7,6 +7,11 @@ here=$(dirname "$0") binaries=$1 prefix=$2
 mkdir -p "$3"
 to=$(cd "$3" && pwd)
 
+if ! "$binaries/swarm" --version >/dev/null; then
+    echo "the program does not run here: it needs the same processor type and glibc $(sh "$here/needed-glibc" "$binaries/swarm")" >&2
+    exit 1
+fi
+
 install -D -t "$to/bin" "$binaries/swarm"
 [ ! -e "$binaries/swarm-shim" ] || install -t "$to/bin" "$binaries/swarm-shim"
 install -D -t "$to/lib/swarm" "$here/setup" "$here/teardown"
