@@ -177,6 +177,7 @@ public sealed partial class NodeAgent(
             Address = address(),
             DataPathAddress = DataPathAddress(),
             HasNetworks = true,
+            IsShuttingDown = _isShuttingDown,
             Attachments = networks.Attachments,
         };
         _networks.BeginSession();
@@ -216,6 +217,7 @@ public sealed partial class NodeAgent(
                 if (!isOpen)
                 {
                     isOpen = true;
+                    _hasAnnouncedShutdown = request.IsShuttingDown;
                     registered();
                     LogRegistered(message.SessionId);
                     heartbeats = EndSessionAfterAsync(BeatAsync(message.SessionId, tls, session.Token), session);

@@ -16,6 +16,9 @@ internal sealed class StatusReporter(IAgentJournal journal)
     private readonly SortedDictionary<string, SwarmTask> _pending = new(StringComparer.Ordinal);
     private readonly WakeUp _reported = new();
 
+    /// <summary>Whether the managers have acknowledged all statuses.</summary>
+    internal bool IsIdle => Take().Length == 0;
+
     /// <param name="task">The task with the agent's own status.</param>
     internal void Report(SwarmTask task)
     {

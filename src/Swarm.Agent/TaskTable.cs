@@ -83,6 +83,32 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         }
     }
 
+    /// <summary>Whether the managers have told all tasks to stop.</summary>
+    internal bool AreAllEnding => Known().All(id => Find(id)?.IsEnding != false);
+
+    /// <summary>
+    /// Stops all tasks, and accepts no others, because the machine shuts down. Their state is stored even without a manager:
+    /// after the boot, an exit code of 0 would look like a task that has completed.
+    /// </summary>
+    internal async Task StopAllAsync(CancellationToken cancellation)
+    {
+        List<TaskWorker> workers;
+        lock (_applying)
+        {
+            _leaving = true;
+            workers = [.. Known().Select(Find).OfType<TaskWorker>()];
+            workers.ForEach(worker => worker.SetDesiredState(TaskState.Shutdown));
+        }
+
+        await Task.WhenAll(
+            workers.Select(async worker =>
+            {
+                await worker.EndedAsync(cancellation);
+                context.Journal.Update([worker.Task], durable: true);
+            })
+        );
+    }
+
     private void ApplyLocked(Assignments assignments, CancellationToken daemonStopping)
     {
         context.Secrets.Apply(assignments);

@@ -17,6 +17,7 @@ internal sealed partial class TaskWorker
     private readonly CancellationTokenSource _stop = new();
     private readonly Latch _start = new();
     private readonly Latch _forget = new();
+    private readonly Latch _ended = new();
     private RecoveredTask? _found;
     private volatile SwarmTask _task;
 
@@ -35,6 +36,12 @@ internal sealed partial class TaskWorker
 
     /// <summary>The task with this agent's status.</summary>
     internal SwarmTask Task => _task;
+
+    /// <summary>Whether the task has been told to stop, or has ended.</summary>
+    internal bool IsEnding => _stop.IsCancellationRequested || _task.Status.State.IsTerminal();
+
+    /// <summary>Completes when the task has its final state and its container has stopped.</summary>
+    internal Task EndedAsync(CancellationToken cancellation) => _ended.WaitAsync(cancellation);
 
     internal void SetDesiredState(TaskState desired)
     {
@@ -70,6 +77,7 @@ internal sealed partial class TaskWorker
             await RunToEndAsync(daemonStopping);
         }
 
+        _ended.Open();
         await _forget.WaitAsync(daemonStopping);
         await RemoveAsync(daemonStopping);
     }

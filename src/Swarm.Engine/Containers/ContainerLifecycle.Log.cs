@@ -9,4 +9,7 @@ public sealed partial class ContainerLifecycle
 
     [LoggerMessage(4005, LogLevel.Debug, "Container {Container} ended before signal {Signal} was delivered")]
     private partial void SignalAfterEnd(string container, int signal);
+
+    [LoggerMessage(4017, LogLevel.Warning, "Could not stop container {Container} for the shutdown: {Reason}")]
+    private partial void NotStopped(string container, string reason);
 }

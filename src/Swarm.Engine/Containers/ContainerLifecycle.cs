@@ -60,10 +60,35 @@ public sealed partial class ContainerLifecycle
     /// <param name="seconds">Grace period; `null` for the container's own. It never expires if negative or longer than
     /// any timer.</param>
     /// <param name="signal">Empty for the container's own stop signal.</param>
-    public async Task<bool> StopAsync(Container container, int? seconds, string signal, CancellationToken cancellation)
+    public Task<bool> StopAsync(Container container, int? seconds, string signal, CancellationToken cancellation) =>
+        StopAsync(container, seconds, signal, isByUser: true, cancellation);
+
+    /// <summary>
+    /// Stops containers in parallel because the machine shuts down, and refuses all further starts. Their restart policies
+    /// apply again after the boot.
+    /// </summary>
+    public Task ShutDownAsync(IEnumerable<Container> containers, CancellationToken cancellation)
+    {
+        _supervisor.BeginShutdown();
+        return Task.WhenAll(
+            containers.Select(async container =>
+            {
+                try
+                {
+                    await StopAsync(container, seconds: null, signal: "", isByUser: false, cancellation);
+                }
+                catch (EngineException e)
+                {
+                    NotStopped(container.Id, e.Message);
+                }
+            })
+        );
+    }
+
+    private async Task<bool> StopAsync(Container container, int? seconds, string signal, bool isByUser, CancellationToken cancellation)
     {
         var number = Signals.Parse(signal, Signals.Parse(container.Record.Config.StopSignal, Signal.Terminate));
-        var exit = await SignalToEndAsync(container, number, cancellation);
+        var exit = await SignalToEndAsync(container, number, isByUser, cancellation);
         if (exit is null)
         {
             return false;
@@ -76,7 +101,7 @@ public sealed partial class ContainerLifecycle
         }
         else
         {
-            await EndWithinAsync(container, exit, grace, cancellation);
+            await EndWithinAsync(container, exit, grace, isByUser, cancellation);
         }
 
         _events.Publish(container, "stop");
@@ -141,19 +166,19 @@ public sealed partial class ContainerLifecycle
     /// <exception cref="EngineException">500: it survives SIGKILL.</exception>
     internal async Task EndAsync(Container container, CancellationToken cancellation)
     {
-        if (await SignalToEndAsync(container, Signal.Kill, cancellation) is { } exit)
+        if (await SignalToEndAsync(container, Signal.Kill, isByUser: true, cancellation) is { } exit)
         {
-            await EndWithinAsync(container, exit, KillTimeout, cancellation);
+            await EndWithinAsync(container, exit, KillTimeout, isByUser: true, cancellation);
         }
     }
 
     /// <summary>
     /// Sends a signal that is meant to stop the container. Returns its next exit, or `null` if it is not running.
     /// </summary>
-    private Task<Task<ContainerState>?> SignalToEndAsync(Container container, int signal, CancellationToken cancellation) =>
+    private Task<Task<ContainerState>?> SignalToEndAsync(Container container, int signal, bool isByUser, CancellationToken cancellation) =>
         container.Mailbox.RunAsync(async () =>
         {
-            if (container.State.Status == ContainerStatus.Restarting)
+            if (isByUser && container.State.Status == ContainerStatus.Restarting)
             {
                 return Task.FromResult(EndRestarts(container));
             }
@@ -164,7 +189,7 @@ public sealed partial class ContainerLifecycle
             }
 
             var exit = container.NextExit;
-            _states.Save(container, container.State with { StoppedByUser = true });
+            _states.Save(container, container.State with { StoppedByUser = isByUser || container.State.StoppedByUser });
             await SendSignalAsync(container, signal, cancellation);
             return exit;
         });
@@ -177,7 +202,13 @@ public sealed partial class ContainerLifecycle
         return container.State;
     }
 
-    private async Task EndWithinAsync(Container container, Task<ContainerState> exit, TimeSpan grace, CancellationToken cancellation)
+    private async Task EndWithinAsync(
+        Container container,
+        Task<ContainerState> exit,
+        TimeSpan grace,
+        bool isByUser,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -189,7 +220,7 @@ public sealed partial class ContainerLifecycle
             GraceOver(container.Id, grace);
         }
 
-        await SignalToEndAsync(container, Signal.Kill, cancellation);
+        await SignalToEndAsync(container, Signal.Kill, isByUser, cancellation);
         await WaitForKillAsync(container, exit, cancellation);
     }
 

@@ -133,7 +133,8 @@ internal sealed class DispatcherTerm
                 await _attachments.ReplaceAsync(caller.NodeId, request.Attachments, alive.Token);
             }
 
-            session.Registered = true;
+            // Only a registered session makes its node ready again.
+            session.Registered = !request.IsShuttingDown;
             _sessions.Liveness.Set();
             var assignments = new AssignmentSet(caller.NodeId, _tables, _drains);
             var updates = new SessionUpdates(session.Id, assignments);
@@ -201,7 +202,8 @@ internal sealed class DispatcherTerm
                     },
                     Status = new NodeStatus
                     {
-                        State = NodeState.Ready,
+                        State = request.IsShuttingDown ? NodeState.Disconnected : NodeState.Ready,
+                        Message = request.IsShuttingDown ? "the machine is shutting down" : "",
                         Address = HostOf(request.Address),
                         RpcAddress = request.Address,
                         DataPathAddress = request.DataPathAddress,

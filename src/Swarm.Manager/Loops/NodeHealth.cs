@@ -9,7 +9,9 @@ internal static class NodeHealth
     /// <summary>Returns whether the node was removed or is Down, so that its tasks cannot be reached.</summary>
     internal static bool IsLost(Node? node) => node is null || node.Status.State == NodeState.Down;
 
-    internal static bool IsDrained(Node node) => node.Spec.Availability == NodeAvailability.Drain;
+    /// <summary>Returns whether the node still responds but must give up its tasks: it is drained, or its machine shuts down.</summary>
+    internal static bool IsDrained(Node node) =>
+        node.Spec.Availability == NodeAvailability.Drain || node.Status.State == NodeState.Disconnected;
 
     /// <summary>Returns whether nothing of the task is running or reachable, so that its slot is free.</summary>
     internal static bool IsStopped(StoreView view, SwarmTask task) =>

@@ -74,6 +74,10 @@ public sealed record SessionRequest
     /// </summary>
     [Key(4)]
     public string DataPathAddress { get; init; } = "";
+
+    /// <summary>Whether the machine shuts down, so that the node's tasks must move and it gets no new ones.</summary>
+    [Key(5)]
+    public bool IsShuttingDown { get; init; }
 }
 
 [MessagePackObject]

@@ -111,6 +111,9 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     internal ManagerRole? Manager => _role.Manager;
 
+    /// <summary>`null` before <see cref="StartWorking"/>.</summary>
+    internal NodeAgent? Agent => _agent;
+
     internal PeerAddressBook Managers { get; }
 
     /// <param name="bootstrap">How a manager without a log starts one.</param>

@@ -77,6 +77,8 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
 
     internal required BuildKitApi BuildKit { get; init; }
 
+    internal ContainerEngine Engine => _containers;
+
     internal NodeNetworks Networks => new(_bridge, _containers);
 
     internal static async Task<LocalEngine> StartAsync(

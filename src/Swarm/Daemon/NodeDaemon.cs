@@ -15,7 +15,7 @@ using Swarm.Security;
 
 namespace Swarm.Daemon;
 
-/// <summary>`swarm daemon`: creates and connects all components, and runs until it is asked to stop. Containers keep running.</summary>
+/// <summary>`swarm daemon`: creates and connects all components, and runs until it is asked to stop.</summary>
 internal static partial class NodeDaemon
 {
     /// <summary>Maximum time for open requests to finish after a stop request.</summary>
@@ -89,8 +89,17 @@ internal static partial class NodeDaemon
             background.Run("supervisor's watchdog", supervisor.WatchAsync);
             background.Run("memory trim", cancellation => MemoryTrim.RunAsync(time, cancellation));
             var failed = await WaitForStopAsync(stop, fatal.Task);
-            LogStopping(logger);
             supervisor.Stopping();
+            var shutdown = new MachineShutdown(supervisor, time, logger);
+            if (await shutdown.HasBegunAsync())
+            {
+                await shutdown.StopContainersAsync(membership.Agent, engine.Engine);
+            }
+            else
+            {
+                LogStopping(logger);
+            }
+
             using var timeout = new CancellationTokenSource(Timeout(configuration.Now.ShutdownTimeout), time);
             await api.StopAsync(timeout.Token);
             if (failed is not null)

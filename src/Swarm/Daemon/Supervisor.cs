@@ -18,6 +18,12 @@ internal sealed class Supervisor(TimeProvider time)
 
     public void Stopping() => _notifier.Notify(ServiceState.Stopping);
 
+    /// <summary>Asks for more time to stop than the unit allows.</summary>
+    public void ExtendTimeout(TimeSpan more) =>
+        _notifier.Notify(
+            new ServiceState(string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={(long)more.TotalMicroseconds}"))
+        );
+
     /// <summary>
     /// Sends a keep-alive twice per watchdog interval, until cancelled. Returns immediately if the supervisor has no watchdog.
     /// </summary>

@@ -57,6 +57,8 @@ internal sealed partial class SwarmMembership(
     /// <summary>Client certificate for connections to external CAs.</summary>
     internal NodeCertificate Certificate => _member?.Certificate ?? throw new EngineException(503, NotInSwarm);
 
+    internal Agent.NodeAgent? Agent => _member?.Agent;
+
     public IObjectStore? Store => _member?.Manager?.Store;
 
     public Manager.Updates.ImageFollower? Follower => _member?.Manager?.Follower;
