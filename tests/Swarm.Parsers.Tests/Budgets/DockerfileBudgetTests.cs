@@ -6,8 +6,8 @@ namespace Swarm.Parsers.Tests.Budgets;
 public sealed class DockerfileBudgetTests
 {
     private const string Steps = "limit of 100000000 steps",
-        AllTexts = "limit of 1310720 characters",
-        Inserted = "limit of 1048576 characters",
+        AllTexts = "limit of 10485760 characters",
+        Inserted = "limit of 131072 characters",
         From = "FROM a\n";
 
     /// <summary>Makes a variable of 131,072 characters.</summary>
