@@ -188,6 +188,7 @@ public sealed partial class NodeAgent(
             Address = address(),
             DataPathAddress = DataPathAddress(),
             HasNetworks = true,
+            IsShuttingDown = _isShuttingDown,
             Attachments = networks.Attachments,
             Conditions = Conditions.Current,
         };
@@ -228,6 +229,7 @@ public sealed partial class NodeAgent(
                 if (!isOpen)
                 {
                     isOpen = true;
+                    _hasAnnouncedShutdown = request.IsShuttingDown;
                     registered();
                     LogRegistered(message.SessionId);
                     heartbeats = EndSessionAfterAsync(BeatAsync(message.SessionId, tls, request.Conditions, session.Token), session);

@@ -75,7 +75,11 @@ public sealed record SessionRequest
     [Key(4)]
     public string DataPathAddress { get; init; } = "";
 
+    /// <summary>Whether the machine shuts down, so that the node's tasks must move and it gets no new ones.</summary>
     [Key(5)]
+    public bool IsShuttingDown { get; init; }
+
+    [Key(6)]
     public ImmutableArray<Condition> Conditions { get; init; } = [];
 }
 
