@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
@@ -362,41 +361,12 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     private Dictionary<EntryKey, LinkEntry> EntriesOf(string nodeId, NetworkTable table, OverlayLink link)
     {
         var entries = new Dictionary<EntryKey, LinkEntry>();
-        foreach (var local in LocalEntriesOf(table.Network.Id))
+        foreach (var entry in LocalEntriesOf(table.Network.Id).Concat(TunnelEntries.Of(nodeId, table, link.TunnelIndex)))
         {
-            Add(local);
-        }
-
-        foreach (var endpoint in table.Endpoints.Values)
-        {
-            AddRemote(endpoint.NodeId, endpoint.Addresses);
-        }
-
-        foreach (var (peerId, peer) in table.Peers)
-        {
-            AddRemote(peerId, peer.Addresses);
+            entries[EntryKey.Of(entry)] = entry;
         }
 
         return entries;
-
-        void AddRemote(string node, ImmutableArray<string> cidrs)
-        {
-            if (node == nodeId || cidrs.Length == 0 || table.Peers.GetValueOrDefault(node) is not { Underlay.Length: > 0 } peer)
-            {
-                return;
-            }
-
-            var addresses = cidrs.Select(IpAddresses.ParseCidr).ToList();
-            var mac = MacAddresses.Of(addresses[0]);
-            Add(new LinkEntry(LinkEntryKind.Tunnel, link.TunnelIndex, mac, IPAddress.Parse(peer.Underlay)));
-            Add(new LinkEntry(LinkEntryKind.Port, link.TunnelIndex, mac, null));
-            foreach (var address in addresses)
-            {
-                Add(new LinkEntry(LinkEntryKind.Neighbour, link.TunnelIndex, mac, address));
-            }
-        }
-
-        void Add(LinkEntry entry) => entries[EntryKey.Of(entry)] = entry;
     }
 
     private IEnumerable<LinkEntry> LocalEntriesOf(string networkId) =>

@@ -38,7 +38,7 @@ public sealed class BackupControlTests
         Assert.Equal("ssd", view.Nodes.Find("node1")!.Spec.Annotations.Labels["disk"]);
         Assert.Equal(3, _new.Running.Count);
         Assert.Equal(_old.Service.Endpoint.Ports.Single(), _new.Service.Endpoint.Ports.Single());
-        Assert.Equal("10.9.0.0/24", view.Networks.Single().Pools.Single().Subnet);
+        Assert.Equal("10.9.0.0/19", view.Networks.Single().Pools.Single().Subnet);
     }
 
     [Fact]

@@ -34,11 +34,11 @@ public sealed class NetworkControlTests
     {
         var first = await _control.CreateAsync(Requested("a"), None);
         var second = await _control.CreateAsync(Requested("b"), None);
-        Assert.Equal(("10.0.1.0/24", "10.0.1.1", 4097), (first.Pools.Single().Subnet, first.Pools.Single().Gateway, first.Vni));
-        Assert.Equal(("10.0.2.0/24", 4098), (second.Pools.Single().Subnet, second.Vni));
+        Assert.Equal(("10.0.0.0/24", "10.0.0.1", 4097), (first.Pools.Single().Subnet, first.Pools.Single().Gateway, first.Vni));
+        Assert.Equal(("10.0.1.0/24", 4098), (second.Pools.Single().Subnet, second.Vni));
         await _control.RemoveAsync("a", None);
         var third = await _control.CreateAsync(Requested("c"), None);
-        Assert.Equal(("10.0.1.0/24", 4097), (third.Pools.Single().Subnet, third.Vni));
+        Assert.Equal(("10.0.0.0/24", 4097), (third.Pools.Single().Subnet, third.Vni));
     }
 
     [Fact]
@@ -51,8 +51,8 @@ public sealed class NetworkControlTests
             await new NetworkControl(_memory, new IdSource(new Random(8)), TimeProvider.System).CreateAsync(Requested("other"), None);
         };
         var mine = await _control.CreateAsync(Requested("mine"), None);
-        Assert.Equal(["10.0.1.0/24", "10.0.2.0/24"], _memory.View.Networks.Select(network => network.Pools.Single().Subnet).Order());
-        Assert.Equal("10.0.2.0/24", mine.Pools.Single().Subnet);
+        Assert.Equal(["10.0.0.0/24", "10.0.1.0/24"], _memory.View.Networks.Select(network => network.Pools.Single().Subnet).Order());
+        Assert.Equal("10.0.1.0/24", mine.Pools.Single().Subnet);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class NetworkControlTests
         "",
         400,
         "rpc error: code = InvalidArgument desc = invalid pool request: Pool overlaps with other one on this address "
-            + "space: 10.0.0.0/16 overlaps 10.0.1.0/24 of network used"
+            + "space: 10.0.0.0/16 overlaps 10.0.0.0/24 of network used"
     )]
     public async Task Invalid_network_is_rejected_without_changes(
         string name,
