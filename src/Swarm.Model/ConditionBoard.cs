@@ -19,7 +19,7 @@ public sealed class ConditionBoard(TimeProvider time)
     private ConditionBoard? _parent;
 
     /// <param name="Raised">Timestamp of the first occurrence.</param>
-    /// <param name="Occurred">Timestamp of an incident's last occurrence; <c>null</c> for a condition that lasts until it is cleared.</param>
+    /// <param name="Occurred">Timestamp of an incident's last occurrence; <c>null</c> for any other condition.</param>
     private sealed record Entry(Condition Condition, long Raised, long? Occurred);
 
     /// <summary>The conditions of this board and its sections, with failures first.</summary>

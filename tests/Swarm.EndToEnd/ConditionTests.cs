@@ -10,7 +10,7 @@ public sealed class ConditionTests : IAsyncLifetime
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "node", "--metrics-addr", "127.0.0.1:9323");
-        await _daemon.DockerOkAsync("load", "-i", _environment.Image);
+        await _daemon.DockerOkAsync("import", _environment.Image, "busybox");
         await _daemon.DockerOkAsync("swarm", "init", "--advertise-addr", "127.0.0.1");
     }
 
@@ -25,7 +25,20 @@ public sealed class ConditionTests : IAsyncLifetime
     public async Task Port_that_is_taken_shows_everywhere_and_is_published_when_it_is_free()
     {
         const string message = "service port 8080/tcp is not published on this node";
-        await _daemon.DockerOkAsync("run", "-d", "--name", "other", "--network", "host", "busybox", "httpd", "-f", "-p", "8080");
+        await _daemon.DockerOkAsync(
+            "run",
+            "-d",
+            "--name",
+            "other",
+            "--network",
+            "host",
+            "busybox",
+            "/bin/busybox",
+            "httpd",
+            "-f",
+            "-p",
+            "8080"
+        );
         await UntilAsync(() => _environment.InsideAsync("ss", "-ltn"), ":8080");
         await CreateAsync("web", "-p", "8080:80");
         await UntilAsync(() => _daemon.DockerAsync("node", "inspect", "--pretty", "self"), "ss -lnp sport 8080");
@@ -84,6 +97,7 @@ public sealed class ConditionTests : IAsyncLifetime
             name,
             .. flags,
             "busybox",
+            "/bin/busybox",
             "httpd",
             "-f",
         ]);

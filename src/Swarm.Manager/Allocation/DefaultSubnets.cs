@@ -11,7 +11,7 @@ internal static class DefaultSubnets
     /// <summary>The ingress network takes at most an eighth of a pool.</summary>
     private const int IngressShareBits = 3;
 
-    /// <summary>Used if the nodes have routes to the whole default pool. No network on the internet has these addresses (RFC 2544).</summary>
+    /// <summary>Used if the nodes have routes to the whole default pool. The internet does not use these addresses (RFC 2544).</summary>
     private const string SparePool = "198.18.0.0/15";
 
     private static readonly Cluster Defaults = new();
