@@ -53,7 +53,7 @@ internal sealed class LoopDriver
     internal void AgentsCatchUp()
     {
         var held = View.Tasks.Where(task => task.Status.State >= TaskState.Assigned && !task.Status.State.IsTerminal());
-        foreach (var task in held.Where(task => View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Ready))
+        foreach (var task in held.Where(task => View.Nodes.Find(task.NodeId)?.Status.State is NodeState.Ready or NodeState.Disconnected))
         {
             var state = task.DesiredState switch
             {

@@ -45,6 +45,19 @@ public sealed class ReplicatedServiceTests
     }
 
     [Fact]
+    public void Tasks_of_a_node_that_shuts_down_stop_before_they_start_elsewhere()
+    {
+        Nodes(2);
+        Create(new ServiceSpec { Replicas = 4 });
+        _cluster.Node("node0", node => node with { Status = node.Status with { State = NodeState.Disconnected } });
+        _cluster.Settle();
+        Assert.Equal(2, Live.Count(task => task.DesiredState == TaskState.Ready));
+        CatchUp();
+        CatchUp();
+        Assert.Equal(4, Running.Count(task => task.NodeId == "node1"));
+    }
+
+    [Fact]
     public void Tasks_of_a_lost_node_are_replaced_at_once_and_shut_down_when_it_returns()
     {
         Nodes(2);
