@@ -53,7 +53,7 @@ public sealed class ConditionTests : IAsyncLifetime
 
         await _daemon.DockerOkAsync("rm", "-f", "other");
         await UntilAsync(() => _environment.InsideAsync("curl", "-sm2", "127.0.0.1:8080"), "404");
-        await UntilAsync(EventsAsync, "condition ports\ncondition_cleared ports\n");
+        await UntilAsync(EventsAsync, "condition ports\ncondition_cleared ports");
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ConditionTests : IAsyncLifetime
 
         await _daemon.DockerOkAsync("service", "update", "-d", "--force", "web");
         await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update is waiting for a free address");
-        Assert.Matches("^Running Running[^\n]*\n$", (await StatesAsync()).Output);
+        Assert.Matches("^Running Running[^\n]*$", (await StatesAsync()).Output);
 
         await _daemon.DockerOkAsync("service", "rm", "greedy");
         await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update completed");

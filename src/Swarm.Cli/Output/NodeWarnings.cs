@@ -8,7 +8,7 @@ internal static class NodeWarnings
     private const int MaxLines = 10;
 
     /// <param name="format">The table's format. Programs read all but the default one, and get no warnings.</param>
-    public static void Write(Session session, string format, IEnumerable<Node> nodes)
+    public static void Write(Session session, string format, IEnumerable<Node> nodes, bool onlyFailures = false)
     {
         if (format is not ("" or "table"))
         {
@@ -16,7 +16,9 @@ internal static class NodeWarnings
         }
 
         var lines = nodes
-            .SelectMany(node => node.Status?.Conditions ?? [], (node, one) => $"{node.Description?.Hostname}: {one.Message} ({one.Remedy})")
+            .SelectMany(node => node.Status?.Conditions ?? [], (node, condition) => (node.Description?.Hostname, Condition: condition))
+            .Where(one => !onlyFailures || one.Condition.Level == "failure")
+            .Select(one => $"{one.Hostname}: {one.Condition.Message} ({one.Condition.Remedy})")
             .ToList();
         foreach (var line in lines.Take(MaxLines))
         {

@@ -45,7 +45,7 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
                 "id: {{.ID}}\nname: {{.Name}}\nimage: {{.Image}}\nnode: {{.Node}}\ndesired_state: {{.DesiredState}}\n"
                 + "current_state: {{.CurrentState}}\nerror: {{.Error}}\nports: {{.Ports}}\n";
         await new ListFormat<Row>(Fields(isQuiet), table) { Raw = isQuiet ? "id: {{.ID}}" : raw }.WriteAsync(session, format, rows);
-        NodeWarnings.Write(session, format, isQuiet ? [] : all);
+        NodeWarnings.Write(session, format, isQuiet ? [] : all, onlyFailures: true);
     }
 
     private FieldList<Row> Fields(bool isQuiet) =>

@@ -11,8 +11,16 @@ internal sealed class NetworkPlanner(BridgeOptions options, HostLinks links, Tim
     public NetworkRecord Plan(NetworkSpec spec, IEnumerable<NetworkRecord> existing, string? clusterId)
     {
         var id = clusterId ?? Identifiers.New(random);
-        var local = existing.Where(other => !other.IsOverlay).ToList();
-        return NetworkPlan.Of(spec, id, time.GetUtcNow(), local, links.UsedSubnets(), options.NewNetworks) with
+        var byKind = existing.ToLookup(other => other.IsOverlay);
+        var overlays = byKind[true].SelectMany(overlay => overlay.Pools).Select(pool => pool.Subnet);
+        return NetworkPlan.Of(
+            spec,
+            id,
+            time.GetUtcNow(),
+            [.. byKind[false]],
+            [.. links.UsedSubnets(), .. overlays],
+            options.NewNetworks
+        ) with
         {
             IsOfCluster = clusterId is not null,
         };

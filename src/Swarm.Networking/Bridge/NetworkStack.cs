@@ -216,6 +216,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         _route.Dispose();
     }
 
+    /// <summary>Reports every failure as a condition, because an exception would end the loop of all networks.</summary>
     private async Task TryAsync(Func<Task> repair)
     {
         try
@@ -224,7 +225,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
             _needsRepair = false;
             _options.Conditions.Clear("repair", "");
         }
-        catch (Exception error) when (error is NetworkFault or IOException or UnauthorizedAccessException or NftException)
+        catch (Exception error)
         {
             if (!_needsRepair)
             {
