@@ -158,31 +158,22 @@ internal sealed partial class NetworkStack : IAsyncDisposable
     }
 
     /// <summary>Restores links and rules that another program removed. Costs little if nothing is missing.</summary>
-    public Task RepairAsync() =>
-        TryAsync(async () =>
-        {
-            RepairBridges();
-            await _firewall.RepairAsync();
-            Cluster.Repair();
-        });
+    public Task RepairAsync() => TryAsync(RestoreRemovedAsync);
 
     /// <summary>Repeats what has failed, and looks for changes of the host that the kernel does not announce as deletions.</summary>
-    public async Task CheckAsync()
-    {
-        if (_needsRepair)
+    public Task CheckAsync() =>
+        TryAsync(async () =>
         {
-            await RepairAsync();
-            return;
-        }
+            if (_needsRepair)
+            {
+                await RestoreRemovedAsync();
+            }
 
-        await TryAsync(async () =>
-        {
             _links.CheckForwarding(isNeeded: Networks.Bridges.Any());
             _ingress.Check();
             _services.Retry();
             await _firewall.CheckAsync();
         });
-    }
 
     /// <summary>Removes all networks, namespaces and rules, with their files.</summary>
     public async Task TeardownAsync()
@@ -236,6 +227,13 @@ internal sealed partial class NetworkStack : IAsyncDisposable
             var message = $"cannot restore the links and rules of the networks: {error.Message}";
             _options.Conditions.Raise(Model.Condition.Failure("repair", "", message, "remove the cause; the node keeps trying"));
         }
+    }
+
+    private async Task RestoreRemovedAsync()
+    {
+        RepairBridges();
+        await _firewall.RepairAsync();
+        Cluster.Repair();
     }
 
     private void RepairBridges()
