@@ -38,7 +38,8 @@ public static class Convergence
                 service.Spec.Task.Container.Image.Contains("missing", StringComparison.Ordinal)
                 || service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused
                 || tasks.Any(task => WaitsForResources(view, task) || NetworkLaws.WaitsForAddress(view, task))
-                || WaitsForDependency(view, service);
+                || WaitsForDependency(view, service)
+                || UpdateWaitsForAddress(view, service);
             if ((!isConverged && !cannotRun) || tasks.Count < Math.Min(1, wanted))
             {
                 differences.Add(
@@ -146,6 +147,11 @@ public static class Convergence
         && task.Status.Error.Contains("insufficient resources", StringComparison.Ordinal)
         && view.Nodes.Where(node => task.NodeId.Length == 0 || node.Id == task.NodeId)
             .All(node => Reservations.FreeMemory(view, node) < (task.Spec.Reservations?.MemoryBytes ?? 0));
+
+    /// <summary>Returns whether an update keeps its old tasks, while another task waits for an address.</summary>
+    private static bool UpdateWaitsForAddress(StoreView view, Service service) =>
+        service.UpdateStatus?.Message.Contains("waiting for a free address", StringComparison.Ordinal) == true
+        && view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task));
 
     private static int Imbalance(StoreView view, List<SwarmTask> tasks)
     {
