@@ -59,6 +59,9 @@ public sealed class ConditionTests : IAsyncLifetime
     [Fact]
     public async Task Forwarding_that_is_switched_off_is_reported()
     {
+        // Creating the ingress network switches forwarding on. A published port shows that this is over.
+        await CreateAsync("web", "-p", "8080:80");
+        await UntilAsync(() => _environment.InsideAsync("curl", "-sm2", "127.0.0.1:8080"), "404");
         await _environment.InsideAsync("sysctl", "-w", "net.ipv4.ip_forward=0");
         await UntilAsync(EventsAsync, "condition forwarding");
         await _environment.InsideAsync("sysctl", "-w", "net.ipv4.ip_forward=1");
