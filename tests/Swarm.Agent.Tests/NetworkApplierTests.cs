@@ -107,7 +107,7 @@ public sealed class NetworkApplierTests : IAsyncDisposable
         _applier.Take(new Assignments { NetworksIndex = 9, Networks = [NetworkChange.Between(null, Table("a", "t1"))] });
         Assert.Equal(9, await _manager.NextAsync());
 
-        // The clock stands still, so no retry is due.
+        // The fake clock is not advanced, so the retry timer never fires.
         _applier.Take(new Assignments { NetworksIndex = 10, Networks = [NetworkChange.Between(null, Table("b", "t2"))] });
         await _applier.WaitForNetworkAsync("b", "t2", (_, error) => Assert.Equal("", error), _daemon.Token);
         _daemon.Cancel();

@@ -81,10 +81,20 @@ internal static partial class FirewallChecks
         var program = name.StartsWith("ip6 ", StringComparison.Ordinal) ? "ip6tables" : "iptables";
         return string.Join(" && ", ports.Select(port => port.Split('/')).Select(port => Command(port[0], port[1])));
 
-        string Command(string number, string protocol) =>
-            isOfUfw ? $"ufw allow {number}/{protocol}"
-            : IsOfIptables(name, chain) ? $"{program} -I INPUT -p {protocol} --dport {number} -j ACCEPT"
-            : $"nft insert rule {name} {chain} {protocol} dport {number} accept";
+        string Command(string number, string protocol)
+        {
+            if (isOfUfw)
+            {
+                return $"ufw allow {number}/{protocol}";
+            }
+
+            if (IsOfIptables(name, chain))
+            {
+                return $"{program} -I INPUT -p {protocol} --dport {number} -j ACCEPT";
+            }
+
+            return $"nft insert rule {name} {chain} {protocol} dport {number} accept";
+        }
     }
 
     private static bool IsOfIptables(string name, string chain) => name is "ip filter" or "ip6 filter" && chain is "INPUT" or "FORWARD";
