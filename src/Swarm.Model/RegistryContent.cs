@@ -73,6 +73,9 @@ public enum LinkProof : byte
 [MessagePackObject]
 public sealed record RegistryManifest : VersionedRecord, IStoreObject
 {
+    /// <summary>The <see cref="ArtifactType"/> of what `swarm backup` stores.</summary>
+    public const string BackupType = "application/vnd.swarm.backup.config.v1+json";
+
     [Key(0)]
     public string Id { get; init; } = "";
 

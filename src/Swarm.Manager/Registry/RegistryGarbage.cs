@@ -33,7 +33,7 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
         var inUse = DigestsOfServices(view).ToHashSet(StringComparer.Ordinal);
         var unneeded = UnneededManifests(view, inUse, now)
             .Concat(MirrorEviction.Choose(view, inUse, now))
-            .Concat(ExcessTags(view, inUse))
+            .Concat(ExcessTags(view, inUse, now))
             .Select<IStoreObject, Action<StoreTransaction>>(one => change => change.Delete(one));
         foreach (var batch in unneeded.Concat(UnusedBlobs(view, now)).Chunk(BatchSize))
         {
@@ -51,20 +51,40 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
         }
     }
 
-    /// <summary>Returns the oldest tags of each repository beyond the configured number, except those that services use.</summary>
-    private static IEnumerable<RegistryTag> ExcessTags(StoreView view, HashSet<string> inUse)
+    /// <summary>
+    /// Returns the oldest tags of each repository beyond the configured number, except those that services use. A signature stays as
+    /// long as its image, and backups have their own retention.
+    /// </summary>
+    private static IEnumerable<RegistryTag> ExcessTags(StoreView view, HashSet<string> inUse, DateTimeOffset now)
     {
         if (view.Cluster?.Registry is not { KeptTags: > 0 and var kept })
         {
             return [];
         }
 
-        return view
-            .RegistryTags.Where(tag => !RegistryMirror.Contains(tag.Repository))
-            .GroupBy(tag => tag.Repository, StringComparer.Ordinal)
+        var own = view.RegistryTags.Where(tag => !RegistryMirror.Contains(tag.Repository)).ToList();
+        var images = own.Where(tag => SubjectOf(tag) is null && !IsBackup(view, tag))
+            .ToLookup(tag => tag.Repository, StringComparer.Ordinal);
+
+        // A repository without images may hold the signatures of another.
+        var orphans = own.Where(tag =>
+            SubjectOf(tag) is { } subject
+            && images.Contains(tag.Repository)
+            && now - tag.Meta.UpdatedAt > UntaggedLifetime
+            && view.RegistryManifests.Find(RegistryManifest.IdOf(tag.Repository, subject)) is null
+        );
+        return images
             .SelectMany(tags => tags.OrderByDescending(tag => tag.Meta.UpdatedAt).Skip(kept))
-            .Where(tag => !inUse.Contains(tag.Digest));
+            .Where(tag => !inUse.Contains(tag.Digest))
+            .Concat(orphans);
     }
+
+    /// <summary>Returns the digest that a tag describes: `sha256-HEX.sig` and others of cosign, or `sha256-HEX` for referrers.</summary>
+    private static string? SubjectOf(RegistryTag tag) =>
+        tag.Name.Split('.')[0].Split('-') is ["sha256", { Length: 64 } hex] && hex.All(char.IsAsciiHexDigitLower) ? "sha256:" + hex : null;
+
+    private static bool IsBackup(StoreView view, RegistryTag tag) =>
+        view.RegistryManifests.Find(RegistryManifest.IdOf(tag.Repository, tag.Digest))?.ArtifactType == RegistryManifest.BackupType;
 
     private static IEnumerable<RegistryManifest> UnneededManifests(StoreView view, HashSet<string> inUse, DateTimeOffset now)
     {

@@ -176,6 +176,32 @@ public sealed class RegistryContentTests : IRegistryPeers
     }
 
     [Fact]
+    public async Task Limit_of_tags_counts_neither_backups_nor_signatures_which_go_with_their_images()
+    {
+        await StartAsync("m1");
+        var cluster = _store.View.Cluster!;
+        await _store.CommitAsync(
+            new StoreTransaction().Update(cluster with { Registry = cluster.Registry! with { KeptTags = 1 } }),
+            default
+        );
+        await _catalog.AddBlobAsync(_repository, "sha256:1", 1, ["m1"], default);
+        await _catalog.PutManifestAsync(ManifestOf("sha256:1") with { ArtifactType = RegistryManifest.BackupType }, "backup", default);
+        var (old, young) = (new string('a', 64), new string('b', 64));
+        foreach (var hex in new[] { old, young })
+        {
+            _time.Advance(TimeSpan.FromMinutes(1));
+            await PushAsync(hex[..1], "sha256:" + hex);
+            await PushAsync($"sha256-{hex}.sig", "sha256:5" + hex[0]);
+        }
+
+        await CollectAsync(after: TimeSpan.Zero);
+        Assert.Equal(["b", "backup", $"sha256-{old}.sig", $"sha256-{young}.sig"], _store.View.RegistryTags.Select(tag => tag.Name));
+        await CollectAsync(after: RegistryGarbage.UntaggedLifetime * 2);
+        await CollectAsync(after: TimeSpan.Zero);
+        Assert.Equal(["b", "backup", $"sha256-{young}.sig"], _store.View.RegistryTags.Select(tag => tag.Name));
+    }
+
+    [Fact]
     public async Task Manifest_needs_all_blobs_in_its_own_repository()
     {
         await StartAsync("m1");
