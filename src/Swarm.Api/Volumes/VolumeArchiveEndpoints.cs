@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Engine;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 
 namespace Swarm.Api.Volumes;
@@ -19,23 +20,38 @@ internal static class VolumeArchiveEndpoints
         routes.MapPost("/volumes/{name}/import", context => ImportAsync(context, engine));
     }
 
-    private static Task ExportAsync(HttpContext context, ContainerEngine engine)
+    private static async Task ExportAsync(HttpContext context, ContainerEngine engine)
     {
         var name = context.RouteString("name");
-        return WriteAsync(context.QueryParsedBool("pause") ? [.. engine.VolumeUsers.Of(name)] : []);
-
-        async Task WriteAsync(Container[] writers)
+        if (!context.QueryParsedBool("pause"))
         {
-            if (writers is [var first, .. var rest])
-            {
-                await using var frozen = await engine.Freezer.FreezeAsync(first, wanted: true, context.RequestAborted);
-                await WriteAsync(rest);
-                return;
-            }
-
-            context.Response.ContentType = "application/x-tar";
-            await context.WriteBlockingAsync(output => engine.VolumeArchives.Write(name, output));
+            await WriteAsync(context, engine, name);
+            return;
         }
+
+        await using var frozen = await engine.Freezer.FreezeVolumeAsync(name, context.RequestAborted);
+        var writing = WriteAsync(context, engine, name);
+        if (await Task.WhenAny(writing, engine.Freezer.ShuttingDown) != writing)
+        {
+            context.Abort();
+        }
+
+        await writing;
+    }
+
+    private static Task WriteAsync(HttpContext context, ContainerEngine engine, string name)
+    {
+        var listsChanges = context.QueryParsedBool("changes");
+        context.Response.ContentType = "application/x-tar";
+        return context.WriteBlockingAsync(output =>
+        {
+            var changed = new ChangedFiles();
+            engine.VolumeArchives.Write(name, output, changed);
+            if (listsChanges)
+            {
+                changed.WriteTo(output);
+            }
+        });
     }
 
     private static async Task ImportAsync(HttpContext context, ContainerEngine engine)

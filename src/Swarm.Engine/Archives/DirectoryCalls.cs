@@ -21,15 +21,18 @@ internal static unsafe partial class DirectoryCalls
     public static readonly int O_NOFOLLOW = Linux.KernelAbi.Current.OpenNoFollow;
 
     public const int ENOENT = 2;
+    public const int ENXIO = 6;
     public const int EAGAIN = 11;
     public const int EEXIST = 17;
     public const int ENOTDIR = 20;
     public const int EISDIR = 21;
+    public const int EINVAL = 22;
     public const int ENAMETOOLONG = 36;
     public const int ENOTEMPTY = 39;
     public const int ELOOP = 40;
     public const int ENODATA = 61;
     public const int EOPNOTSUPP = 95;
+    public const int ESTALE = 116;
 
     public const int S_IFMT = 0xF000;
     public const int S_IFIFO = 0x1000;

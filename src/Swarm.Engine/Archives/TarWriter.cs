@@ -21,6 +21,9 @@ public sealed class TarWriter(Stream output)
     /// <summary>Changes each entry before it is written, except for its size.</summary>
     internal Func<TarEntry, TarEntry>? Edit { get; set; }
 
+    /// <summary>The number of members that were begun.</summary>
+    internal long Members { get; private set; }
+
     /// <summary>Another archive that receives the same members.</summary>
     internal TarWriter? Mirror { get; init; }
 
@@ -33,6 +36,7 @@ public sealed class TarWriter(Stream output)
     /// <summary>Begins a member. Exactly <see cref="TarEntry.Size"/> bytes must follow through <see cref="WriteContent"/>.</summary>
     public void Write(TarEntry entry)
     {
+        Members++;
         EndContent();
         entry = Edit?.Invoke(entry) ?? entry;
         Mirror?.Write(entry);

@@ -21,11 +21,14 @@ public sealed class TreeArchiver
     private readonly TarWriter _writer;
     private readonly WhiteoutForm _whiteouts;
     private readonly byte[] _chunk = new byte[ChunkSize];
-    private readonly Dictionary<(uint, uint, ulong), byte[]> _linked = [];
+    private readonly Dictionary<(uint, uint, ulong), (byte[] Path, StatxTime Modified)> _linked = [];
     private readonly IdMap _ids;
     private readonly Func<byte[], bool, bool> _skips;
     private byte[] _rootPrefix = [];
     private bool _includeAcls;
+
+    /// <summary>Receives the members that change while they are read. Without it, one that shrinks or vanishes is an error.</summary>
+    private Action<byte[]>? _changed;
 
     private TreeArchiver(TarWriter writer, WhiteoutForm whiteouts, IdMap ids, Func<byte[], bool, bool>? skips = null)
     {
@@ -102,6 +105,17 @@ public sealed class TreeArchiver
             [(byte)'.']
         );
 
+    /// <summary>
+    /// Writes a directory that is in use. As in GNU tar, a file that shrinks is padded with zeros, and one that vanishes is left out.
+    /// </summary>
+    /// <param name="changed">Receives the path of each member that changed while it was read.</param>
+    internal static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed) =>
+        new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids) { _includeAcls = ids.IsNone, _changed = changed }.WriteRoot(
+            folder,
+            [(byte)'.'],
+            [(byte)'.']
+        );
+
     private void WriteRoot(SafeFileHandle folder, byte[] name, byte[] asName)
     {
         if (!TryStat(folder, name, out var stat))
@@ -122,12 +136,27 @@ public sealed class TreeArchiver
 
         foreach (var name in SortedNames(folder))
         {
-            if (TryStat(folder, name, out var stat))
+            byte[] member = path.Length == 0 ? [.. _rootPrefix, .. name] : [.. path, (byte)'/', .. name];
+            var written = _writer.Members;
+            try
             {
-                WriteMember(folder, name, path.Length == 0 ? [.. _rootPrefix, .. name] : [.. path, (byte)'/', .. name], stat, depth);
+                if (TryStat(folder, name, out var stat))
+                {
+                    WriteMember(folder, name, member, stat, depth);
+                }
+                else
+                {
+                    _changed?.Invoke(member);
+                }
+            }
+            catch (IOException e) when (_changed is not null && _writer.Members == written && IsGoneOrReplaced(e))
+            {
+                _changed(member);
             }
         }
     }
+
+    private static bool IsGoneOrReplaced(IOException error) => error.HResult is ENOENT or ENOTDIR or ELOOP or EINVAL or ENXIO or ESTALE;
 
     private void WriteMember(SafeFileHandle folder, byte[] name, byte[] path, Stat stat, int depth)
     {
@@ -155,18 +184,19 @@ public sealed class TreeArchiver
             DeviceMinor = stat.DeviceMinor,
 
             // Those of a regular file are read through its descriptor, which saves the resolution of a path.
-            ExtendedAttributes = type == TarEntryType.File ? [] : Attributes(ExtendedAttributeCalls.NamesAt(folder, name), folder, name),
+            ExtendedAttributes = type == TarEntryType.File ? [] : AttributesAt(folder, name),
         };
-        if (stat.Links > 1 && type != TarEntryType.Directory)
+        var isLinked = stat.Links > 1 && type != TarEntryType.Directory;
+        var key = (stat.OnDeviceMajor, stat.OnDeviceMinor, stat.Inode);
+        if (isLinked && _linked.TryGetValue(key, out var first))
         {
-            var key = (stat.OnDeviceMajor, stat.OnDeviceMinor, stat.Inode);
-            if (_linked.TryGetValue(key, out var first))
+            _writer.Write(entry with { Type = TarEntryType.HardLink, LinkName = first.Path, ExtendedAttributes = [] });
+            if (!first.Modified.Equals(stat.Modified))
             {
-                _writer.Write(entry with { Type = TarEntryType.HardLink, LinkName = first, ExtendedAttributes = [] });
-                return;
+                _changed?.Invoke(path);
             }
 
-            _linked.Add(key, path);
+            return;
         }
 
         switch (type)
@@ -184,12 +214,18 @@ public sealed class TreeArchiver
                 _writer.Write(entry);
                 break;
         }
+
+        // Only now is it certain that the archive has a member to link to.
+        if (isLinked)
+        {
+            _linked.TryAdd(key, (path, stat.Modified));
+        }
     }
 
     private void WriteSubdirectory(SafeFileHandle parent, byte[] name, TarEntry entry, int depth)
     {
-        _writer.Write(entry);
         using var folder = OpenAt(parent, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno);
+        _writer.Write(entry);
         if (
             _whiteouts == WhiteoutForm.Overlay
             && ExtendedAttributeCalls.GetAt(parent, name, ExtendedAttributeCalls.OverlayOpaque) is [(byte)'y']
@@ -215,29 +251,44 @@ public sealed class TreeArchiver
         var stat = StatOf(file);
         if (stat.Kind != S_IFREG)
         {
-            throw new IOException($"{entry.NameText} changed while being archived");
+            throw new IOException($"{entry.NameText} changed while being archived", ESTALE);
         }
 
         var left = (long)stat.Size;
-        _writer.Write(
-            entry with
-            {
-                Size = left,
-                ExtendedAttributes = Attributes(ExtendedAttributeCalls.NamesOf(file, name), folder, name),
-            }
-        );
+        _writer.Write(entry with { Size = left, ExtendedAttributes = AttributesOf(file, name) });
+        var hasShrunk = false;
         while (left > 0)
         {
-            var length = Read(file, _chunk.AsSpan(0, (int)Math.Min(left, _chunk.Length)), name);
+            var chunk = _chunk.AsSpan(0, (int)Math.Min(left, _chunk.Length));
+            var length = hasShrunk ? 0 : Read(file, chunk, name);
             if (length == 0)
             {
-                throw new IOException($"{entry.NameText} was truncated while being archived");
+                if (_changed is null)
+                {
+                    throw new IOException($"{entry.NameText} was truncated while being archived");
+                }
+
+                chunk.Clear();
+                (hasShrunk, length) = (true, chunk.Length);
             }
 
-            _writer.WriteContent(_chunk.AsSpan(0, length));
+            _writer.WriteContent(chunk[..length]);
             left -= length;
         }
+
+        if (_changed is not null && (hasShrunk || HasChanged(stat, StatOf(file))))
+        {
+            _changed(entry.Name);
+        }
     }
+
+    private static bool HasChanged(in Stat before, in Stat after) => before.Size != after.Size || !before.Modified.Equals(after.Modified);
+
+    private ImmutableArray<TarAttribute> AttributesAt(SafeFileHandle folder, byte[] name) =>
+        Attributes(ExtendedAttributeCalls.NamesAt(folder, name), key => ExtendedAttributeCalls.GetAt(folder, name, key));
+
+    private ImmutableArray<TarAttribute> AttributesOf(SafeFileHandle file, byte[] name) =>
+        Attributes(ExtendedAttributeCalls.NamesOf(file, name), key => ExtendedAttributeCalls.GetOf(file, key));
 
     private TarEntry FileEntry(byte[] path, in Stat stat)
     {
@@ -256,7 +307,7 @@ public sealed class TreeArchiver
     /// Returns file capabilities and user attributes. All others are specific to this host (overlay, ACLs with local
     /// ids, labels).
     /// </summary>
-    private ImmutableArray<TarAttribute> Attributes(List<string> keys, SafeFileHandle folder, byte[] name)
+    private ImmutableArray<TarAttribute> Attributes(List<string> keys, Func<string, byte[]?> read)
     {
         if (keys.Count == 0)
         {
@@ -271,7 +322,7 @@ public sealed class TreeArchiver
                     key == "security.capability"
                     || key.StartsWith("user.", StringComparison.Ordinal)
                     || (_includeAcls && key.StartsWith("system.posix_acl_", StringComparison.Ordinal))
-                ) && ExtendedAttributeCalls.GetAt(folder, name, key) is { } value
+                ) && read(key) is { } value
             )
             {
                 attributes.Add(new TarAttribute(key, value));

@@ -14,6 +14,7 @@ public sealed class Container
     private volatile ContainerState _state;
     private volatile NetworkSandbox? _network;
     private volatile HealthState? _health;
+    private volatile Freeze? _freeze;
     private volatile bool _isBeingRestarted;
     private volatile TaskCompletionSource<ContainerState> _nextExit = NewExit();
     private volatile TaskCompletionSource _nextStart = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,6 +98,18 @@ public sealed class Container
 
     /// <summary>Cancels the delay before a restart.</summary>
     internal CancellationTokenSource? RestartDelay { get; set; }
+
+    /// <summary>The current or last freeze by a commit or an export. Users do not see it as a pause.</summary>
+    internal Freeze? Freeze
+    {
+        get => _freeze;
+        set => _freeze = value;
+    }
+
+    internal bool IsFrozen => Freeze is { IsActive: true };
+
+    /// <summary>Completes when the container is not frozen. Each freeze has its own task, so a comparison reveals a new one.</summary>
+    internal Task Thawed => Freeze?.Ended ?? Task.CompletedTask;
 
     internal bool Removing { get; set; }
 

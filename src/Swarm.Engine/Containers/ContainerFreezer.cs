@@ -13,8 +13,10 @@ public sealed partial class ContainerFreezer
     private readonly SpecWriter _specs;
     private readonly ContainerStates _states;
     private readonly ContainerHealth _health;
+    private readonly VolumeUsers _users;
     private readonly ContainerEvents _events;
     private readonly ILogger _logger;
+    private readonly TaskCompletionSource _shutdown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal ContainerFreezer(
         OciRuntime runtime,
@@ -22,9 +24,25 @@ public sealed partial class ContainerFreezer
         SpecWriter specs,
         ContainerStates states,
         ContainerHealth health,
+        VolumeUsers users,
         ContainerEvents events,
         ILogger logger
-    ) => (_runtime, _cgroups, _specs, _states, _health, _events, _logger) = (runtime, cgroups, specs, states, health, events, logger);
+    ) =>
+        (_runtime, _cgroups, _specs, _states, _health, _users, _events, _logger) = (
+            runtime,
+            cgroups,
+            specs,
+            states,
+            health,
+            users,
+            events,
+            logger
+        );
+
+    /// <summary>Completes when the machine shuts down. Containers cannot stop in order until their freezes are disposed.</summary>
+    public Task ShuttingDown => _shutdown.Task;
+
+    internal FrozenVolumes Volumes { get; } = new();
 
     /// <exception cref="EngineException">409: the container is not running, or is already paused.</exception>
     public Task PauseAsync(Container container, CancellationToken cancellation) =>
@@ -41,7 +59,11 @@ public sealed partial class ContainerFreezer
 
             _cgroups.Require("pause containers");
             cancellation.ThrowIfCancellationRequested();
-            await _runtime.PauseAsync(container.Record, container.State.Pid);
+            if (!container.IsFrozen)
+            {
+                await _runtime.PauseAsync(container.Record, container.State.Pid);
+            }
+
             ContainerHealth.Stop(container);
             _states.Save(container, container.State with { Status = ContainerStatus.Paused });
             _events.Publish(container, "pause");
@@ -67,16 +89,81 @@ public sealed partial class ContainerFreezer
     /// <param name="wanted">`false` leaves the container running.</param>
     public async Task<IAsyncDisposable> FreezeAsync(Container container, bool wanted, CancellationToken cancellation)
     {
-        var pid = wanted ? await container.Mailbox.RunAsync(() => TryFreezeAsync(container, cancellation)) : null;
-        return new Thaw(() => pid is { } frozen ? ThawAsync(container, frozen) : Task.CompletedTask);
+        try
+        {
+            if (wanted && await container.Mailbox.RunAsync(() => HoldAsync(container, cancellation)) is { } freeze)
+            {
+                return new Thaw(() => ReleaseAsync(container, freeze));
+            }
+        }
+        catch (EngineException error) when (error.Status != 404)
+        {
+            NotFrozen(container.Id, error.Message);
+        }
+
+        return new Thaw(() => Task.CompletedTask);
     }
 
-    /// <summary>Resumes a paused container that was sent a signal, from within its mailbox.</summary>
-    internal async Task ResumeForSignalAsync(Container container)
+    /// <summary>Freezes the running containers of a volume, and delays the starts of all others, until the result is disposed.</summary>
+    /// <exception cref="EngineException">500: a container cannot be frozen.</exception>
+    public async Task<IAsyncDisposable> FreezeVolumeAsync(string volume, CancellationToken cancellation)
+    {
+        List<(Container Container, Freeze Freeze)> held = [];
+        Volumes.Hold(volume);
+        try
+        {
+            foreach (var container in _users.Of(volume).ToList())
+            {
+                await AddAsync(container);
+            }
+
+            return new Thaw(ReleaseAllAsync);
+        }
+        catch
+        {
+            await ReleaseAllAsync();
+            throw;
+        }
+
+        async Task AddAsync(Container container)
+        {
+            try
+            {
+                if (await container.Mailbox.RunAsync(() => HoldAsync(container, cancellation)) is { } freeze)
+                {
+                    held.Add((container, freeze));
+                }
+            }
+            catch (EngineException e) when (e.Status is 404 or 409)
+            {
+                // The container has just ended, so it writes nothing.
+                NotFrozen(container.Id, e.Message);
+            }
+        }
+
+        Task ReleaseAllAsync()
+        {
+            Volumes.Release(volume);
+            return Task.WhenAll(held.Select(one => ReleaseAsync(one.Container, one.Freeze)));
+        }
+    }
+
+    internal void BeginShutdown() => _shutdown.TrySetResult();
+
+    /// <summary>Resumes a paused container that was sent a signal, from within its mailbox. Only a fatal one also ends a freeze.</summary>
+    internal async Task ResumeForSignalAsync(Container container, bool isFatal)
     {
         try
         {
-            await ResumeAsync(container);
+            if (isFatal && container.IsFrozen)
+            {
+                await EndFreezeAsync(container);
+            }
+
+            if (container.State.Status == ContainerStatus.Paused)
+            {
+                await ResumeAsync(container);
+            }
         }
         catch (EngineException e) when (e.Status == 409)
         {
@@ -86,7 +173,11 @@ public sealed partial class ContainerFreezer
 
     private async Task ResumeAsync(Container container)
     {
-        await _runtime.ResumeAsync(container.Record, container.State.Pid);
+        if (!container.IsFrozen)
+        {
+            await _runtime.ResumeAsync(container.Record, container.State.Pid);
+        }
+
         _states.Save(container, container.State with { Status = ContainerStatus.Running });
         _health.Start(container, isNewRun: false);
         _events.Publish(container, "unpause");
@@ -117,36 +208,59 @@ public sealed partial class ContainerFreezer
         }
     }
 
-    /// <summary>Returns the PID of the frozen container, or <c>null</c> if it is not running.</summary>
-    private async Task<int?> TryFreezeAsync(Container container, CancellationToken cancellation)
+    /// <summary>Begins or shares a freeze, from within the mailbox. Returns <c>null</c> if the container is not running.</summary>
+    private async Task<Freeze?> HoldAsync(Container container, CancellationToken cancellation)
     {
-        if (container.State.Status != ContainerStatus.Running)
+        cancellation.ThrowIfCancellationRequested();
+        if (!container.State.IsRunning)
         {
             return null;
         }
 
+        if (container.Freeze is not { IsActive: true } freeze)
+        {
+            // Set first, so that a probe that the runtime refuses meanwhile is not counted.
+            container.Freeze = freeze = new Freeze();
+            try
+            {
+                if (container.State.Status == ContainerStatus.Running)
+                {
+                    await _runtime.PauseAsync(container.Record, container.State.Pid);
+                }
+            }
+            catch
+            {
+                freeze.End();
+                throw;
+            }
+        }
+
+        freeze.Holders++;
+        return freeze;
+    }
+
+    /// <summary>Leaves a container frozen that a user has paused.</summary>
+    private async Task EndFreezeAsync(Container container)
+    {
         try
         {
-            cancellation.ThrowIfCancellationRequested();
-            await _runtime.PauseAsync(container.Record, container.State.Pid);
-            return container.State.Pid;
+            if (container.State.Status == ContainerStatus.Running)
+            {
+                await _runtime.ResumeAsync(container.Record, container.State.Pid);
+            }
         }
-        catch (EngineException error)
+        finally
         {
-            NotFrozen(container.Id, error.Message);
-            return null;
+            container.Freeze!.End();
         }
     }
 
-    /// <summary>Leaves a container alone that was paused or restarted in the meantime.</summary>
-    private async Task ThawAsync(Container container, int pid)
+    private async Task ReleaseAsync(Container container, Freeze freeze)
     {
         try
         {
             await container.Mailbox.RunAsync(() =>
-                container.State.Status == ContainerStatus.Running && container.State.Pid == pid
-                    ? _runtime.ResumeAsync(container.Record, pid)
-                    : Task.CompletedTask
+                --freeze.Holders == 0 && freeze.IsActive ? EndFreezeAsync(container) : Task.CompletedTask
             );
         }
         catch (EngineException e) when (e.Status is 404 or 409)

@@ -56,7 +56,18 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
                 while (true)
                 {
                     await Task.Delay(plan.Next(time.GetUtcNow() - started, container.Health?.Status ?? ""), time, cancel.Token);
+
+                    // A frozen container cannot answer. That neither counts against it nor uses up its start period.
+                    var (thawed, due) = (container.Thawed, time.GetUtcNow());
+                    await thawed.WaitAsync(cancel.Token);
+                    started += time.GetUtcNow() - due;
                     var probe = await ProbeOnceAsync(container, plan, cancel.Token);
+                    if (container.Thawed != thawed)
+                    {
+                        started += time.GetUtcNow() - probe.Start;
+                        continue;
+                    }
+
                     await container.Mailbox.RunAsync(() =>
                     {
                         if (container.HealthChecks == cancel && container.Health is { } before)

@@ -32,27 +32,11 @@ public sealed partial class ContainerLifecycle
         ILogger logger
     ) => (_supervisor, _freezer, _states, _events, _time, _logger) = (supervisor, freezer, states, events, time, logger);
 
-    /// <summary>Starts a container. Returns `false` if it is already running.</summary>
+    /// <summary>Starts a container, once none of its volumes is frozen. Returns `false` if it is already running.</summary>
     /// <exception cref="EngineException">400, 409, 500 with Docker's text. The state then has the exit code 126, 127 or
     /// 128.</exception>
     public Task<bool> StartAsync(Container container, CancellationToken cancellation) =>
-        container.Mailbox.RunAsync(async () =>
-        {
-            container.RestartDelay?.Cancel();
-            if (container.State.Status == ContainerStatus.Paused)
-            {
-                throw EngineException.Conflict("cannot start a paused container, try unpause instead");
-            }
-
-            if (container.State.IsRunning)
-            {
-                return false;
-            }
-
-            container.LastRestartDelay = TimeSpan.Zero;
-            await _supervisor.StartAsync(container, restartCount: 0);
-            return true;
-        });
+        _freezer.Volumes.StartAsync(container, () => StartInMailboxAsync(container), cancellation);
 
     /// <summary>
     /// Sends the stop signal, and SIGKILL after a grace period. Returns `false` if the container is not running.
@@ -70,6 +54,7 @@ public sealed partial class ContainerLifecycle
     public Task ShutDownAsync(IEnumerable<Container> containers, CancellationToken cancellation)
     {
         _supervisor.BeginShutdown();
+        _freezer.BeginShutdown();
         return Task.WhenAll(
             containers.Select(async container =>
             {
@@ -83,6 +68,24 @@ public sealed partial class ContainerLifecycle
                 }
             })
         );
+    }
+
+    private async Task<bool> StartInMailboxAsync(Container container)
+    {
+        container.RestartDelay?.Cancel();
+        if (container.State.Status == ContainerStatus.Paused)
+        {
+            throw EngineException.Conflict("cannot start a paused container, try unpause instead");
+        }
+
+        if (container.State.IsRunning)
+        {
+            return false;
+        }
+
+        container.LastRestartDelay = TimeSpan.Zero;
+        await _supervisor.StartAsync(container, restartCount: 0);
+        return true;
     }
 
     private async Task<bool> StopAsync(Container container, int? seconds, string signal, bool isByUser, CancellationToken cancellation)
@@ -210,16 +213,22 @@ public sealed partial class ContainerLifecycle
         CancellationToken cancellation
     )
     {
-        try
+        // A frozen container cannot act on its signal, so its grace period begins anew after each freeze.
+        Task? thawed = null;
+        while (grace > TimeSpan.Zero && thawed != container.Thawed && !exit.IsCompleted)
         {
-            await exit.WaitAsync(grace, _time, cancellation);
-            return;
-        }
-        catch (TimeoutException)
-        {
-            GraceOver(container.Id, grace);
+            thawed = container.Thawed;
+            await thawed.WaitAsync(cancellation);
+            await ((Task)exit.WaitAsync(grace, _time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
         }
 
+        if (exit.IsCompleted)
+        {
+            return;
+        }
+
+        GraceOver(container.Id, grace);
         await SignalToEndAsync(container, Signal.Kill, isByUser, cancellation);
         await WaitForKillAsync(container, exit, cancellation);
     }
@@ -257,9 +266,6 @@ public sealed partial class ContainerLifecycle
         }
 
         _events.Publish(container, "kill", ("signal", signal.ToString(CultureInfo.InvariantCulture)));
-        if (container.State.Status == ContainerStatus.Paused)
-        {
-            await _freezer.ResumeForSignalAsync(container);
-        }
+        await _freezer.ResumeForSignalAsync(container, isFatal: signal == Signal.Kill);
     }
 }

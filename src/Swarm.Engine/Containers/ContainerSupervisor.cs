@@ -14,6 +14,7 @@ internal sealed partial class ContainerSupervisor(
     RunMonitor monitor,
     RunResources resources,
     RestartDelays delays,
+    FrozenVolumes frozenVolumes,
     ContainerStates states,
     ContainerRemoval removal,
     ContainerEvents events,
@@ -62,7 +63,7 @@ internal sealed partial class ContainerSupervisor(
 
             try
             {
-                next = await container.Mailbox.RunAsync(() => RestartAsync(container));
+                next = await frozenVolumes.StartAsync(container, () => RestartAsync(container), CancellationToken.None);
             }
             catch (EngineException)
             {
@@ -130,6 +131,7 @@ internal sealed partial class ContainerSupervisor(
         }
 
         ContainerHealth.Stop(container);
+        container.Freeze?.End();
         var ended = container.State with
         {
             Health = container.Health,

@@ -13,17 +13,14 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
 
     /// <summary>Writes the content, and the owner and mode of the volume's own directory.</summary>
     /// <exception cref="EngineException">404: no such volume.</exception>
-    public void Write(string name, Stream output) => WithData(name, data =>
+    public void Write(string name, Stream output) => Write(name, output, new ChangedFiles());
+
+    /// <inheritdoc cref="Write(string, Stream)"/>
+    /// <param name="changed">Receives the files that changed while they were read.</param>
+    public void Write(string name, Stream output, ChangedFiles changed) => WithData(name, data =>
         {
             using var folder = OpenRoot(data);
-            if (ids.IsNone)
-            {
-                TreeArchiver.WriteExact(folder, output);
-            }
-            else
-            {
-                TreeArchiver.WriteAs(folder, [(byte)'.'], [(byte)'.'], output, ids);
-            }
+            TreeArchiver.WriteLive(folder, output, ids, changed.Add);
         });
 
     /// <summary>Fills an empty volume. It receives either the whole archive or nothing.</summary>
