@@ -8,6 +8,7 @@ public sealed class S3LocationTests : HttpMessageHandler
 {
     private readonly List<string> _requests = [];
     private readonly Queue<HttpResponseMessage> _responses = [];
+    private string _lastRequest = "";
 
     [Fact]
     public void Signature_matches_the_example_in_the_documentation_of_S3()
@@ -58,10 +59,50 @@ public sealed class S3LocationTests : HttpMessageHandler
         Assert.Equal("GET /b/?continuation-token=x%26y&delimiter=%2F&list-type=2&prefix=p%2F ", _requests[1]);
     }
 
+    [Fact]
+    public async Task Part_has_the_checksum_that_object_lock_requires()
+    {
+        Answer((200, ""));
+        await Location().StoreAsync("n", output => output.WriteAsync("abc"u8.ToArray()).AsTask(), default);
+        Assert.Contains("Content-MD5: kAFQmDzST7DWlj99KOF/cg==", _lastRequest, StringComparison.Ordinal);
+        Assert.Contains("SignedHeaders=content-md5;host;", _lastRequest, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(301)]
+    [InlineData(400)]
+    public async Task Region_that_a_refusal_names_is_used(int status)
+    {
+        Answer((status, ""), (200, ""));
+        _responses.Peek().Headers.Add("x-amz-bucket-region", "eu-west-1");
+        await Location("http://b.s3.here.amazonaws.com.invalid").CheckAsync(default);
+        Assert.Contains("//b.s3.eu-west-1.amazonaws.com.invalid/", _lastRequest, StringComparison.Ordinal);
+        Assert.Contains("/eu-west-1/s3/aws4_request", _lastRequest, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Check_refuses_wrong_credentials_but_not_those_that_may_only_write()
+    {
+        Answer((403, "<Code>InvalidAccessKeyId</Code>"), (403, "<Code>AccessDenied</Code>"));
+        await Assert.ThrowsAsync<IOException>(() => Location().CheckAsync(default));
+        await Location().CheckAsync(default);
+    }
+
+    [Fact]
+    public async Task Upload_outlasts_a_stalled_part_and_an_outage()
+    {
+        using var user = new CancellationTokenSource();
+        Answer((200, "<UploadId>u</UploadId>"), (400, "<Code>RequestTimeout</Code>"));
+        Answer([.. Enumerable.Repeat((503, ""), 10), .. Enumerable.Repeat((200, ""), 3)]);
+        await Location().StoreAsync("n", output => output.WriteAsync("abcd"u8.ToArray()).AsTask(), user.Token);
+        Assert.Empty(_responses);
+    }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
         _requests.Add($"{request.Method} {request.RequestUri!.PathAndQuery} {body}");
+        _lastRequest = request.ToString();
         return _responses.Dequeue();
     }
 
@@ -73,8 +114,14 @@ public sealed class S3LocationTests : HttpMessageHandler
         }
     }
 
-    private S3Location Location() =>
-        new(new S3Bucket("http://s3.invalid/b", new S3Signature("id", "key", null, "here"), TimeProvider.System, this), "p/", partSize: 3);
+    private S3Location Location(string root = "http://s3.invalid/b") =>
+        new(new S3Bucket(root, new S3Signature("id", "key", null, "here"), new NoDelays(), this), "p/", partSize: 3);
 
     private Task<long> StoreAsync() => Location().StoreAsync("n", output => output.WriteAsync("abcd"u8.ToArray()).AsTask(), default);
+
+    private sealed class NoDelays : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, TimeSpan.Zero, period);
+    }
 }

@@ -9,6 +9,9 @@ internal abstract class BackupLocation : IDisposable
     public async Task<IReadOnlyList<BackupName>> ListAsync(CancellationToken cancellation) =>
         [.. (await NamesAsync(cancellation)).Select(BackupName.TryParse).OfType<BackupName>().OrderBy(one => one.Time)];
 
+    /// <summary>Fails if the location cannot be reached, before a volume is frozen and read in vain.</summary>
+    public virtual Task CheckAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Stores what <paramref name="write"/> writes, and returns its size.</summary>
     public abstract Task<long> StoreAsync(string name, Func<Stream, Task> write, CancellationToken cancellation);
 

@@ -8,7 +8,7 @@ namespace Swarm.Cli.Backups;
 /// <param name="auth">Credentials in the format of X-Registry-Auth.</param>
 internal sealed class RegistryLocation(ImageReference repository, string? auth, TimeProvider time) : BackupLocation
 {
-    private const string ConfigType = "application/vnd.swarm.backup.config.v1+json";
+    private const string ConfigType = Model.RegistryManifest.BackupType;
     private const string LayerType = "application/vnd.swarm.backup.v1";
 
     /// <summary>Limit of the OCI distribution specification.</summary>
@@ -16,6 +16,9 @@ internal sealed class RegistryLocation(ImageReference repository, string? auth, 
 
     private readonly RegistryCredentials? _credentials = RegistryAuth.Parse(auth);
     private readonly RegistryClient _client = new(new RegistryOptions { Proxies = GlobalOptions.Proxies }, time);
+
+    public override Task CheckAsync(CancellationToken cancellation) =>
+        UseAsync(_client.Writable(repository.Host, repository.Path, _credentials, []), cancellation, Task.FromResult);
 
     public override async Task<long> StoreAsync(string name, Func<Stream, Task> write, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Cryptography;
 using System.Text;
 using Swarm.Engine.Configuration;
 using Swarm.Linux;
@@ -22,13 +23,23 @@ internal sealed record S3Response(byte[] Body, string? ETag, long? Total)
 /// <param name="root">The address of the bucket, without a slash at its end.</param>
 internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider time, HttpMessageHandler handler) : IDisposable
 {
-    private const int MaxAttempts = 4;
+    /// <summary>Attempts once the bucket has answered. Their pauses add up to three minutes.</summary>
+    private const int MaxAttempts = 12;
+
+    /// <summary>Attempts while the address may simply be wrong, and for a clean-up that the user cannot interrupt.</summary>
+    private const int FewAttempts = 4;
+
+    private const int MaxRegionLength = 63;
     private const int MaxResponseSize = 64 << 20;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
 
     private readonly HttpClient _http = new(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxResponseSize };
+    private string _root = root;
+    private S3Signature _signature = signature;
+    private bool _hasAnswered;
 
     /// <summary>Reads the variables of AWS's own tools. NAME_FILE names a file with the value, such as a secret of a service.</summary>
     /// <exception cref="IOException">A variable is missing or invalid.</exception>
@@ -75,6 +86,7 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
     }
 
     /// <param name="key">The name of an object, or empty for the bucket.</param>
+    /// <param name="accepted">The code of an error that counts as success.</param>
     /// <exception cref="IOException">S3 returned an error or cannot be reached.</exception>
     public async Task<S3Response> SendAsync(
         HttpMethod method,
@@ -82,32 +94,43 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
         (string Name, string Value)[] query,
         CancellationToken cancellation,
         ReadOnlyMemory<byte> body = default,
-        RangeHeaderValue? range = null
+        RangeHeaderValue? range = null,
+        string? accepted = null
     )
     {
         var parameters = query
             .OrderBy(one => one.Name, StringComparer.Ordinal)
             .Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value)}");
         var path = string.Join('/', key.Split('/').Select(Uri.EscapeDataString));
-        var address = new Uri($"{root}/{path}{(query.Length > 0 ? "?" : "")}{string.Join('&', parameters)}");
+        var target = $"{path}{(query.Length > 0 ? "?" : "")}{string.Join('&', parameters)}";
+        var attempts = _hasAnswered && cancellation.CanBeCanceled ? MaxAttempts : FewAttempts;
         for (var attempt = 1; ; attempt++)
         {
-            using var request = new HttpRequestMessage(method, address);
-            request.Content = method == HttpMethod.Put || method == HttpMethod.Post ? new ReadOnlyMemoryContent(body) : null;
+            using var request = new HttpRequestMessage(method, $"{_root}/{target}");
+            if (method == HttpMethod.Put || method == HttpMethod.Post)
+            {
+                request.Content = new ReadOnlyMemoryContent(body);
+
+                // A bucket with Object Lock refuses uploads without it.
+                request.Content.Headers.ContentMD5 = method == HttpMethod.Put ? MD5.HashData(body.Span) : null;
+            }
+
             request.Headers.Range = range;
-            signature.Sign(request, body.Span, time.GetUtcNow());
-            var (response, error, isTemporary) = await TrySendAsync(request, cancellation);
+            _signature.Sign(request, body.Span, time.GetUtcNow());
+            var (response, error, isTemporary) = await TrySendAsync(request, accepted, cancellation);
             if (response is not null)
             {
+                _hasAnswered = true;
                 return response;
             }
 
-            if (!isTemporary || attempt == MaxAttempts)
+            if (!isTemporary || attempt == attempts)
             {
-                throw new IOException($"S3: {method} {root}/{key}: {error}");
+                throw new IOException($"S3: {method} {_root}/{key}: {error}");
             }
 
-            await Task.Delay(RetryDelay * (1 << (attempt - 1)), time, cancellation);
+            var delay = RetryDelay * (1 << (attempt - 1));
+            await Task.Delay(delay < MaxRetryDelay ? delay : MaxRetryDelay, time, cancellation);
         }
     }
 
@@ -115,6 +138,7 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
 
     private async Task<(S3Response? Response, string Error, bool IsTemporary)> TrySendAsync(
         HttpRequestMessage request,
+        string? accepted,
         CancellationToken cancellation
     )
     {
@@ -133,16 +157,46 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
                 return (response, "", false);
             }
 
+            var code = response.Elements("Code").FirstOrDefault() ?? "";
+            if (code == accepted)
+            {
+                return (response, "", false);
+            }
+
+            if (FollowRegion(answer, response))
+            {
+                return (null, $"the bucket is in the region {_signature.Region}", true);
+            }
+
             var status = (int)answer.StatusCode;
             var error = string.Join(
                 ": ",
                 response.Elements("Code").Concat(response.Elements("Message")).DefaultIfEmpty($"status {status}")
             );
-            return (null, error, status is 200 or 408 or 429 or >= 500);
+            return (null, error, status is 200 or 408 or 429 or >= 500 || code is "RequestTimeout" or "BadDigest" or "IncompleteBody");
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return (null, e.GetBaseException().Message, true);
         }
+    }
+
+    /// <summary>Adopts the region that a refusal names. No address is taken from it, so credentials go to no other provider.</summary>
+    private bool FollowRegion(HttpResponseMessage answer, S3Response response)
+    {
+        var named = answer.Headers.TryGetValues("x-amz-bucket-region", out var values) ? values : response.Elements("Region");
+        if (
+            (int)answer.StatusCode is not (301 or 307 or 400)
+            || named.FirstOrDefault() is not { Length: > 0 and <= MaxRegionLength } region
+            || region == _signature.Region
+            || !region.All(one => char.IsAsciiLetterOrDigit(one) || one == '-')
+        )
+        {
+            return false;
+        }
+
+        _root = _root.Replace($"s3.{_signature.Region}.amazonaws.com", $"s3.{region}.amazonaws.com", StringComparison.Ordinal);
+        _signature = _signature.In(region);
+        return true;
     }
 }

@@ -16,6 +16,16 @@ internal sealed class S3Location(S3Bucket bucket, string prefix, int partSize = 
     /// <summary>Maximum number of pages of a listing, with up to 1000 objects each.</summary>
     private const int MaxPages = 1000;
 
+    /// <summary>Credentials that may only write are denied the list. Wrong ones get other errors.</summary>
+    public override Task CheckAsync(CancellationToken cancellation) =>
+        bucket.SendAsync(
+            HttpMethod.Get,
+            "",
+            [("list-type", "2"), ("max-keys", "1"), ("prefix", prefix)],
+            cancellation,
+            accepted: "AccessDenied"
+        );
+
     public override async Task<long> StoreAsync(string name, Func<Stream, Task> write, CancellationToken cancellation)
     {
         await using var file = CreateTemporary();

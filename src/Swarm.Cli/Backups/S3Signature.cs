@@ -10,6 +10,10 @@ internal sealed class S3Signature(string accessKey, string secretKey, string? se
 {
     private const string Algorithm = "AWS4-HMAC-SHA256";
 
+    public string Region => region;
+
+    public S3Signature In(string other) => new(accessKey, secretKey, sessionToken, other);
+
     /// <param name="request">Its path is escaped, and its query is escaped, sorted and has an "=" after each name.</param>
     public void Sign(HttpRequestMessage request, ReadOnlySpan<byte> body, DateTimeOffset now)
     {
@@ -25,7 +29,8 @@ internal sealed class S3Signature(string accessKey, string secretKey, string? se
         }
 
         var headers = request
-            .Headers.Select(header => (Name: header.Key.ToLowerInvariant(), Value: string.Join(',', header.Value)))
+            .Headers.Concat(request.Content?.Headers.Where(header => header.Key == "Content-MD5") ?? [])
+            .Select(header => (Name: header.Key.ToLowerInvariant(), Value: string.Join(',', header.Value)))
             .OrderBy(header => header.Name, StringComparer.Ordinal)
             .ToList();
         var names = string.Join(';', headers.Select(header => header.Name));
