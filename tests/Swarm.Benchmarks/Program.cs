@@ -7,7 +7,7 @@ using Swarm.Benchmarks.Ingress;
 //
 // These groups require root and a built binary in SWARM_BINARY (./swarm native), and create and
 // remove their own labs: process, node, failover, services, snapshot, orchestration (also requires the docker command),
-// memory, million, ingress.
+// memory, million, ingress, backup (also requires zstd and GNU time).
 // turns compares the labs of three managers listed in SWARM_LABS=A,B, which must already run (`swarm lab up A --workers
 // 0 --binary m1=...`).
 // convergence and apply require root and run in their own namespaces.
@@ -28,7 +28,17 @@ var results = new Results();
 foreach (var group in groups)
 {
     if (
-        group is "process" or "node" or "failover" or "services" or "snapshot" or "orchestration" or "memory" or "million" or "ingress"
+        group
+            is "process"
+                or "node"
+                or "failover"
+                or "services"
+                or "snapshot"
+                or "orchestration"
+                or "memory"
+                or "million"
+                or "ingress"
+                or "backup"
         && (string.IsNullOrEmpty(binary) || !File.Exists(binary) || File.Exists(binary + ".dll"))
     )
     {
@@ -61,6 +71,9 @@ foreach (var group in groups)
             break;
         case "ingress":
             await IngressBenchmark.MeasureAsync(binary!, results);
+            break;
+        case "backup":
+            await BackupBenchmark.MeasureAsync(binary!, runs, results);
             break;
         case "memory":
             await MemoryBenchmark.MeasureAsync(binary!, 100, "", results);

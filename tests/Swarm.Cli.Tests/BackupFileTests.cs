@@ -61,6 +61,25 @@ public sealed class BackupFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Text_between_random_data_is_compressed_and_all_is_read_back()
+    {
+        const int size = 1 << 18;
+        var text = Noise(size).Select(one => (byte)('a' + (one & 1))).ToArray();
+        byte[][] parts = [Noise(size), text, Noise(size), [], Noise(size), text];
+        var (file, read) = (new MemoryStream(), new MemoryStream());
+        await BackupFile.WriteAsync(
+            file,
+            "word",
+            new(default),
+            output => Task.Run(() => Array.ForEach(parts, part => output.Write(part))),
+            1
+        );
+        Assert.InRange(file.Length, 3 * size, 4 * size);
+        await (await BackupFile.OpenAsync(file, "word", default)).Content.CopyToAsync(read);
+        Assert.Equal(parts.SelectMany(part => part).ToArray(), read.ToArray());
+    }
+
+    [Fact]
     public void Retention_touches_only_older_backups_of_the_same_thing_and_origin()
     {
         string[] names =

@@ -117,6 +117,7 @@ public sealed class UnattendedTests : IAsyncLifetime
         await OkAsync("volume", "rm", "s_data");
         await OkAsync("init", "--advertise-addr", "127.0.0.1");
         await OkAsync("restore", location, "--volume", "s_data");
+        Assert.DoesNotContain("Deleted", await OkAsync("backup", location, "--volume", "s_data", "--keep", "1"), StringComparison.Ordinal);
         await OkAsync("restore", $"{Folder}/state");
         await OkAsync("cron", "run", "s_job");
         Assert.Equal("s3cret\ns3cret", await OkAsync("run", "--rm", "--network=none", "-v", "s_data:/data", "box", "cat", "/data/log"));

@@ -39,6 +39,11 @@ public static class SystemEndpoints
         context.Response.Headers.Pragma = "no-cache";
         context.Response.Headers["Builder-Version"] = "2";
         context.Response.Headers["Swarm"] = SwarmSection.Status(node.State);
+        if (node.State.ClusterId is { Length: > 0 } cluster)
+        {
+            context.Response.Headers["Swarm-Cluster"] = cluster;
+        }
+
         context.Response.ContentType = "text/plain; charset=utf-8";
         if (HttpMethods.IsHead(context.Request.Method))
         {

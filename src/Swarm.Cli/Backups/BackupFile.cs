@@ -8,7 +8,13 @@ namespace Swarm.Cli.Backups;
 /// <summary>Describes the content of a backup.</summary>
 /// <param name="Volume">The name of the volume, or <c>null</c> for the state of a cluster.</param>
 /// <param name="Labels">The labels of the volume.</param>
-internal sealed record BackupInfo(DateTimeOffset Created, string? Volume = null, Dictionary<string, string>? Labels = null);
+/// <param name="Origin">As in the backup's name. Older backups have none.</param>
+internal sealed record BackupInfo(
+    DateTimeOffset Created,
+    string? Volume = null,
+    Dictionary<string, string>? Labels = null,
+    string? Origin = null
+);
 
 [JsonSerializable(typeof(BackupInfo))]
 internal sealed partial class BackupJson : JsonSerializerContext;
@@ -19,9 +25,6 @@ internal static class BackupFile
     /// <summary>Maximum size of the description in bytes.</summary>
     private const int MaxInfoSize = 32 << 20;
 
-    /// <summary>The fastest level of zlib that does not inflate data which is already compressed.</summary>
-    private const int Level = 2;
-
     public static async Task WriteAsync(
         Stream file,
         string passphrase,
@@ -31,7 +34,7 @@ internal static class BackupFile
     )
     {
         await using var encrypted = new CipherStream(file, BackupCipher.Begin(file, passphrase, iterations), isWriting: true);
-        await using (var plain = new GZipStream(encrypted, new ZLibCompressionOptions { CompressionLevel = Level }, leaveOpen: true))
+        await using (var plain = new SelectiveGzip(encrypted))
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(info, BackupJson.Default.BackupInfo);
             var length = new byte[sizeof(int)];

@@ -6,13 +6,17 @@ namespace Swarm.Cli.Backups;
 /// The name of a backup at a location: `cluster_TIME_ORIGIN.backup` or `volume-NAME_TIME_ORIGIN.backup`. It is also a valid tag.
 /// </summary>
 /// <param name="Volume"><c>null</c> for the state of a cluster.</param>
-/// <param name="Origin">The start of the cluster's id, or the host name of the volume's node.</param>
+/// <param name="Origin">The start of the cluster's id, or a <see cref="VolumeOrigin"/>. Older versions wrote a host name instead.</param>
 internal sealed record BackupName(string? Volume, DateTimeOffset Time, string Origin)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const string Extension = ".backup";
     private const string State = "cluster";
     private const string VolumePrefix = "volume-";
+
+    public VolumeOrigin? Source => VolumeOrigin.TryParse(Origin);
+
+    public string Series => Source?.Series ?? Origin;
 
     /// <summary>Replaces the characters that an origin must not have.</summary>
     public static string OriginOf(string text) =>
@@ -39,11 +43,11 @@ internal sealed record BackupName(string? Volume, DateTimeOffset Time, string Or
     }
 
     /// <summary>
-    /// Returns the backups of the same thing from the same origin that exceed the number to keep. This one is always kept,
+    /// Returns the backups of the same thing in the same series that exceed the number to keep. This one is always kept,
     /// even if a wrong clock has dated others after it.
     /// </summary>
     public IEnumerable<BackupName> Surplus(IEnumerable<BackupName> all, int keep) =>
-        all.Where(one => one.Volume == Volume && one.Origin == Origin && $"{one}" != $"{this}")
+        all.Where(one => one.Volume == Volume && one.Series == Series && $"{one}" != $"{this}")
             .OrderByDescending(one => one.Time)
             .Skip(keep - 1);
 

@@ -4,6 +4,7 @@ using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Cli.Output;
 using Swarm.Commands.Text;
+using Swarm.Engine.Archives;
 
 namespace Swarm.Commands.Backups;
 
@@ -20,7 +21,7 @@ internal sealed class BackupCommand(Cli cli)
     };
     private readonly Option<int?> _keep = new("--keep")
     {
-        Description = "Afterwards, delete all but this many backups of the same cluster, or of the same volume and node",
+        Description = "Afterwards, delete all but this many backups of this cluster's state, or of the same volume",
         HelpName = "count",
     };
 
@@ -69,10 +70,11 @@ internal sealed class BackupCommand(Cli cli)
         }
 
         var passphrase = await _arguments.PassphraseAsync(parsed, isNew: true, cancellation);
+        await location.CheckAsync(cancellation);
         foreach (var source in sources)
         {
             var name = new BackupName(source.Volume, cli.Time.GetUtcNow(), BackupName.OriginOf(source.Origin));
-            var info = new BackupInfo(name.Time, source.Volume, source.Labels);
+            var info = new BackupInfo(name.Time, source.Volume, source.Labels, name.Origin);
             var size = await location.StoreAsync(
                 file ?? $"{name}",
                 output => BackupFile.WriteAsync(output, passphrase, info, source.WriteAsync),
@@ -106,7 +108,7 @@ internal sealed class BackupCommand(Cli cli)
         );
     }
 
-    private static async Task<Source> VolumeAsync(EngineClient client, string name, bool pause, CancellationToken cancellation)
+    private async Task<Source> VolumeAsync(EngineClient client, string name, bool pause, CancellationToken cancellation)
     {
         var path = "/volumes/" + Uri.EscapeDataString(name);
         var volume = await client.JsonAsync(HttpMethod.Get, path, cancellation);
@@ -118,19 +120,37 @@ internal sealed class BackupCommand(Cli cli)
         var labels = volume.GetProperty("Labels") is { ValueKind: JsonValueKind.Object } all
             ? all.EnumerateObject().ToDictionary(label => label.Name, label => label.Value.GetString() ?? "")
             : null;
-        return new Source(name, (await client.InfoAsync(cancellation)).Name ?? "", labels, async output =>
+        var origin = await VolumeOrigins.OfNodeAsync(client, cancellation);
+        return new Source(name, $"{origin}", labels, async output =>
         {
-            using var response = await client.RequestAsync(HttpMethod.Post, $"{path}/export?pause={(pause ? 1 : 0)}", cancellation);
+            using var response = await client.RequestAsync(
+                HttpMethod.Post,
+                $"{path}/export?changes=1&pause={(pause ? 1 : 0)}",
+                cancellation
+            );
             await using var archive = await response.Content.ReadAsStreamAsync(cancellation);
             try
             {
-                await archive.CopyToAsync(output, cancellation);
+                Warn(name, await ChangedFiles.SplitAsync(archive, output, cancellation));
             }
             catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
             {
-                throw new IOException($"the engine stopped sending volume {name}, see its log. If files were changing, use --pause", e);
+                throw new IOException($"the engine stopped sending volume {name}, see its log", e);
             }
         });
+    }
+
+    private void Warn(string volume, ChangedFiles changed)
+    {
+        foreach (var file in changed.Names)
+        {
+            cli.Error.WriteLine($"WARNING: volume {volume}: {file} changed while it was read");
+        }
+
+        if (changed.Count > changed.Names.Count)
+        {
+            cli.Error.WriteLine($"WARNING: volume {volume}: {changed.Count - changed.Names.Count} more files changed while they were read");
+        }
     }
 
     private sealed record Source(string? Volume, string Origin, Dictionary<string, string>? Labels, Func<Stream, Task> WriteAsync);

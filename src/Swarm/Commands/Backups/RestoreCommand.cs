@@ -56,7 +56,7 @@ internal sealed class RestoreCommand(Cli cli)
         var (opened, single) = _arguments.Open(parsed);
         using var location = opened;
         var volume = parsed.GetValue(_volume);
-        var name = single ?? Choose(await location.ListAsync(cancellation), parsed);
+        var name = single ?? await ChooseAsync(location, parsed, cancellation);
         await using var file = await location.OpenAsync(name, cancellation);
         var passphrase = await _arguments.PassphraseAsync(parsed, isNew: false, cancellation);
         var (info, stream) = await BackupFile.OpenAsync(file, passphrase, cancellation);
@@ -75,20 +75,43 @@ internal sealed class RestoreCommand(Cli cli)
         }
 
         using var client = cli.Connect(parsed);
-        await (
-            info.Volume is null
-                ? StateAsync(client, content, parsed.GetValue(_dryRun), cancellation)
-                : VolumeAsync(client, parsed.GetValue(_as) ?? info.Volume, info, content, cancellation)
-        );
+        if (info.Volume is null)
+        {
+            await StateAsync(client, content, parsed.GetValue(_dryRun), cancellation);
+            return;
+        }
+
+        // A new cluster restores the volumes of a lost one, so this is no error.
+        var own = await VolumeOrigins.OfNodeAsync(client, cancellation);
+        if (VolumeOrigin.TryParse(info.Origin ?? "") is not { } source)
+        {
+            await cli.Error.WriteLineAsync("WARNING: the backup is from an older version, and does not say which cluster made it");
+        }
+        else if (source.Owner != own.Owner)
+        {
+            await cli.Error.WriteLineAsync(
+                $"WARNING: the backup is from another cluster or engine: {source.Owner}, and this is {own.Owner}"
+            );
+        }
+
+        await VolumeAsync(client, parsed.GetValue(_as) ?? info.Volume, info, content, cancellation);
     }
 
-    private string Choose(IReadOnlyList<BackupName> all, ParseResult parsed)
+    private async Task<string> ChooseAsync(BackupLocation location, ParseResult parsed, CancellationToken cancellation)
     {
         var (name, volume, origin) = (parsed.GetValue(_name), parsed.GetValue(_volume), parsed.GetValue(_origin));
-        var found = all.Where(one => name is null ? one.Volume == volume && (origin ?? one.Origin) == one.Origin : $"{one}" == name)
-            .ToList();
+        var all = (await location.ListAsync(cancellation)).Where(one => name is null ? one.Volume == volume : $"{one}" == name).ToList();
+        var found = name is null ? BackupChoice.Candidates(all, origin, owner: null) : all;
+
+        // A verification needs no engine.
+        if (found.Count > 1 && volume is not null && !parsed.GetValue(_verify))
+        {
+            using var client = cli.Connect(parsed);
+            found = BackupChoice.Candidates(all, origin, (await VolumeOrigins.OfNodeAsync(client, cancellation)).Owner);
+        }
+
         var wanted = name ?? (volume is null ? "of a cluster" : $"of volume {volume}");
-        return found.Select(one => one.Origin).Distinct().ToList() switch
+        return found.Select(one => one.Origin).ToList() switch
         {
             [] => throw new CommandException(
                 $"{parsed.GetRequiredValue(_arguments.Location)} has no backup {wanted}"

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using System.Globalization;
+using LabApi = Swarm.Lab.Lab;
+
+namespace Swarm.Benchmarks;
+
+/// <summary>Measures backups of random data in turns with `tar | zstd`, to the same disk. Needs zstd and GNU time.</summary>
+internal static class BackupBenchmark
+{
+    private const int FileMegabytes = 10;
+    private const double KiBPerMiB = 1024;
+
+    public static Task MeasureAsync(string binary, int runs, Results results) => Bench.InLabAsync("benchb", 1, 0, binary, async lab =>
+        {
+            foreach (var megabytes in new[] { 400, 4000 })
+            {
+                var folder = Directory.CreateDirectory($"/var/tmp/swarm-bench-{Guid.NewGuid():N}");
+                try
+                {
+                    await MeasureSizeAsync(lab, binary, folder.FullName, megabytes, runs, results);
+                }
+                finally
+                {
+                    folder.Delete(recursive: true);
+                }
+            }
+        });
+
+    private static async Task MeasureSizeAsync(LabApi lab, string binary, string folder, int megabytes, int runs, Results results)
+    {
+        var (volume, daemon) = ($"random{megabytes}", $"/proc/{lab.Record.Node("m1").Daemon!.Pid}");
+        await RunAsync($"mkdir data; head -c {megabytes}MB /dev/urandom | split -b {FileMegabytes}MB - data/; sync -f data");
+        await RunAsync($"\"$0\" volume create -o type=none -o o=bind -o device={folder}/data {volume} >/dev/null");
+        List<double> ours = [],
+            peer = [],
+            memory = [];
+        for (var run = 0; run < runs; run++)
+        {
+            peer.Add(megabytes / await RunAsync("tar -c data | zstd -q >out; sync out"));
+            await RunAsync("rm out; sync -f .");
+            ours.Add(megabytes / await RunAsync($"command time -f %M -o peak \"$0\" backup out --volume {volume} >/dev/null"));
+            await RunAsync("rm out; sync -f .");
+            memory.Add(MiB(await File.ReadAllTextAsync($"{folder}/peak")));
+        }
+
+        var peak = File.ReadLines($"{daemon}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
+        results.Add($"tar and zstd, {megabytes} MB of random data", "", "", peer, "MB/s");
+        results.Add("backup of the same", "", ">= half of that", ours, "MB/s");
+        results.Add("peak memory of the command (RSS)", "", "flat", memory, "MiB");
+        results.Add("peak memory of the daemon (RSS)", "", "flat", [MiB(peak["VmHWM:".Length..^"kB".Length])], "MiB");
+
+        // Returns the seconds that a script took.
+        async Task<double> RunAsync(string script)
+        {
+            var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, Path.GetFullPath(binary)])
+            {
+                WorkingDirectory = folder,
+                Environment = { ["DOCKER_HOST"] = lab.Paths("m1").DockerHost, ["SWARM_BACKUP_PASSPHRASE"] = "word" },
+            };
+            var watch = Stopwatch.StartNew();
+            using var process = Process.Start(start)!;
+            await process.WaitForExitAsync();
+            if (process.ExitCode != 0)
+            {
+                throw new InvalidOperationException($"{script}: exit status {process.ExitCode}");
+            }
+
+            return watch.Elapsed.TotalSeconds;
+        }
+    }
+
+    private static double MiB(string kibibytes) => double.Parse(kibibytes, CultureInfo.InvariantCulture) / KiBPerMiB;
+}

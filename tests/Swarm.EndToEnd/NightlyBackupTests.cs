@@ -1,0 +1,49 @@
+namespace Swarm.EndToEnd;
+
+/// <summary>Runs the script of docs/guide/backup.md in two clusters that share a host name and a location.</summary>
+public sealed class NightlyBackupTests
+{
+    [Fact]
+    public async Task Script_of_the_guide_saves_a_running_service_and_each_cluster_gets_its_own_data_back()
+    {
+        await using var environment = await DaemonEnvironment.OpenAsync();
+        await using var daemon = await DaemonProcess.RunAsync(environment, "a");
+        var guide = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "backup.md"));
+        var nightly = Assert.Single(guide.Split("```\n"), block => block.StartsWith("#!/bin/sh", StringComparison.Ordinal));
+        const string run = "swarm run --rm --network none -v db:/db box";
+        File.CreateSymbolicLink($"{environment.Folder}/swarm", LabFixture.Binary);
+
+        await RunAsync($"swarm import {environment.Image} box; swarm init --advertise-addr 127.0.0.1; {run} sh -c 'echo first >/db/f'");
+        var first = (await RunAsync("swarm info --format '{{.Swarm.Cluster.ID}}'")).Output[..12];
+        await RunAsync(nightly);
+
+        await RunAsync($"swarm leave --force; swarm init --advertise-addr 127.0.0.1; {run} sh -c 'echo second >/db/f'");
+        await RunAsync("swarm service create -q --name db --no-resolve-image --stop-signal KILL --mount src=db,dst=/db box sleep 1000");
+        Assert.DoesNotContain("Deleted", (await RunAsync(nightly)).Output, StringComparison.Ordinal);
+        Assert.StartsWith("Running", (await RunAsync("swarm service ps --format '{{.CurrentState}}' db")).Output, StringComparison.Ordinal);
+
+        var own = await RestoreAsync("own", "");
+        Assert.Equal(("second", ""), (own.Output, own.Error));
+        var other = await RestoreAsync("other", $"--origin {first}");
+        Assert.Equal("first", other.Output);
+        Assert.Contains($"from another cluster or engine: {first}", other.Error, StringComparison.Ordinal);
+        await RunAsync("swarm leave --force");
+
+        Task<ShellResult> RestoreAsync(string name, string flags) =>
+            RunAsync($"swarm restore $LOCATION --volume db --as {name} {flags} >/dev/null; swarm run --rm -v {name}:/db box cat /db/f");
+
+        async Task<ShellResult> RunAsync(string script)
+        {
+            var result = await environment.InsideAsync([
+                "env",
+                $"PATH={environment.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
+                $"DOCKER_HOST={daemon.Host}",
+                $"LOCATION={environment.Folder}/backups/",
+                .. "VOLUMES=db KEEP=1 SWARM_BACKUP_PASSPHRASE=word sh -ec".Split(' '),
+                script,
+            ]);
+            Assert.True(result.ExitCode == 0, $"{script}: {result}\n{daemon.Log}");
+            return result;
+        }
+    }
+}
