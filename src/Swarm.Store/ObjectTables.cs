@@ -102,7 +102,7 @@ internal sealed class ObjectTables
     {
         lock (_watchersLock)
         {
-            var watch = new StoreWatch(_view, Unwatch);
+            var watch = new StoreWatch(_view, Unwatch, _watchersLock);
             _watchers = _watchers.Add(watch);
             return watch;
         }

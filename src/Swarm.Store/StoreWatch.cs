@@ -29,8 +29,12 @@ public sealed class StoreWatch : IDisposable
     );
     private readonly Action<StoreWatch> _closed;
 
-    internal StoreWatch(StoreView start, Action<StoreWatch> closed)
+    /// <summary>Is held while a commit is delivered to the watches, one after the other.</summary>
+    private readonly Lock _publishing;
+
+    internal StoreWatch(StoreView start, Action<StoreWatch> closed, Lock publishing)
     {
+        _publishing = publishing;
         Start = start;
         _closed = closed;
     }
@@ -53,6 +57,9 @@ public sealed class StoreWatch : IDisposable
             // The caller starts over with a new view.
         }
     }
+
+    /// <summary>Returns when this watch has every commit that another one has delivered, for a reader that the other has woken.</summary>
+    public void AwaitDeliveries() => _publishing.EnterScope().Dispose();
 
     internal void Deliver(StoreCommit commit)
     {

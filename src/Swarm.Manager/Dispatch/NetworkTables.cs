@@ -84,7 +84,8 @@ internal sealed class NetworkTables(IObjectStore store) : IDisposable
         }
 
         StoreView? view = null;
-        while (_watch!.Commits.TryRead(out var commit))
+        _watch!.AwaitDeliveries();
+        while (_watch.Commits.TryRead(out var commit))
         {
             _builder!.Observe(commit);
             view = commit.View;

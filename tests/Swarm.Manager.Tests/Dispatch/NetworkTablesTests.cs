@@ -56,6 +56,31 @@ public sealed class NetworkTablesTests
 
     private NetworkTable Net => _tables.Take().ByNetwork["net"];
 
+    /// <summary>A session that got the old snapshot would send nothing, and its tasks would stay assigned.</summary>
+    [Fact]
+    public void A_session_that_another_watch_has_woken_sees_the_commit_that_woke_it()
+    {
+        using var notifier = _store.Watch();
+        using var tables = new NetworkTables(_store);
+        var seen = tables.Take();
+        var session = new Thread(() => seen = tables.Take());
+        var previous = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(
+            new Interception(() =>
+            {
+                session.Start();
+                SpinWait.SpinUntil(() => !session.IsAlive || session.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+            })
+        );
+        _ = notifier.WaitForAsync(_ => true, None);
+        SynchronizationContext.SetSynchronizationContext(previous);
+
+        Write(transaction => transaction.Create(Node("n4")));
+        session.Join();
+
+        Assert.NotNull(seen.View.Nodes.Find("n4"));
+    }
+
     [Fact]
     public void Table_contains_all_attached_tasks_and_whether_they_serve()
     {
@@ -272,4 +297,10 @@ public sealed class NetworkTablesTests
 
     private void Write(Func<StoreTransaction, StoreTransaction> change) =>
         Assert.True(_store.CommitAsync(change(new StoreTransaction()), None).Result.IsCommitted);
+
+    /// <summary>Runs an action in the thread that completes an awaited operation.</summary>
+    private sealed class Interception(Action act) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) => act();
+    }
 }
