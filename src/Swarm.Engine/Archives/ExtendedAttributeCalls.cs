@@ -37,6 +37,9 @@ internal static unsafe partial class ExtendedAttributeCalls
         }
     }
 
+    public static void RemoveAt(SafeFileHandle folder, ReadOnlySpan<byte> fileName, string name) =>
+        DirectoryCalls.Check(lremovexattr(Path(folder, fileName), name), $"removexattr {name}", fileName);
+
     public static List<string> NamesAt(SafeFileHandle folder, ReadOnlySpan<byte> fileName)
     {
         var path = Path(folder, fileName);
@@ -120,4 +123,7 @@ internal static unsafe partial class ExtendedAttributeCalls
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial nint fgetxattr(SafeFileHandle file, string name, [Out] byte[]? value, nint size);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int lremovexattr(byte[] path, string name);
 }

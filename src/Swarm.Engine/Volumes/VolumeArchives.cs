@@ -38,24 +38,39 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
                 }
             }
 
-            var options = new ExtractOptions
-            {
-                Sparse = true,
-                Ids = ids,
-                Limits = Limits,
-                Writing = new DiskReserve(data, DiskSpace.Of, $"volume {name}").Take,
-            };
-            try
-            {
-                staged.Stage(content => ArchiveExtractor.Extract(archive, DescriptorPath(content), options), subpath: "");
-            }
-            catch (InvalidDataException e)
-            {
-                throw new EngineException(400, $"Error processing tar file: {e.Message}", e);
-            }
-
+            staged.Stage(content => Extract(archive, DescriptorPath(content), data, name), subpath: "");
             staged.Finish();
         });
+
+    /// <summary>Makes a new incoming copy whole.</summary>
+    /// <exception cref="EngineException">400: the archive is corrupt.</exception>
+    public void Fill(IncomingCopy copy, Stream archive) =>
+        copy.Fill(data =>
+        {
+            Extract(archive, data, data, copy.Name);
+
+            // The sender may still find that the archive was damaged.
+            archive.CopyTo(Stream.Null);
+        });
+
+    private void Extract(Stream archive, string into, string data, string name)
+    {
+        var options = new ExtractOptions
+        {
+            Sparse = true,
+            Ids = ids,
+            Limits = Limits,
+            Writing = new DiskReserve(data, DiskSpace.Of, $"volume {name}").Take,
+        };
+        try
+        {
+            ArchiveExtractor.Extract(archive, into, options);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new EngineException(400, $"Error processing tar file: {e.Message}", e);
+        }
+    }
 
     private void WithData(string name, Action<string> use) => volumes.Hold(name, () =>
         {

@@ -12,4 +12,7 @@ public sealed record VolumeRecord
 
     /// <summary>Driver options of the file system to mount; empty for a plain directory.</summary>
     public Dictionary<string, string> Options { get; set; } = [];
+
+    /// <summary>Set if the data came from another node or from an archive, as a copy with this id.</summary>
+    public string? CopyId { get; init; }
 }

@@ -47,7 +47,7 @@ public sealed partial class VolumeStore
     {
         (_root, _owner, _time, _events) = (options.VolumesPath, options.Ids.Root, time, events);
         Directory.CreateDirectory(_root);
-        foreach (var folder in Directory.EnumerateDirectories(_root))
+        foreach (var folder in Directory.EnumerateDirectories(_root).Where(folder => !IsCopy(folder)))
         {
             var file = Path.Combine(folder, RecordName);
             if (!File.Exists(file))
@@ -115,15 +115,8 @@ public sealed partial class VolumeStore
                 Options = request.DriverOpts ?? [],
             };
             var folder = Path.Combine(_root, name);
-            Directory.CreateDirectory(folder);
-            Directory.CreateDirectory(DataPath(name));
-            File.SetUnixFileMode(DataPath(name), DataMode);
-            FileOwner.Set(DataPath(name), _owner);
-            DurableFile.Write(
-                Path.Combine(folder, RecordName),
-                JsonSerializer.SerializeToUtf8Bytes(record, VolumeJson.Default.VolumeRecord)
-            );
-            DurableFile.SyncDirectory(_root);
+            CreateData(folder);
+            WriteRecord(folder, record);
             _volumes = _volumes.Add(name, record);
             _events.Publish("volume", "create", name, Driver);
             return record;
@@ -200,6 +193,19 @@ public sealed partial class VolumeStore
             Options = volume.Options.Count > 0 ? volume.Options : null,
             Labels = volume.Anonymous && volume.Labels.Count == 0 ? AnonymousLabel : volume.Labels,
         };
+
+    private void CreateData(string folder)
+    {
+        var data = Directory.CreateDirectory(Path.Combine(folder, DataName)).FullName;
+        File.SetUnixFileMode(data, DataMode);
+        FileOwner.Set(data, _owner);
+    }
+
+    private void WriteRecord(string folder, VolumeRecord record)
+    {
+        DurableFile.Write(Path.Combine(folder, RecordName), JsonSerializer.SerializeToUtf8Bytes(record, VolumeJson.Default.VolumeRecord));
+        DurableFile.SyncDirectory(_root);
+    }
 
     private VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
 

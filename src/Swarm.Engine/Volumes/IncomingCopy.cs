@@ -1,0 +1,106 @@
+using Swarm.Engine.Layers;
+using Swarm.Engine.Volumes.Transfer;
+using Swarm.Linux;
+using static Swarm.Engine.Archives.DirectoryCalls;
+
+namespace Swarm.Engine.Volumes;
+
+/// <summary>
+/// A copy that passes bring up to date. Its manifest exists only while it describes what is on the disk, so a pass that was
+/// interrupted is continued from the files themselves. Blocking, and for one pass at a time.
+/// </summary>
+public sealed class IncomingCopy
+{
+    internal const string ManifestName = "manifest";
+
+    private readonly Action _markWhole;
+    private long _copied,
+        _transferred;
+
+    internal IncomingCopy(string name, string dataPath, Action markWhole) => (Name, DataPath, _markWhole) = (name, dataPath, markWhole);
+
+    /// <summary>Bytes that the pass has dealt with, and those of them that it had to write. Any thread may read them.</summary>
+    public (long Copied, long Transferred) Progress => (Volatile.Read(ref _copied), Volatile.Read(ref _transferred));
+
+    internal string Name { get; }
+
+    internal string DataPath { get; }
+
+    private string Folder => Path.GetDirectoryName(DataPath)!;
+
+    private string Manifest => Path.Combine(Folder, ManifestName);
+
+    private string NextManifest => Manifest + ".next";
+
+    /// <summary>Makes sure that the copy has a manifest.</summary>
+    /// <param name="size">Bytes of the whole volume.</param>
+    /// <exception cref="IOException">The disk has no room for them.</exception>
+    public void Prepare(long size, CancellationToken cancellation)
+    {
+        if (!File.Exists(Manifest))
+        {
+            NewReserve().Take(size - TreeWalk.Measure(DataPath, cancellation).Size);
+            WriteManifest(output => TreeSender.Scan(DataPath, output, cancellation));
+        }
+    }
+
+    /// <summary>Returns the manifest for the source.</summary>
+    public Stream OpenManifest() => File.OpenRead(Manifest);
+
+    /// <summary>Applies the source's answer to the manifest, and writes it to disk.</summary>
+    public void Apply(Stream changes)
+    {
+        File.Delete(Manifest);
+        DurableFile.SyncDirectory(Folder);
+        using var root = OpenRoot(DataPath);
+        var reserve = NewReserve();
+        WriteManifest(output => new TreeReceiver(root, new TreeReader(changes), new TreeWriter(output), Advance).Run());
+
+        void Advance(int length, bool isWritten)
+        {
+            Interlocked.Add(ref _copied, length);
+            if (isWritten)
+            {
+                reserve.Take(length);
+                Interlocked.Add(ref _transferred, length);
+            }
+        }
+    }
+
+    /// <summary>Compares the copy with what the source has described in the last pass, and declares it whole.</summary>
+    public void Finish(CancellationToken cancellation)
+    {
+        using (var root = OpenRoot(DataPath))
+        using (var manifest = File.OpenRead(Manifest))
+        {
+            TreeReceiver.Verify(root, manifest, cancellation);
+        }
+
+        File.Delete(Manifest);
+        _markWhole();
+    }
+
+    /// <summary>Lets <paramref name="fill"/> write into the new directory, and declares the copy whole.</summary>
+    internal void Fill(Action<string> fill)
+    {
+        using var root = OpenRoot(DataPath);
+        fill(DataPath);
+        SyncFileSystem(root);
+        _markWhole();
+    }
+
+    private DiskReserve NewReserve() => new(Path.GetDirectoryName(Folder)!, DiskSpace.Of, $"volume {Name}");
+
+    private void WriteManifest(Action<Stream> write)
+    {
+        // syncfs(2) reports the errors of writes since its descriptor was opened.
+        using var folder = OpenRoot(Folder);
+        using (var output = File.Create(NextManifest))
+        {
+            write(output);
+        }
+
+        SyncFileSystem(folder);
+        File.Move(NextManifest, Manifest, overwrite: true);
+    }
+}

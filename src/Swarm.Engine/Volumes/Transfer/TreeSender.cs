@@ -1,0 +1,128 @@
+using Microsoft.Win32.SafeHandles;
+using Swarm.Engine.Archives;
+using static Swarm.Engine.Archives.DirectoryCalls;
+
+namespace Swarm.Engine.Volumes.Transfer;
+
+/// <summary>
+/// Writes a tree with the blocks that a receiver lacks. It reads the receiver's manifest in step with the tree, so it needs neither
+/// memory nor disk space that grows with the data. Blocking.
+/// </summary>
+internal sealed class TreeSender
+{
+    /// <summary>File times are coarse, so a file that has just changed can change again without a new stamp.</summary>
+    internal static readonly TimeSpan StampResolution = TimeSpan.FromSeconds(2);
+
+    private readonly byte[] _content = new byte[TreeBlock.MaxLength];
+    private readonly TreeReader? _manifest;
+    private readonly TreeWriter _output;
+    private readonly long _settledBefore;
+    private readonly CancellationToken _cancellation;
+    private TreeEntry? _known;
+
+    private TreeSender(TreeReader? manifest, TreeWriter output, long settledBefore, CancellationToken cancellation) =>
+        (_manifest, _output, _settledBefore, _cancellation, _known) = (
+            manifest,
+            output,
+            settledBefore,
+            cancellation,
+            manifest?.ReadEntry()
+        );
+
+    /// <summary>Writes all entries, but not the end.</summary>
+    /// <param name="now">The kernel's time, or <c>null</c> if no pass follows this one.</param>
+    internal static void Send(string path, Stream manifest, TreeWriter changes, DateTimeOffset? now, CancellationToken cancellation)
+    {
+        using var root = OpenRoot(path);
+        var settledBefore = long.MinValue;
+        if (now is { } time && StampsMappedWrites(path))
+        {
+            SyncFileSystem(root);
+            settledBefore = (time - StampResolution).ToUnixTimeSeconds();
+        }
+
+        TreeWalk.Run(root, new TreeSender(new TreeReader(manifest), changes, settledBefore, cancellation).Write, cancellation);
+    }
+
+    /// <summary>Writes the manifest of a tree from its content. It has no stamps, so a sender compares every block.</summary>
+    internal static void Scan(string path, Stream manifest, CancellationToken cancellation)
+    {
+        using var root = OpenRoot(path);
+        var output = new TreeWriter(manifest);
+        TreeWalk.Run(root, new TreeSender(null, output, long.MinValue, cancellation).Write, cancellation);
+        output.Finish();
+    }
+
+    /// <summary>
+    /// A write through mmap(2) changes a file's times only if its page was clean. These file systems protect a page again when they
+    /// have written it. On others, such as tmpfs, every pass reads all files.
+    /// </summary>
+    private static bool StampsMappedWrites(string path) =>
+        new DriveInfo(path).DriveFormat is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs";
+
+    private void Write(TreeEntry entry, SafeFileHandle folder, byte[] name)
+    {
+        while (_known is not null && _known.Path.SequenceCompareTo(entry.Path) < 0)
+        {
+            _known = _manifest!.ReadEntry();
+        }
+
+        var known = _known is { Kind: S_IFREG } && _known.Path.SequenceEqual(entry.Path) ? _known : null;
+        if (entry.Kind != S_IFREG)
+        {
+            _output.Write(entry);
+        }
+        else if (known is not null && known.Stamp != default && known.Stamp == entry.Stamp && known.IsAlike(entry))
+        {
+            _output.Write(entry with { Change = EntryChange.Same });
+            while (_manifest!.ReadBlock(out _) is { } block)
+            {
+                _output.Write(block, []);
+            }
+        }
+        else
+        {
+            WriteFile(entry with { Change = known is null ? EntryChange.New : EntryChange.Patched }, folder, name);
+        }
+    }
+
+    private void WriteFile(TreeEntry entry, SafeFileHandle folder, byte[] name)
+    {
+        using var file = OpenAt(folder, name, O_NONBLOCK, out var errno);
+        if (file is null && !TreeWalk.IsRace(errno))
+        {
+            throw Failure("open", name, errno);
+        }
+
+        var isThere = file is not null && StatOf(file) is { Kind: S_IFREG } stat && stat.Inode == entry.Stamp.Inode;
+        _output.Write(isThere && entry.Stamp.Seconds < _settledBefore ? entry : entry with { Stamp = default });
+        if (!isThere)
+        {
+            return;
+        }
+
+        var known = entry.Change == EntryChange.Patched ? _manifest!.ReadBlock(out _) : null;
+        foreach (var (start, end) in FileRanges.DataOf(file!, entry.Size, name))
+        {
+            for (var offset = start; offset < end; )
+            {
+                _cancellation.ThrowIfCancellationRequested();
+                var wanted = (int)Math.Min(end - offset, TreeBlock.MaxLength - (offset % TreeBlock.MaxLength));
+                var content = _content.AsSpan(0, RandomAccess.Read(file!, _content.AsSpan(0, wanted), offset));
+                if (content.IsEmpty)
+                {
+                    return; // the file has shrunk, and so has a new stamp
+                }
+
+                while (known?.Offset < offset)
+                {
+                    known = _manifest!.ReadBlock(out _);
+                }
+
+                var block = TreeBlock.Of(offset, content);
+                _output.Write(block, block == known || _manifest is null ? [] : content);
+                offset += content.Length;
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using Microsoft.Win32.SafeHandles;
+using Swarm.Engine.Archives;
+using static Swarm.Engine.Archives.DirectoryCalls;
+
+namespace Swarm.Engine.Volumes.Transfer;
+
+/// <summary>Visits a tree in the order of its paths, while containers may change it. It follows no symbolic link.</summary>
+internal static class TreeWalk
+{
+    /// <summary>Each level holds a descriptor.</summary>
+    internal const int MaxDepth = 512;
+
+    internal static readonly byte[] Self = [(byte)'.'];
+
+    internal delegate void StatVisitor(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat);
+
+    /// <summary>Returns whether an error only means that a file was removed or replaced after it had been listed.</summary>
+    internal static bool IsRace(int errno) => errno is ENOENT or ENOTDIR or ELOOP or EINVAL or ENXIO;
+
+    /// <summary>Returns the attributes that belong to the data. Labels of security modules belong to the machine.</summary>
+    internal static IEnumerable<string> AttributesOf(SafeFileHandle folder, byte[] name) =>
+        ExtendedAttributeCalls
+            .NamesAt(folder, name)
+            .Where(key => key == "security.capability" || !key.StartsWith("security.", StringComparison.Ordinal))
+            .Where(key => !key.StartsWith("btrfs.", StringComparison.Ordinal) && !key.StartsWith("trusted.SGI_", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal);
+
+    /// <summary>Returns the bytes on disk, and when a file was last written.</summary>
+    internal static (long Size, DateTimeOffset ModifiedAt) Measure(string path, CancellationToken cancellation)
+    {
+        var (size, modified) = (0L, 0L);
+        using var root = TryOpenRoot(path);
+        if (root is not null)
+        {
+            Visit(root, Self, [], Add, cancellation);
+        }
+
+        return (size, DateTimeOffset.FromUnixTimeSeconds(Math.Min(modified, DateTimeOffset.MaxValue.ToUnixTimeSeconds())));
+
+        void Add(SafeFileHandle folder, byte[] name, byte[] at, in Stat stat)
+        {
+            size += stat.Kind == S_IFDIR ? 0 : (long)stat.Blocks * 512 / Math.Max(1, stat.Links);
+            modified = Math.Max(modified, stat.Modified.Seconds);
+        }
+    }
+
+    /// <summary>Calls <paramref name="visit"/> with each entry, its directory and its name.</summary>
+    internal static void Run(SafeFileHandle root, Action<TreeEntry, SafeFileHandle, byte[]> visit, CancellationToken cancellation)
+    {
+        Dictionary<(uint, uint, ulong), byte[]> linked = [];
+        Visit(root, Self, [], Describe, cancellation);
+
+        void Describe(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat)
+        {
+            var (inode, hasLinks) = ((stat.OnDeviceMajor, stat.OnDeviceMinor, stat.Inode), stat.Links > 1 && stat.Kind != S_IFDIR);
+            if (hasLinks && linked.TryGetValue(inode, out var first))
+            {
+                visit(new TreeEntry(path, 0, first), folder, name);
+            }
+            else
+            {
+                if (hasLinks)
+                {
+                    linked.Add(inode, path);
+                }
+
+                visit(EntryOf(folder, name, path, stat), folder, name);
+            }
+        }
+    }
+
+    private static void Visit(SafeFileHandle folder, byte[] name, byte[] path, StatVisitor visit, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (!TryStat(folder, name, out var stat))
+        {
+            return;
+        }
+
+        visit(folder, name, path, stat);
+        if (stat.Kind != S_IFDIR)
+        {
+            return;
+        }
+
+        if (path.Count((byte)0) >= MaxDepth)
+        {
+            throw new IOException($"directories are nested more than {MaxDepth} levels deep");
+        }
+
+        using var inner = OpenAt(folder, name, O_DIRECTORY, out var errno);
+        if (inner is null && !IsRace(errno))
+        {
+            throw Failure("open", name, errno);
+        }
+
+        foreach (var child in inner is null ? [] : SortedNames(inner))
+        {
+            Visit(inner!, child, [.. path, 0, .. child], visit, cancellation);
+        }
+    }
+
+    private static TreeEntry EntryOf(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat)
+    {
+        var entry = new TreeEntry(path, stat.Mode, stat.Kind == S_IFLNK ? Self : [])
+        {
+            Owner = (stat.Uid, stat.Gid),
+            Modified = new TarTime(stat.Modified.Seconds, (int)stat.Modified.Nanoseconds),
+            Size = stat.Kind == S_IFREG ? (long)stat.Size : 0,
+            Device = (stat.DeviceMajor, stat.DeviceMinor),
+        };
+        try
+        {
+            return entry with
+            {
+                Link = stat.Kind == S_IFLNK ? ReadLink(folder, name) : [],
+                Attributes =
+                [
+                    .. from key in AttributesOf(folder, name)
+                    let value = ExtendedAttributeCalls.GetAt(folder, name, key)
+                    where value is not null
+                    select (key, value),
+                ],
+                Stamp = (stat.Inode, stat.Changed.Seconds, stat.Changed.Nanoseconds),
+            };
+        }
+        catch (IOException e) when (IsRace(e.HResult))
+        {
+            // Later entries may lie below this one, or link to it. The next pass corrects it.
+            return entry;
+        }
+    }
+}

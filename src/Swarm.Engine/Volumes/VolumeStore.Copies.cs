@@ -1,0 +1,193 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Swarm.Linux;
+
+namespace Swarm.Engine.Volumes;
+
+/// <summary>A directory that has the data of a volume, or is getting it.</summary>
+/// <param name="Record"><c>null</c> unless the copy is whole.</param>
+/// <param name="IsLive">Whether containers get this copy by the volume's name.</param>
+public sealed record StoredCopy(string Id, VolumeRecord? Record, string DataPath, bool IsLive, bool IsSetAside)
+{
+    internal string Folder => Path.GetDirectoryName(DataPath)!;
+
+    public bool IsEmpty => !Directory.Exists(DataPath) || !Directory.EnumerateFileSystemEntries(DataPath).Any();
+
+    /// <summary>Returns the bytes on disk, and when a file was last written. Blocking.</summary>
+    public static (long Size, DateTimeOffset ModifiedAt) Measure(string dataPath, CancellationToken cancellation) =>
+        Transfer.TreeWalk.Measure(dataPath, cancellation);
+}
+
+/// <summary>
+/// The copies that no container can mount: DataRoot/volumes/.incoming-ID and .aside-ID, each laid out like a volume. A copy changes
+/// its state by one rename, which also works on a full disk.
+/// </summary>
+public sealed partial class VolumeStore
+{
+    private const string IncomingPrefix = ".incoming-",
+        AsidePrefix = ".aside-";
+    private const int CopyIdLength = 24;
+
+    /// <summary>Returns the named volumes and all other copies, at one moment.</summary>
+    public IReadOnlyList<StoredCopy> Copies()
+    {
+        lock (_lock)
+        {
+            var live = All.Where(volume => !volume.Anonymous)
+                .Select(volume => new StoredCopy(CopyIdOf(volume), volume, DataPath(volume.Name), true, false));
+            return [.. live, .. Directory.EnumerateDirectories(_root).Where(IsCopy).Select(ReadCopy)];
+        }
+    }
+
+    /// <summary>Makes a whole copy the live one of its volume, and sets the previous one aside. Idempotent.</summary>
+    /// <param name="ensureIdle">Throws if a container runs with the named volume. Called while the creation of volumes is blocked.</param>
+    /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use.</exception>
+    public void Install(string copyId, Action<string> ensureIdle)
+    {
+        lock (_lock)
+        {
+            if (FindCopy(copyId) is not { Record: { } record } copy)
+            {
+                throw EngineException.NotFound($"the node has no whole copy {copyId}");
+            }
+
+            if (!copy.IsLive)
+            {
+                if (Find(record.Name) is { } previous)
+                {
+                    SetAside(previous, ensureIdle);
+                }
+
+                Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
+                _volumes = _volumes.Add(record.Name, record);
+                _events.Publish("volume", "create", record.Name, Driver);
+            }
+
+            DurableFile.SyncDirectory(_root);
+        }
+    }
+
+    /// <summary>Takes its name from a live copy, and keeps its files. Idempotent.</summary>
+    /// <inheritdoc cref="Install" path="/param"/>
+    public void SetAside(string copyId, Action<string> ensureIdle)
+    {
+        lock (_lock)
+        {
+            if (FindCopy(copyId) is { IsLive: true, Record: { } record })
+            {
+                SetAside(record, ensureIdle);
+            }
+
+            DurableFile.SyncDirectory(_root);
+        }
+    }
+
+    /// <summary>Deletes a copy that is not live. If this is interrupted, the rest counts as an incoming copy. Idempotent.</summary>
+    public void Discard(string copyId)
+    {
+        string folder;
+        lock (_lock)
+        {
+            if (FindCopy(copyId) is not { IsLive: false } copy)
+            {
+                return;
+            }
+
+            folder = copy.Folder;
+            File.Delete(Path.Combine(folder, RecordName));
+            File.Delete(Path.Combine(folder, IncomingCopy.ManifestName));
+            DurableFile.SyncDirectory(folder);
+        }
+
+        DeleteFiles(folder);
+    }
+
+    /// <summary>Returns the incoming copy with this id, which is created if need be, or <c>null</c> if the copy is whole already.</summary>
+    /// <exception cref="EngineException">400: the id or the name is invalid.</exception>
+    public IncomingCopy? OpenIncoming(string copyId, string name, IReadOnlyDictionary<string, string> labels)
+    {
+        if (
+            copyId.Length != CopyIdLength
+            || !copyId.All(char.IsAsciiHexDigitLower)
+            || name.Length > MaxNameLength
+            || !NamePattern().IsMatch(name)
+        )
+        {
+            throw EngineException.BadRequest($"\"{name}\" is not a valid name of a volume, or \"{copyId}\" is no id of a copy");
+        }
+
+        if (FindCopy(copyId)?.Record is not null)
+        {
+            return null;
+        }
+
+        var folder = Path.Combine(_root, IncomingPrefix + copyId);
+        CreateData(folder);
+        var record = new VolumeRecord
+        {
+            Name = name,
+            Created = _time.GetUtcNow(),
+            Labels = new(labels),
+            CopyId = copyId,
+        };
+        return new IncomingCopy(name, Path.Combine(folder, DataName), () => WriteRecord(folder, record));
+    }
+
+    private static bool IsCopy(string folder) => HasPrefix(folder, IncomingPrefix) || HasPrefix(folder, AsidePrefix);
+
+    private static bool HasPrefix(string folder, string prefix) =>
+        Path.GetFileName(folder) is var name
+        && name.Length == prefix.Length + CopyIdLength
+        && name.StartsWith(prefix, StringComparison.Ordinal);
+
+    private static string CopyIdOf(VolumeRecord volume) =>
+        volume.CopyId
+        ?? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{volume.Name} {volume.Created.UtcTicks}")))[..CopyIdLength];
+
+    private static StoredCopy ReadCopy(string folder)
+    {
+        var file = Path.Combine(folder, RecordName);
+        var record = File.Exists(file) ? JsonSerializer.Deserialize(File.ReadAllBytes(file), VolumeJson.Default.VolumeRecord) : null;
+        return new StoredCopy(
+            folder[^CopyIdLength..],
+            record,
+            Path.Combine(folder, DataName),
+            false,
+            record is not null && HasPrefix(folder, AsidePrefix)
+        );
+    }
+
+    private StoredCopy? FindCopy(string id) => Copies().FirstOrDefault(copy => copy.Id == id);
+
+    private void SetAside(VolumeRecord volume, Action<string> ensureIdle)
+    {
+        ensureIdle(volume.Name);
+        if (_held.Contains(volume.Name))
+        {
+            throw EngineException.Conflict($"volume {volume.Name} is in use by an export or import");
+        }
+
+        // The directory may have been deleted manually.
+        if (Path.Combine(_root, volume.Name) is var folder && Directory.Exists(folder))
+        {
+            Directory.Move(folder, Path.Combine(_root, AsidePrefix + CopyIdOf(volume)));
+        }
+
+        _volumes = _volumes.Remove(volume.Name);
+        _events.Publish("volume", "destroy", volume.Name, Driver);
+    }
+
+    /// <summary>Writes what the owner of a manifest lacks of a volume. Blocking.</summary>
+    /// <param name="confirmFinal">For the last pass: throws if the volume may have changed during it. Otherwise <c>null</c>.</param>
+    public void Send(string name, Stream manifest, Stream changes, Action? confirmFinal, CancellationToken cancellation)
+    {
+        var writer = new Transfer.TreeWriter(changes);
+
+        // Files have the kernel's times, whatever clock the daemon was given.
+        DateTimeOffset? now = confirmFinal is null ? TimeProvider.System.GetUtcNow() : null;
+        Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, now, cancellation));
+        confirmFinal?.Invoke();
+        writer.Finish();
+    }
+}
