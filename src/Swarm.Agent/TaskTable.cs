@@ -18,7 +18,7 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
     private static readonly TimeSpan MaxGracePeriod = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
-    private readonly Lock _applying = new();
+    private readonly Lock _applying = context.Volumes.Applying;
     private readonly Dictionary<string, TaskWorker> _workers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task> _runs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, RecoveredTask> _found = new(StringComparer.Ordinal);
@@ -35,9 +35,12 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
             _found[found.TaskId] = found;
         }
 
-        foreach (var task in context.Journal.Load())
+        lock (_applying)
         {
-            Begin(task, daemonStopping);
+            foreach (var task in context.Journal.Load())
+            {
+                Begin(task, daemonStopping);
+            }
         }
     }
 

@@ -27,6 +27,10 @@ internal sealed partial class TaskWorker
     {
         (_task, _found, _context, _logger) = (task, found, context, context.Logger);
         SetDesiredState(task.DesiredState);
+        if (found is { Running: true })
+        {
+            context.Volumes.Adopt(this);
+        }
     }
 
     /// <summary>
@@ -77,6 +81,7 @@ internal sealed partial class TaskWorker
             await RunToEndAsync(daemonStopping);
         }
 
+        _context.Volumes.Leave(this);
         _ended.Open();
         await _forget.WaitAsync(daemonStopping);
         await RemoveAsync(daemonStopping);
@@ -175,6 +180,12 @@ internal sealed partial class TaskWorker
 
         Report(TaskState.Ready, "prepared");
         await _start.WaitAsync(cancellation);
+        while (_context.Volumes.TryEnter(this) is { } predecessor)
+        {
+            Report(TaskState.Ready, $"waiting for task {predecessor.Task.Id} to release its volume");
+            await predecessor.EndedAsync(cancellation);
+        }
+
         ContainerStatus container;
         using (await _context.Starts.EnterAsync(cancellation))
         {

@@ -25,6 +25,8 @@ internal sealed record TaskWorkerContext(
 
     internal ConditionBoard Conditions { get; init; } = new(Time);
 
+    internal VolumeTurns Volumes { get; } = new();
+
     internal FifoSemaphore Prepares { get; } = new(Width);
 
     internal FifoSemaphore Starts { get; } = new(Width);

@@ -120,9 +120,13 @@ internal sealed partial class CommandTree
             "Manage volumes",
             [
                 new("create", VolumeCommands.Create),
+                new("discard", ClusterVolumeCommands.Discard),
                 new("inspect", VolumeCommands.Inspect),
                 new(["ls", "list"], VolumeCommands.List),
+                new("move", ClusterVolumeCommands.Move),
+                new("policy", ClusterVolumeCommands.Policy),
                 new("prune", VolumeCommands.PruneUnused),
+                new("recover", ClusterVolumeCommands.Recover),
                 new(["rm", "remove"], VolumeCommands.Remove),
             ]
         ),

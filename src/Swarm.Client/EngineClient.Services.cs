@@ -74,9 +74,22 @@ public sealed partial class EngineClient
         int? budget,
         bool dryRun,
         CancellationToken cancellation
+    ) => RebalanceServiceAsync(service, budget, dryRun, withVolumes: false, cancellation);
+
+    /// <inheritdoc cref="RebalanceServiceAsync(string, int?, bool, CancellationToken)"/>
+    /// <param name="withVolumes">Whether tasks that have volumes to themselves move too, with their data.</param>
+    public Task<Wire.ServiceRebalanceResponse> RebalanceServiceAsync(
+        string service,
+        int? budget,
+        bool dryRun,
+        bool withVolumes,
+        CancellationToken cancellation
     )
     {
-        var query = new QueryString().Add("budget", budget?.ToString(CultureInfo.InvariantCulture)).Add("dryRun", dryRun);
+        var query = new QueryString()
+            .Add("budget", budget?.ToString(CultureInfo.InvariantCulture))
+            .Add("dryRun", dryRun)
+            .Add("volumes", withVolumes);
         return CallAsync(
             HttpMethod.Post,
             $"/services/{ApiPath.Segment(service)}/rebalance{query}",

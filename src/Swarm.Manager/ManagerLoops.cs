@@ -8,7 +8,10 @@ using Swarm.Manager.Orchestration;
 using Swarm.Manager.Reaping;
 using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Scheduling;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
+using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
 namespace Swarm.Manager;
@@ -31,6 +34,9 @@ public sealed partial class ManagerLoops(
 
     /// <summary>The leader's loops that need more than the store, such as other nodes or a CA.</summary>
     public IReadOnlyList<LeaderLoop> Others { get; init; } = [];
+
+    /// <summary>Reaches the volumes of the nodes. Without it, tasks still return to their data, but data cannot move.</summary>
+    public VolumeDialer? Volumes { get; init; }
 
     /// <summary>Is told when a loop fails.</summary>
     public ConditionBoard Conditions { get; init; } = new(time);
@@ -80,6 +86,15 @@ public sealed partial class ManagerLoops(
     {
         var supervisor = new LoopSupervisor(Conditions, time, _logger);
         var runner = new ControlLoopRunner(store, supervisor, time, loggers.CreateLogger<ControlLoopRunner>());
+        var nodes = new VolumeNodes(store, Volumes);
+        LeaderLoop[] calling =
+        [
+            new("volume locator", new VolumeLocator(store, nodes, time).RunAsync),
+            new("volume mover", new VolumeMover(store, nodes, supervisor, time).RunAsync),
+            new("volume installer", new CopyInstaller(store, nodes, Conditions, time).RunAsync),
+            new("volume sweeper", new CopySweeper(store, nodes, Conditions, time).RunAsync),
+            .. Others,
+        ];
         return Task.WhenAll([
             runner.RunAsync(new OrchestrationLoop(random), leading),
             runner.RunAsync(new AllocationLoop(random), leading),
@@ -88,8 +103,9 @@ public sealed partial class ManagerLoops(
             runner.RunAsync(new RebalancingLoop(), leading),
             runner.RunAsync(new CronLoop(), leading),
             runner.RunAsync(new KeyRotationLoop(), leading),
+            runner.RunAsync(new MovePlanningLoop(), leading),
             dispatcher.LeadAsync(supervisor, leading),
-            .. Others.Select(loop => supervisor.RunAsync(loop, RestartDelay, leading)),
+            .. calling.Select(loop => supervisor.RunAsync(loop, RestartDelay, leading)),
         ]);
     }
 

@@ -64,6 +64,13 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(13)]
     public ClusterUi? Ui { get; init; }
 
+    /// <summary>
+    /// Whether a task waits while the node with its volume is away, instead of starting on another without the data. New clusters do.
+    /// It is not in the spec, which Docker's clients replace as a whole.
+    /// </summary>
+    [Key(14)]
+    public bool WaitsForVolumes { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

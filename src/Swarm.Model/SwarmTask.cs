@@ -104,6 +104,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(16)]
     public long Restarts { get; init; }
 
+    /// <summary>The volumes that bind the task to its node. It does not start while a predecessor uses one of them.</summary>
+    [Key(17)]
+    public ImmutableArray<string> ExclusiveVolumes { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 

@@ -17,6 +17,7 @@ public sealed partial record StoreView
         private readonly Table<Network>.Builder _networks = new(Table<Network>.Empty);
         private readonly Table<Secret>.Builder _secrets = new(Table<Secret>.Empty);
         private readonly Table<Config>.Builder _configs = new(Table<Config>.Empty);
+        private readonly Table<ServiceVolume>.Builder _volumes = new(Table<ServiceVolume>.Empty);
         private readonly Table<RegistryBlob>.Builder _registryBlobs = new(Table<RegistryBlob>.Empty);
         private readonly Table<RegistryManifest>.Builder _registryManifests = new(Table<RegistryManifest>.Empty);
         private readonly Table<RegistryTag>.Builder _registryTags = new(Table<RegistryTag>.Empty);
@@ -47,6 +48,9 @@ public sealed partial record StoreView
                     break;
                 case Config r:
                     _configs.Set(new(r, row.Name, decoded.Body));
+                    break;
+                case ServiceVolume r:
+                    _volumes.Set(new(r, row.Name, decoded.Body));
                     break;
                 case RegistryBlob r:
                     _registryBlobs.Set(new(r, row.Name, decoded.Body));
@@ -93,6 +97,7 @@ public sealed partial record StoreView
                 Networks = _networks.Build(),
                 Secrets = _secrets.Build(),
                 Configs = _configs.Build(),
+                Volumes = _volumes.Build(),
                 RegistryBlobs = _registryBlobs.Build(),
                 RegistryManifests = _registryManifests.Build(),
                 RegistryTags = _registryTags.Build(),

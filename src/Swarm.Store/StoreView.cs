@@ -20,6 +20,7 @@ public sealed partial record StoreView
     public Table<Network> Networks { get; private init; } = Table<Network>.Empty;
     public Table<Secret> Secrets { get; private init; } = Table<Secret>.Empty;
     public Table<Config> Configs { get; private init; } = Table<Config>.Empty;
+    public Table<ServiceVolume> Volumes { get; private init; } = Table<ServiceVolume>.Empty;
     public Table<RegistryBlob> RegistryBlobs { get; private init; } = Table<RegistryBlob>.Empty;
     public Table<RegistryManifest> RegistryManifests { get; private init; } = Table<RegistryManifest>.Empty;
     public Table<RegistryTag> RegistryTags { get; private init; } = Table<RegistryTag>.Empty;
@@ -47,6 +48,7 @@ public sealed partial record StoreView
             TableKind.Network => Networks.Find(id),
             TableKind.Secret => Secrets.Find(id),
             TableKind.Config => Configs.Find(id),
+            TableKind.Volume => Volumes.Find(id),
             TableKind.RegistryBlob => RegistryBlobs.Find(id),
             TableKind.RegistryManifest => RegistryManifests.Find(id),
             TableKind.RegistryTag => RegistryTags.Find(id),
@@ -63,6 +65,7 @@ public sealed partial record StoreView
             TableKind.Network => Networks.FindByName(name),
             TableKind.Secret => Secrets.FindByName(name),
             TableKind.Config => Configs.FindByName(name),
+            TableKind.Volume => Volumes.FindByName(name),
             TableKind.RegistryBlob => RegistryBlobs.FindByName(name),
             TableKind.RegistryManifest => RegistryManifests.FindByName(name),
             TableKind.RegistryTag => RegistryTags.FindByName(name),
@@ -83,6 +86,7 @@ public sealed partial record StoreView
             .Concat(Rows(RegistryBlobs))
             .Concat(Rows(RegistryManifests))
             .Concat(Rows(RegistryTags))
+            .Concat(Rows(Volumes))
             .Concat(Others.Values.SelectMany(Rows));
 
     private StoreView With(IStoreObject record, string? name, byte[]? body) =>
@@ -94,6 +98,7 @@ public sealed partial record StoreView
             Network r => this with { Networks = Networks.Set(new(r, name, body)) },
             Secret r => this with { Secrets = Secrets.Set(new(r, name, body)) },
             Config r => this with { Configs = Configs.Set(new(r, name, body)) },
+            ServiceVolume r => this with { Volumes = Volumes.Set(new(r, name, body)) },
             RegistryBlob r => this with { RegistryBlobs = RegistryBlobs.Set(new(r, name, body)) },
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Set(new(r, name, body)) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Set(new(r, name, body)) },
@@ -110,6 +115,7 @@ public sealed partial record StoreView
             Network r => this with { Networks = Networks.Remove(r.Id) },
             Secret r => this with { Secrets = Secrets.Remove(r.Id) },
             Config r => this with { Configs = Configs.Remove(r.Id) },
+            ServiceVolume r => this with { Volumes = Volumes.Remove(r.Id) },
             RegistryBlob r => this with { RegistryBlobs = RegistryBlobs.Remove(r.Id) },
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Remove(r.Id) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Remove(r.Id) },

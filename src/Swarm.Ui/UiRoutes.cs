@@ -35,6 +35,7 @@ internal sealed partial class UiRoutes(
         {
             [""] => ShowAsync(ClusterPages.Picture),
             ["nodes"] => ShowAsync(ClusterPages.Nodes),
+            ["volumes"] => ShowAsync(ClusterPages.Volumes),
             ["sites"] => ShowAsync(ClusterPages.Sites),
             ["services"] => ShowAsync(ServicePages.List),
             ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service)),

@@ -38,6 +38,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Addresses_and_ports_are_unique_and_tasks_are_drained_before_they_stop() => SimulateAll(Scenario.Networks);
 
+    /// <summary>Law 12, while volumes move. Its runs are twice as long.</summary>
+    [Fact]
+    public void No_acknowledged_order_is_lost_and_no_two_servers_run_at_once() => SimulateAll(Scenario.Volumes, DefaultRuns / 2);
+
     /// <summary>
     /// Seeds that failed in the past. 549: an exit that was recorded but not reported before the daemon died was never
     /// reported. 103: a node's return crossed with a deletion.
@@ -48,10 +52,14 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(636)]
     public void Previously_failing_seeds_succeed(int seed) => Simulate(seed);
 
+    /// <summary>The task of a removed service was forgotten while its node was away, and still ran when its volume moved.</summary>
+    [Fact]
+    public void A_previously_failing_seed_with_volumes_succeeds() => Simulate(342, Scenario.Volumes);
+
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 
-    private void SimulateAll(Scenario scenario)
+    private void SimulateAll(Scenario scenario, int seeds = DefaultRuns)
     {
         if (Environment.GetEnvironmentVariable("SWARM_SIM_SEED") is { Length: > 0 } seed)
         {
@@ -59,7 +67,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
             return;
         }
 
-        var runs = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_RUNS"), out var asked) ? asked : DefaultRuns;
+        var runs = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_RUNS"), out var asked) ? asked : seeds;
         var failures = new SortedDictionary<int, Exception>();
         Parallel.For(1, runs + 1, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
         {
@@ -89,7 +97,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         var workload = new Workload(world, scenario);
         try
         {
-            for (var step = 0; step < Steps; step++)
+            for (var step = 0; step < (scenario == Scenario.Volumes ? 2 * Steps : Steps); step++)
             {
                 workload.Step();
                 world.Run(TimeSpan.FromMilliseconds(world.Random.Next(3000)));

@@ -1,8 +1,10 @@
 using Swarm.Api.Nodes;
 using Swarm.Api.Services;
+using Swarm.Api.Volumes;
 using Swarm.Manager.Control;
 using Swarm.Manager.Load;
 using Swarm.Manager.Scaling;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -26,7 +28,10 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         }
 
         var nodes = view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).Select(Write);
-        return new Wire.ClusterOverview(leadership.LeaderId is not null, [.. nodes], services, tasks);
+        return new Wire.ClusterOverview(leadership.LeaderId is not null, [.. nodes], services, tasks)
+        {
+            Volumes = [.. VolumeStatus.Of(view).Select(ClusterVolumeEndpoints.Write)],
+        };
     }
 
     private Wire.NodeOverview Write(Node node)

@@ -11,8 +11,8 @@ using Swarm.Manager.Control;
 namespace Swarm.Api.Services;
 
 /// <summary>
-/// POST /services/{id}/rebalance?budget=N&amp;dryRun=true, an extension of Docker's API: spreads the tasks evenly over the
-/// nodes and returns the moves.
+/// POST /services/{id}/rebalance?budget=N&amp;dryRun=true&amp;volumes=true, an extension of Docker's API: spreads the tasks evenly
+/// over the nodes and returns the moves.
 /// </summary>
 internal static class RebalanceEndpoint
 {
@@ -26,6 +26,7 @@ internal static class RebalanceEndpoint
             context.RouteString("id"),
             budget,
             context.QueryParsedBool("dryRun"),
+            context.QueryParsedBool("volumes"),
             context.RequestAborted
         );
         await context.WriteJsonAsync(

@@ -10,6 +10,7 @@ using Swarm.Manager.Requests;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Sites;
 using Swarm.Manager.Timing;
+using Swarm.Manager.Volumes;
 
 namespace Swarm.Api.Services;
 
@@ -25,6 +26,7 @@ public static class ServiceEndpoints
         routes.MapPost("/services/{id}/update", context => UpdateAsync(context, access, networks));
         routes.MapGet("/swarm/image", context => FindImageAsync(context, access));
         RebalanceEndpoint.Map(routes, access);
+        Volumes.ClusterVolumeEndpoints.Map(routes, access);
         CronEndpoints.Map(routes, access);
         AutoUpdateEndpoints.Map(routes, access);
     }
@@ -88,7 +90,13 @@ public static class ServiceEndpoints
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
-        string?[] possible = [warning, before is null ? CronSettings.WarningOf(spec) : null, ScaleRule.Warning(spec, before)];
+        string?[] possible =
+        [
+            warning,
+            before is null ? CronSettings.WarningOf(spec) : null,
+            ScaleRule.Warning(spec, before),
+            VolumeWarnings.Of(spec, before),
+        ];
         string[] warnings = [.. possible.OfType<string>()];
         return (spec, warnings.Length > 0 ? warnings : null);
     }

@@ -38,12 +38,19 @@ internal static class OverviewText
                 ["SERVICE", "REPLICAS", "CPU", "MEMORY", "REQ/S", "RESTARTS", "NOTE"],
                 Sorted(cluster.Services, order, service => (service.Cpus, service.Memory, service.Restarts)).Select(Cells)
             ),
+            .. VolumeTable(cluster.Volumes ?? []),
             new(""),
             .. Table(
                 ["TASK", "NODE", "STATE", "CPU", "MEMORY", "RESTARTS", "NOTE"],
                 Sorted(cluster.Tasks, order, task => (task.Cpus, task.Memory, task.Restarts)).Select(Cells)
             ),
         ];
+
+    private static List<OverviewLine> VolumeTable(IReadOnlyList<ClusterVolume> volumes) =>
+        volumes.Count == 0 ? [] : [new(""), .. Table(["VOLUME", "NODE", "STATE", "SIZE", "USERS", "NOTE"], volumes.Select(Cells))];
+
+    private static string[] Cells(ClusterVolume volume) =>
+        [volume.Name, volume.Node, volume.State, Size(volume.Size), string.Join(",", volume.Users), volume.Note];
 
     private static string[] Cells(NodeOverview node) =>
         [

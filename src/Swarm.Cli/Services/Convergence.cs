@@ -116,6 +116,15 @@ internal sealed class Convergence(Session session)
         }
 
         var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start));
+        if (
+            verdict?.Failure is { } failure
+            && failure.EndsWith(Model.DiscoveryLabel.UnhealthyError, StringComparison.Ordinal)
+            && MayAwaitOthers(service, progress, awaited)
+        )
+        {
+            return ServiceVerdict.Failed($"{failure}; {Model.DiscoveryLabel.Hint}");
+        }
+
         return
             verdict is { IsUpdateFailure: true }
             && await LastErrorAsync(waited.Id, cancellation) is { } error
@@ -123,6 +132,12 @@ internal sealed class Convergence(Session session)
             ? ServiceVerdict.Failed($"{verdict.Failure}: {error}")
             : verdict;
     }
+
+    private static bool MayAwaitOthers(Service service, ServiceProgress progress, List<string> awaited) =>
+        progress.Done == 0
+        && (progress.Wanted > 1 || awaited.Count > 1)
+        && service.Spec is { TaskTemplate.Networks.Count: > 0 } spec
+        && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>
         AskAsync(() => _client.ServiceAsync(id, cancellation), cancellation);

@@ -15,6 +15,8 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     private const string WaitingForNetwork = "waiting for network ",
         WaitingForService = "waiting for service ";
 
+    private const string FailedMove = " did not move to node ";
+
     private static readonly string[] Ended = ["complete", "failed", "rejected"];
     private static readonly string[] Unplaced = ["new", "pending"];
 
@@ -23,7 +25,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
 
     internal bool IsComplete => Done >= Wanted;
 
-    /// <summary>A task is pulling its image or waits for a dependency. Both may take long, and fail by their own limits.</summary>
+    /// <summary>A task pulls its image, or waits for a dependency or its data. These may take long, and fail by their own limits.</summary>
     internal bool IsBusy { get; private init; }
 
     /// <param name="tasks">Tasks of the current spec, and of a job's current run.</param>
@@ -53,8 +55,10 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, isExpected)).ToList();
         var dependency =
             service.UpdateStatus is { State: "updating", Message: { } message }
-            && message.Contains(WaitingForService, StringComparison.Ordinal)
-            && !isExpected(message)
+            && (
+                (message.Contains(WaitingForService, StringComparison.Ordinal) && !isExpected(message))
+                || message.Contains(FailedMove, StringComparison.Ordinal)
+            )
                 ? message
                 : null;
         var problem = dependency ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
@@ -63,7 +67,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         {
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")
-                || reasons.Any(reason => reason?.Contains(WaitingForService, StringComparison.Ordinal) == true),
+                || reasons.Any(reason => reason?.Contains(WaitingForService, StringComparison.Ordinal) == true || IsMoving(reason)),
         };
     }
 
@@ -75,7 +79,8 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         if (IsUnplaceable(newest))
         {
             var reason = newest.Status!.Err!;
-            return reason.StartsWith(WaitingForService, StringComparison.Ordinal) && isExpected(reason) ? null : WithTaskId(newest, reason);
+            var mayEnd = IsMoving(reason) || (reason.StartsWith(WaitingForService, StringComparison.Ordinal) && isExpected(reason));
+            return mayEnd ? null : WithTaskId(newest, reason);
         }
 
         if (newest.Status?.Message is { } message && message.StartsWith(WaitingForNetwork, StringComparison.Ordinal))
@@ -89,6 +94,9 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             ? WithTaskId(ended, ended.Status?.Err is { Length: > 0 } error ? error : "container exited")
             : null;
     }
+
+    private static bool IsMoving(string? reason) =>
+        reason?.Split("waiting for volume ") is [_, var rest] && rest.Split(' ') is [_, "to", "move", ..];
 
     private static string WithTaskId(WireTask task, string text) => $"task {Units.ShortId(task.ID)}: {text}";
 

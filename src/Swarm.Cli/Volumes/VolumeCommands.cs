@@ -38,8 +38,15 @@ internal static class VolumeCommands
     {
         var flags = new FlagSet();
         var list = new ListFlags(flags, "volumesFormat", key: "Name");
+        var cluster = flags.Switch("cluster", null, "List the named volumes of all nodes, with their sizes and users");
         return new Command("", "List volumes", flags, ArgumentCount.None, async call =>
         {
+            if (cluster.Value)
+            {
+                await ClusterVolumeCommands.ListAsync(call.Session, list, call.Cancellation);
+                return 0;
+            }
+
             var volumes = await call.Session.Engine.VolumesAsync(call.Cancellation, list.Filters);
             await new ListFormat<VolumeView>(Fields, "{{.Driver}}\t{{.Name}}")
             {

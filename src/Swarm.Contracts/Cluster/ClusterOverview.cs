@@ -11,7 +11,11 @@ public sealed record ClusterOverview(
     IReadOnlyList<NodeOverview> Nodes,
     IReadOnlyList<ServiceOverview> Services,
     IReadOnlyList<TaskOverview> Tasks
-);
+)
+{
+    /// <summary>The volumes of services, with the sizes that were last measured. Older managers leave it out.</summary>
+    public IReadOnlyList<ClusterVolume>? Volumes { get; init; }
+}
 
 /// <param name="Role">leader, manager or worker.</param>
 /// <param name="Tasks">Number of running tasks.</param>

@@ -62,6 +62,7 @@ public static class ClusterFounding
             DefaultAddressPool = options.DefaultAddressPool,
             SubnetSize = options.SubnetSize,
             DataPathPort = options.DataPathPort,
+            WaitsForVolumes = true,
             RootCa = new RootCa
             {
                 LastForcedRotation = options.Spec.ForceRotate, // nothing to rotate yet

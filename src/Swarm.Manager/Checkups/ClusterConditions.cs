@@ -16,10 +16,17 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         var section = conditions.OpenSection();
         try
         {
-            long index = -1;
+            var (index, isStarting) = (-1L, false);
             while (true)
             {
-                if (store.View is var view && view.Index != index)
+                var view = store.View;
+                if (view.Index != index || isStarting)
+                {
+                    isStarting = view.Tasks.Any(task => task.Status.State == TaskState.Starting);
+                    section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
+                }
+
+                if (view.Index != index)
                 {
                     index = view.Index;
                     Report(view, section);
@@ -38,6 +45,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
     {
         board.Replace("addresses", AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
         board.Replace("overlap", Overlaps(view));
+        board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
         board.Replace("mtu", DifferentMtus(view));
         board.Replace("site certificate", view.Cluster?.Proxy?.Orders.Where(order => order.Error.Length > 0).Select(FailedOrder) ?? []);
     }

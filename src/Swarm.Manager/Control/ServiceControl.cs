@@ -3,6 +3,8 @@ using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Timing;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -155,7 +157,18 @@ public sealed class ServiceControl(
     /// <exception cref="ControlException">
     /// The service is not replicated or is being updated, or the budget is out of range.
     /// </exception>
-    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(string idOrName, int budget, bool dryRun, CancellationToken cancellation)
+    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(string idOrName, int budget, bool dryRun, CancellationToken cancellation) =>
+        RebalanceAsync(idOrName, budget, dryRun, withVolumes: false, cancellation);
+
+    /// <inheritdoc cref="RebalanceAsync(string, int, bool, CancellationToken)"/>
+    /// <param name="withVolumes">Whether tasks that have volumes to themselves move too. Their data moves with them.</param>
+    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(
+        string idOrName,
+        int budget,
+        bool dryRun,
+        bool withVolumes,
+        CancellationToken cancellation
+    )
     {
         if (budget is < 1 or > MaxMoves)
         {
@@ -176,14 +189,12 @@ public sealed class ServiceControl(
                     throw ControlException.FailedPrecondition($"service {service.Id} is being updated: rebalance it after the update");
                 }
 
-                var moves = RebalancePlan.Of(view, service, budget, time.GetUtcNow());
+                var moves = RebalancePlan.Of(view, service, budget, time.GetUtcNow(), withVolumes);
                 var transaction = new StoreTransaction();
-                if (!dryRun)
+                var volumes = new VolumeMap(view);
+                foreach (var record in moves.Where(_ => !dryRun).SelectMany(move => Begin(move, volumes)).DistinctBy(record => record.Id))
                 {
-                    foreach (var move in moves)
-                    {
-                        transaction.Update(move.Task with { IsRelocating = true });
-                    }
+                    transaction.Update(record);
                 }
 
                 return (transaction, moves);
@@ -221,6 +232,11 @@ public sealed class ServiceControl(
                 IsHeld = false,
             }
             : service.Job;
+
+    private IEnumerable<IStoreObject> Begin(TaskMove move, VolumeMap volumes) =>
+        volumes.Of(move.Task) is [var volume, ..]
+            ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
+            : new[] { move.Task with { IsRelocating = true } };
 
     private void Check(ServiceSpec spec)
     {

@@ -103,6 +103,8 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
             RebalanceLabel.Parse(labels.GetValueOrDefault(RebalanceLabel.Name));
             Scaling.ScaleLabels.Parse(spec);
             SiteLabels.Parse(spec);
+            VolumeLabel.Check(spec);
+            DiscoveryLabel.Check(labels);
         }
         catch (FormatException e)
         {

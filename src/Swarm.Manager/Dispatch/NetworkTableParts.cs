@@ -76,7 +76,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             Names = task.Spec.Attached is null ? [task.Name] : attachment.Aliases,
             ServiceId = task.ServiceId,
             IsServing =
-                task.Status.State == TaskState.Running
+                (task.Status.State == TaskState.Running || ServesWhileStarting(view, task))
                 && task.DesiredState <= TaskState.Running
                 && view.Nodes.Find(task.NodeId) is { Status.State: not NodeState.Down },
         };
@@ -150,6 +150,12 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             _peers = _peers.Remove(nodeId);
         }
     }
+
+    private bool ServesWhileStarting(StoreView view, SwarmTask task) =>
+        task.Status.State == TaskState.Starting
+        && !Network.Ingress
+        && view.Services.Find(task.ServiceId) is { } service
+        && DiscoveryLabel.IncludesStarting(service.Spec.Annotations.Labels);
 
     private NetworkPeer PeerOf(Node node, ImmutableArray<string> own) =>
         Keys is null

@@ -39,8 +39,15 @@ internal sealed class NetworkTablesBuilder
                 case SwarmTask:
                     Update(commit.View, change.Old as SwarmTask, change.New as SwarmTask);
                     break;
-                case Service:
+                case Service service:
                     Update(change.Old as Service, change.New as Service);
+
+                    // A label of the service says whether these tasks serve.
+                    foreach (var task in commit.View.TasksOfService(service.Id).Where(task => task.Status.State == TaskState.Starting))
+                    {
+                        Update(commit.View, task, task);
+                    }
+
                     break;
                 case Node node:
                     Update(commit.View, node);

@@ -18,6 +18,11 @@ public sealed class NodeTaskAccess(
     Func<string, FindImageResponse>? ownImage = null
 )
 {
+    /// <inheritdoc cref="ManagerLoops.Volumes"/>
+    public Rpc.Volumes.VolumeDialer? VolumeDialer { get; init; }
+
+    public Volumes.Moves.VolumeControl Volumes => new(store, VolumeDialer, time);
+
     public TaskLogs Logs => new(store, client, time);
 
     public TaskExecs Execs => new(store, client);

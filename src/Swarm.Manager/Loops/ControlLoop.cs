@@ -13,6 +13,7 @@ internal abstract class ControlLoop
     private readonly SortedSet<string> _marked = new(StringComparer.Ordinal);
     private readonly List<string> _decided = [];
     private readonly PriorityQueue<string, TimeSpan> _deadlines = new();
+    private readonly Dictionary<string, TimeSpan> _earliest = new(StringComparer.Ordinal);
     private TimeSpan _elapsed;
 
     internal abstract string Name { get; }
@@ -31,6 +32,7 @@ internal abstract class ControlLoop
         _marked.Clear();
         _decided.Clear();
         _deadlines.Clear();
+        _earliest.Clear();
         Begin(view);
     }
 
@@ -41,6 +43,10 @@ internal abstract class ControlLoop
         {
             _deadlines.Dequeue();
             _marked.Add(due);
+            if (_earliest.GetValueOrDefault(due) <= elapsed)
+            {
+                _earliest.Remove(due);
+            }
         }
 
         _decided.Clear();
@@ -77,4 +83,14 @@ internal abstract class ControlLoop
     protected void Mark(string key) => _marked.Add(key);
 
     protected void MarkIn(string key, TimeSpan wait) => _deadlines.Enqueue(key, _elapsed + wait);
+
+    /// <summary>Marks a key after this time or earlier, for loops whose every decision asks again. Their deadlines do not pile up.</summary>
+    protected void MarkWithin(string key, TimeSpan wait)
+    {
+        if (!_earliest.TryGetValue(key, out var at) || _elapsed + wait < at)
+        {
+            _earliest[key] = _elapsed + wait;
+            MarkIn(key, wait);
+        }
+    }
 }

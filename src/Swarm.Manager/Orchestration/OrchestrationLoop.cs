@@ -52,6 +52,13 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                     _overcommitted.Check(commit.View, node);
                     MarkServicesOf(commit.View, node);
                     break;
+                case ServiceVolume volume:
+                    foreach (var user in volume.Users.Select(user => commit.View.Services.FindByName(user.ServiceName)).OfType<Service>())
+                    {
+                        Mark(user.Id);
+                    }
+
+                    break;
             }
 
             foreach (var waiting in _dependents.Of(change))
@@ -70,7 +77,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             return;
         }
 
-        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, now, wait => MarkIn(key, wait));
+        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, now, wait => MarkWithin(key, wait));
         if (service.Job is { IsHeld: true })
         {
             JobSlots.StopAll(pass);

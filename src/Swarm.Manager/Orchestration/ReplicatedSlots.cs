@@ -1,6 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Slots;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;
@@ -37,10 +38,15 @@ internal static class ReplicatedSlots
 
     /// <summary>
     /// Orders slots for removal: first those without a running task, then those on the nodes with the most tasks of the
-    /// service, then the newest.
+    /// service, then the newest. The slot on the node with the service's data stays. Slots with data of their own go by number alone.
     /// </summary>
     private static IEnumerable<Slot> InRemovalOrder(ServicePass pass, List<Slot> occupied)
     {
+        if (HasDataPerSlot(pass))
+        {
+            return occupied.OrderByDescending(slot => slot.Key);
+        }
+
         var onNode = new Dictionary<string, int>(StringComparer.Ordinal);
         return occupied
             .Select(slot =>
@@ -50,7 +56,8 @@ internal static class ReplicatedSlots
                 var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
                 return (Slot: slot, Runs: node is not null, Position: position);
             })
-            .OrderBy(one => one.Runs)
+            .OrderBy(one => one.Slot.Live.Any(task => pass.Volumes.Of(task).Any(volume => volume.NodeId == task.NodeId)))
+            .ThenBy(one => one.Runs)
             .ThenByDescending(one => one.Position)
             .ThenByDescending(one => one.Slot.Key)
             .Select(one => one.Slot);
@@ -71,13 +78,30 @@ internal static class ReplicatedSlots
             .Select(task => task.Slot)
             .Concat(occupied.Select(slot => slot.Key.Number))
             .ToHashSet();
-        for (ulong number = 1; missing > 0 && pass.Batch.HasRoom(1); number++)
+        var numbers = Enumerable.InfiniteSequence(1UL, 1UL);
+        if (HasDataPerSlot(pass))
         {
-            if (!taken.Contains(number))
-            {
-                pass.Start(new SlotKey(number, ""), TaskState.Running);
-                missing--;
-            }
+            // Another number would be another volume, so these slots are waited for. Those that have data come first.
+            var withData = pass.View.Volumes.SelectMany(volume => volume.Users).Where(user => user.ServiceName == pass.Service.UniqueName);
+            numbers = withData
+                .Select(user => user.Slot)
+                .Order()
+                .Concat(numbers)
+                .Except(occupied.Select(slot => slot.Key.Number))
+                .Take(int.CreateSaturating(missing));
+        }
+
+        foreach (
+            var number in numbers
+                .Where(number => !taken.Contains(number))
+                .Take(int.CreateSaturating(missing))
+                .TakeWhile(_ => pass.Batch.HasRoom(1))
+        )
+        {
+            pass.Start(new SlotKey(number, ""), TaskState.Running);
         }
     }
+
+    private static bool HasDataPerSlot(ServicePass pass) =>
+        pass.Volumes.ClaimsOf(VolumeMap.Prototype(pass.Service, 1)).Any(claim => claim.IsPerSlot);
 }

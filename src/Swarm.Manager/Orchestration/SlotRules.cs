@@ -1,6 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Slots;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;
@@ -88,8 +89,10 @@ internal static class SlotRules
 
         // Global services choose their nodes themselves, but a task may still not fit its node.
         var node = pass.View.Nodes.Find(task.NodeId);
-        return (!pass.Service.Spec.Mode.IsPerNode() && (NodeHealth.IsLost(node) || NodeHealth.IsDrained(node!)))
+        var isEvicted =
+            (!pass.Service.Spec.Mode.IsPerNode() && (NodeHealth.IsLost(node) || NodeHealth.IsDrained(node!)))
             || pass.MisplacementOf(task) is not null;
+        return MoveGate.Stops(pass, task) || (isEvicted && MoveGate.Holds(pass, task) is null);
     }
 
     private static void StopSurplus(ServicePass pass, List<SwarmTask> active)

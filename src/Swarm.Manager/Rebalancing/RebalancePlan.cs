@@ -1,6 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -24,16 +25,12 @@ internal sealed class RebalancePlan
     private readonly SwarmTask _sample;
     private readonly DateTimeOffset _now;
 
-    private RebalancePlan(StoreView view, IEnumerable<SwarmTask> running, DateTimeOffset now)
+    private RebalancePlan(StoreView view, Service service, IEnumerable<SwarmTask> running, DateTimeOffset now)
     {
         _now = now;
         foreach (var node in view.Nodes)
         {
-            var info = _nodes[node.Id] = new NodeInfo(node);
-            foreach (var task in view.TasksOnNode(node.Id).Where(task => task.Status.State >= TaskState.Assigned))
-            {
-                info.Set(task);
-            }
+            _nodes[node.Id] = NodeInfo.Of(node, view.TasksOnNode(node.Id));
         }
 
         // Move the newest tasks of a node first, since they have done the least work.
@@ -43,19 +40,24 @@ internal sealed class RebalancePlan
                 group => group.Key,
                 group => new Stack<SwarmTask>(group.OrderBy(task => task.Meta.CreatedAt).ThenBy(task => task.Slot))
             );
-        _sample = _movable.Values.First().Peek() with { NodeId = "" };
+
+        // A running task keeps its old constraints as long as it also meets the new ones.
+        _sample = _movable.Values.First().Peek() with { NodeId = "", Spec = service.Spec.Task };
     }
 
     /// <param name="limit">Maximum number of moves, greater than 0.</param>
-    internal static IReadOnlyList<TaskMove> Of(StoreView view, Service service, int limit, DateTimeOffset now)
+    /// <param name="withVolumes">Whether tasks that a volume binds to their node may move.</param>
+    internal static IReadOnlyList<TaskMove> Of(StoreView view, Service service, int limit, DateTimeOffset now, bool withVolumes = false)
     {
+        var volumes = new VolumeMap(view);
         var running = view.TasksOfService(service.Id)
             .Where(task =>
                 task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
                 && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
+                && (withVolumes || volumes.Of(task).Count == 0)
             )
             .ToList();
-        return running.Count == 0 ? [] : [.. new RebalancePlan(view, running, now).Moves().Take(limit)];
+        return running.Count == 0 ? [] : [.. new RebalancePlan(view, service, running, now).Moves().Take(limit)];
     }
 
     private IEnumerable<TaskMove> Moves()

@@ -1,5 +1,6 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Slots;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 
 namespace Swarm.Manager.Rollout;
@@ -56,6 +57,11 @@ internal static class RollingUpdate
         // While the service waits for its dependencies or for addresses, the old tasks keep running.
         var waitReason = isBehind ? DependencyGate.Reason(pass.View, pass.Service) : null;
         waitReason ??= config.Order == UpdateOrder.StopFirst ? AddressGate.Reason(pass, progress.Stale) : null;
+
+        // A move stops the old task itself, when most of its data has been copied.
+        var holds = progress.Stale.ConvertAll(slot => MoveGate.Holds(pass, slot.Live[^1]));
+        var replaceable = progress.Stale.Where((_, index) => holds[index] is null).ToList();
+        waitReason ??= replaceable.Count == 0 ? holds.FirstOrDefault() : null;
         if (state is not (UpdateState.Updating or UpdateState.RollbackStarted))
         {
             if (!isBehind)
@@ -97,7 +103,7 @@ internal static class RollingUpdate
         if (isBehind)
         {
             StopOverlapping(pass, config, progress, overlapping);
-            Advance(pass, config, progress);
+            Advance(pass, config, progress with { Stale = replaceable });
         }
         else if (state != UpdateState.Unknown && progress.Unfinished == 0)
         {
@@ -151,7 +157,7 @@ internal static class RollingUpdate
             var old = slot.Live[^1];
             // A task that only moves to another node still matches the spec, so it runs until its replacement does.
             var startsFirst = config.Order == UpdateOrder.StartFirst || !pass.HasDrifted(old);
-            if (startsFirst && old.Status.State == TaskState.Running)
+            if (startsFirst && old.Status.State == TaskState.Running && pass.Volumes.Of(old).Count == 0)
             {
                 pass.Start(slot.Key, TaskState.Running);
             }

@@ -7,7 +7,7 @@ namespace Swarm.Manager.Scheduling;
 /// Applies all node filters to tasks with the same needs, in the order of their cost. The first filter that rejects a
 /// node determines the reason.
 /// </summary>
-internal sealed class FilterPipeline(TaskNeeds needs)
+internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? includes = null)
 {
     private static readonly ImmutableArray<INodeFilter> All =
     [
@@ -20,7 +20,11 @@ internal sealed class FilterPipeline(TaskNeeds needs)
         new MaxReplicasFilter(),
     ];
 
-    private readonly INodeFilter[] _filters = [.. All.Where(filter => filter.AppliesTo(needs))];
+    private readonly INodeFilter[] _filters = [.. All.Where(filter => filter.AppliesTo(needs) && includes?.Invoke(filter) != false)];
+
+    /// <summary>Returns the filters that say where a task belongs, whatever the state and the load of the nodes are.</summary>
+    internal static FilterPipeline OfPlacement(Model.SwarmTask task) =>
+        new(new TaskNeeds(task), filter => filter is ConstraintFilter or PlatformFilter);
 
     internal bool Accepts(NodeInfo node) => FirstRefusal(node) < 0;
 

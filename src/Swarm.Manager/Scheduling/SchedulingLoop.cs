@@ -2,6 +2,7 @@ using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling;
@@ -10,7 +11,7 @@ namespace Swarm.Manager.Scheduling;
 /// Moves tasks from Pending to Assigned by choosing nodes for them. Waiting tasks of the same service and spec form a
 /// group, so that the nodes are evaluated once for all of them. The loop's keys are these groups.
 /// </summary>
-internal sealed class SchedulingLoop : ControlLoop
+internal sealed partial class SchedulingLoop : ControlLoop
 {
     private readonly NodeTable _nodes = new();
     private readonly Dictionary<GroupKey, WaitingGroup> _groups = [];
@@ -72,6 +73,8 @@ internal sealed class SchedulingLoop : ControlLoop
         {
             MarkUnplaced();
         }
+
+        MarkWaitingForVolumes(commit);
     }
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
@@ -79,6 +82,7 @@ internal sealed class SchedulingLoop : ControlLoop
         if (batch.IsEmpty)
         {
             _placed.Clear();
+            _boundVolumes.Clear();
         }
 
         if (_groupsByMark.TryGetValue(key, out var group))
@@ -103,6 +107,12 @@ internal sealed class SchedulingLoop : ControlLoop
         // Within a group, host ports differ only if the node chooses them, so the first task represents all.
         var first = group.Tasks.First();
         var filters = new FilterPipeline(new TaskNeeds(first));
+        if (first.NodeId.Length == 0 && NamedVolume.MayBeIn(first.Spec))
+        {
+            PlaceWithVolumes(group, new VolumePlacement(view, _nodes, filters, now), batch, now);
+            return;
+        }
+
         var nodes = NodesFor(first);
         var unused = UnusedNodes(first, filters, Math.Min(group.Tasks.Count, batch.Room), now);
         var spread = unused.Count == 0 && group.Plan is { } plan && plan.NodesVersion == _nodes.Version ? plan.Spread : null;

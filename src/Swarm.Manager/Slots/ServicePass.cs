@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -26,6 +27,8 @@ internal sealed class ServicePass(
     private readonly MisplacedTasks _misplaced = new(view, service, overcommitted);
 
     internal StoreView View { get; } = view;
+
+    internal VolumeMap Volumes { get; } = new(view);
 
     internal Service Service { get; } = service;
 

@@ -12,7 +12,7 @@ using Swarm.Security;
 namespace Swarm.Rpc.Hosting;
 
 /// <summary>Binds each RPC method to its access policy and its implementation.</summary>
-internal sealed class RpcCalls(
+internal sealed partial class RpcCalls(
     CallGate gate,
     Func<RpcServices> services,
     string nodeId,

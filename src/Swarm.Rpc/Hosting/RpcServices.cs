@@ -35,4 +35,7 @@ public sealed record RpcServices
 
     /// <summary>Available on all nodes that run tasks.</summary>
     public IImageContent? Images { get; init; }
+
+    /// <summary>Available on all nodes that run tasks.</summary>
+    public Volumes.IVolumeHost? Volumes { get; init; }
 }

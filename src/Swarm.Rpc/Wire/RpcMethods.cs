@@ -171,7 +171,7 @@ internal static class RpcMethods
         "StoreBlob"
     );
 
-    private static Method<TRequest, TResponse> Unary<TRequest, TResponse>(string service, string name)
+    internal static Method<TRequest, TResponse> Unary<TRequest, TResponse>(string service, string name)
         where TRequest : class
         where TResponse : class => new(MethodType.Unary, service, name, Marshallers.Of<TRequest>(), Marshallers.Of<TResponse>());
 }

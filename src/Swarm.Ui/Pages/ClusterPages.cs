@@ -4,7 +4,7 @@ using static Swarm.Ui.Pages.Parts;
 
 namespace Swarm.Ui.Pages;
 
-/// <summary>The picture of the cluster, and the lists of its nodes and sites.</summary>
+/// <summary>The picture of the cluster, and the lists of its nodes, volumes and sites.</summary>
 internal static class ClusterPages
 {
     /// <summary>Maximum number of tasks in the picture of one node.</summary>
@@ -13,6 +13,8 @@ internal static class ClusterPages
     internal static Page Picture { get; } = new("Cluster", "", RenderPicture);
 
     internal static Page Nodes { get; } = new("Nodes", "nodes", RenderNodes);
+
+    internal static Page Volumes { get; } = new("Volumes", "volumes", RenderVolumes);
 
     internal static Page Sites { get; } = new("Sites", "sites", RenderSites);
 
@@ -75,6 +77,18 @@ internal static class ClusterPages
             ("CPU", node => Cpus(node.Cpus / node.TotalCpus)),
             ("Memory", node => node.Memory is null ? Html.Empty : Html.Of($"{Bytes(node.Memory)} of {Bytes(node.TotalMemory)}")),
             ("Note", node => Text(node.Note))
+        );
+
+    private static Html RenderVolumes(Snapshot snapshot) =>
+        Table(
+            snapshot.Overview.Volumes ?? [],
+            $"No task has a volume to itself.",
+            ("Volume", volume => Text(volume.Name)),
+            ("Node", volume => Text(volume.Node)),
+            ("State", volume => State(volume.State)),
+            ("Size", volume => Bytes(volume.Size)),
+            ("Users", volume => Text(string.Join(", ", volume.Users))),
+            ("Note", volume => Text(volume.Note))
         );
 
     private static Html RenderSites(Snapshot snapshot) =>

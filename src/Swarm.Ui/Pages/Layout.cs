@@ -8,6 +8,7 @@ internal static class Layout
         ("", "Cluster"),
         ("services", "Services"),
         ("nodes", "Nodes"),
+        ("volumes", "Volumes"),
         ("sites", "Sites"),
         ("reports", "Chaos"),
     ];

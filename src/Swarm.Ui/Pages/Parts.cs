@@ -31,9 +31,9 @@ internal static class Parts
     internal static string ToneOf(string state) =>
         state switch
         {
-            "running" or "ready" or "complete" => "good",
-            "failed" or "rejected" or "orphaned" or "down" => "bad",
-            "shutdown" => "muted",
+            "running" or "ready" or "complete" or "current" => "good",
+            "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" => "bad",
+            "shutdown" or "aside" => "muted",
             _ => "busy",
         };
 

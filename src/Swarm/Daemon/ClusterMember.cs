@@ -243,6 +243,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);
         var images = new ImageSources(_channels, Managers, _parts.Random, _parts.Time, _parts.Loggers.CreateLogger<ImageSources>());
         _parts.Tasks.Images?.Sources = images;
+        _parts.Tasks.Volumes?.Pulls.Channels = _channels;
         _role.MaintainMembership();
     }
 
@@ -262,6 +263,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     /// <summary>Client for tasks on other nodes, used by a manager.</summary>
     internal INodeWorkClient Work => new NodeWorkClient(_channels);
 
+    internal Rpc.Volumes.VolumeDialer Volumes => NodeVolumesClient.Dialer(_channels);
+
     /// <summary>Stops and removes all tasks of this node.</summary>
     internal Task RemoveTasksAsync(CancellationToken cancellation)
     {
@@ -273,6 +276,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     {
         _parts.Tasks.Cluster.Member = null;
         _parts.Tasks.Images?.Sources = null;
+        _parts.Tasks.Volumes?.Pulls.Stop();
         _parts.Credentials.Replaced -= OnCertificateReplaced;
         _parts.Tasks.Images?.Trust(null);
         _parts.Keys.Locked -= _renewal.RenewSoon;

@@ -81,7 +81,7 @@ internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore imag
         var completed = await Task.WhenAny(container.BecameHealthy, container.BecameUnhealthy, exited).WaitAsync(cancellation);
         if (completed == container.BecameUnhealthy)
         {
-            throw new TaskFailedException("task: unhealthy container", StatusOf(container));
+            throw new TaskFailedException(DiscoveryLabel.UnhealthyError, StatusOf(container));
         }
 
         if (completed == exited && ExitOf(container) is { Succeeded: false } exit)
@@ -104,7 +104,7 @@ internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore imag
             // As in Docker, an unhealthy container is stopped and its task fails.
             await engine.Lifecycle.StopAsync(container, seconds: null, signal: "", cancellation);
             files.Remove(task.Id);
-            return ExitOf(container) with { Error = "task: unhealthy container" };
+            return ExitOf(container) with { Error = DiscoveryLabel.UnhealthyError };
         }
 
         files.Remove(task.Id);

@@ -227,6 +227,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 Floating = floating,
                 WebProxy = options.Registry.Proxies.Proxy,
                 Images = images,
+                Volumes = new NodeVolumes(
+                    containers,
+                    new VolumePulls(containers.Volumes, local.Images, time),
+                    engineOptions.Ids.UidText + engineOptions.Ids.GidText,
+                    time
+                ),
                 Containers = containers.Networking,
                 Traffic = traffic,
                 Audit = audit,

@@ -167,6 +167,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
         {
             Others = leading,
+            Volumes = NodeVolumesClient.Dialer(channels),
             Conditions = conditions,
         };
         loops.Run("control loops", controlLoops.RunAsync);

@@ -28,6 +28,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
     internal NodeImages? Images { get; init; }
 
     /// <inheritdoc cref="Images"/>
+    internal NodeVolumes? Volumes { get; init; }
+
+    /// <inheritdoc cref="Images"/>
     internal Proxy.ProxyHost? Sites { get; init; }
 
     /// <inheritdoc cref="Images"/>

@@ -147,6 +147,7 @@ internal sealed partial class RoleSwitch(
         {
             Work = tasks.Work,
             Images = tasks.Images,
+            Volumes = tasks.Volumes,
         };
 
     private async Task ApplyAsync(NodeRole role, CancellationToken cancellation)

@@ -70,6 +70,9 @@ internal sealed partial class SwarmMembership(
     public NodeTaskAccess? Tasks =>
         _member is { Manager.Store: { } store } member
             ? new NodeTaskAccess(store, member.Work, time, tasks.Images is { } images ? images.Find : null)
+            {
+                VolumeDialer = member.Volumes,
+            }
             : null;
 
     public NodeSwarmState State

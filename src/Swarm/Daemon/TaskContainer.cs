@@ -30,6 +30,9 @@ internal static class TaskContainer
 
     public static string? TaskIdOf(ContainerRecord record) => record.Config.Labels?.GetValueOrDefault(TaskIdLabel);
 
+    /// <summary>Returns the name of a container's service, or an empty string if it has none.</summary>
+    public static string ServiceOf(ContainerRecord record) => record.Config.Labels?.GetValueOrDefault(Prefix + "service.name") ?? "";
+
     /// <exception cref="EngineException">501 or 400: this node cannot run the task.</exception>
     /// <exception cref="TemplateException">A template in the environment, the hostname or a mount is invalid.</exception>
     public static ContainerCreateRequest Of(SwarmTask task, TaskTemplate template)

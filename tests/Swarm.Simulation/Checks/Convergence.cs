@@ -47,7 +47,7 @@ public static class Convergence
                 );
             }
 
-            if (!cannotRun && tasks.Any(task => !Codec.AreEqual(task.Spec, service.Spec.Task)))
+            if (!cannotRun && tasks.Any(task => !IsUpToDate(task, service.Spec.Task)))
             {
                 differences.Add($"{service.Spec.Annotations.Name} is not updated: {service.UpdateStatus}");
             }
@@ -73,6 +73,7 @@ public static class Convergence
             }
         }
 
+        differences.AddRange(world.Checks.Volumes.Differences());
         differences.AddRange(NetworkLaws.Differences(world));
         foreach (var place in view.Tasks.Where(task => task.Spec.Attached is not null))
         {
@@ -152,6 +153,13 @@ public static class Convergence
     private static bool UpdateWaitsForAddress(StoreView view, Service service) =>
         service.UpdateStatus?.Message.Contains("waiting for a free address", StringComparison.Ordinal) == true
         && view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task));
+
+    /// <summary>A task that meets new constraints is not replaced. Simulated constraints name a node's id.</summary>
+    private static bool IsUpToDate(SwarmTask task, TaskSpec spec) =>
+        Codec.AreEqual(task.Spec with { Placement = task.Spec.Placement with { Constraints = spec.Placement.Constraints } }, spec)
+        && spec.Placement.Constraints.All(one =>
+            one.Contains("==", StringComparison.Ordinal) == one.EndsWith(task.NodeId, StringComparison.Ordinal)
+        );
 
     private static int Imbalance(StoreView view, List<SwarmTask> tasks)
     {

@@ -20,6 +20,11 @@ public sealed class Invariants(SimulatedCluster world)
     private TimeSpan _leaderSince;
     private long _term;
 
+    public VolumeLaws Volumes { get; } = new(world);
+
+    /// <summary>A container takes an order at the first and at the last moment of its life.</summary>
+    public void OnOrder(string nodeId, SwarmTask task) => _violations.AddRange(Volumes.OnOrder(nodeId, task));
+
     public void Throw()
     {
         if (_violations.Count > 0)

@@ -16,6 +16,7 @@ public sealed class Machine
         Link = new Link(world, id);
         Executor = new ScriptedExecutor(world, id);
         Networks = new ScriptedNetworks(world);
+        Volumes = new ScriptedVolumes(world, this);
     }
 
     public string Id { get; }
@@ -25,6 +26,8 @@ public sealed class Machine
     public ScriptedExecutor Executor { get; }
 
     public ScriptedNetworks Networks { get; }
+
+    public ScriptedVolumes Volumes { get; }
 
     public MemoryJournal Journal { get; } = new();
 

@@ -22,4 +22,7 @@ public enum Scenario
     /// Services use small networks and publish ports, and standalone containers join and leave the same networks.
     /// </summary>
     Networks,
+
+    /// <summary>Services take orders into volumes, which move between the nodes. Disks fill up.</summary>
+    Volumes,
 }

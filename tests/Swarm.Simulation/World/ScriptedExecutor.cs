@@ -21,6 +21,11 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     {
         foreach (var container in _containers.Values)
         {
+            if (container.IsRunning)
+            {
+                world.Checks.OnOrder(nodeId, container.Task);
+            }
+
             container.IsRunning = false;
             container.WasStarted &= !losesStarts;
             container.Ended = new TaskCompletionSource<TaskExit>();
@@ -73,6 +78,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         world.Checks.OnStart(nodeId, task, container.WasStarted);
         container.WasStarted = true;
         container.IsRunning = true;
+        world.Checks.OnOrder(nodeId, task);
         await SpendAsync(2, 100, cancellation);
         if (Fails(50))
         {
@@ -141,10 +147,11 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     internal IEnumerable<SwarmTask> RunningTasks =>
         _containers.Values.Where(container => container.IsRunning).Select(container => container.Task);
 
-    private static void End(string id, Container container, int exitCode)
+    private void End(string id, Container container, int exitCode)
     {
         if (container.IsRunning)
         {
+            world.Checks.OnOrder(nodeId, container.Task);
             container.IsRunning = false;
             container.Ended.TrySetResult(new TaskExit(Status(id, exitCode), ""));
         }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Simulation.Checks;
@@ -35,7 +36,7 @@ public sealed class SimulatedCluster
         _scheduler.AfterStep = Examine;
         Call(() =>
         {
-            Write(new StoreTransaction().Create(new Swarm.Model.Cluster { Id = "cluster" }));
+            Write(new StoreTransaction().Create(new Swarm.Model.Cluster { Id = "cluster", WaitsForVolumes = true }));
             for (var i = 0; scenario == Scenario.Networks && i < SmallNetworks.Length; i++)
             {
                 Write(
@@ -64,7 +65,9 @@ public sealed class SimulatedCluster
                 _dispatchers.Add(dispatcher);
                 Track(
                     $"manager {i}",
-                    new ManagerLoops(store, dispatcher, Time, Random, NullLoggerFactory.Instance).RunAsync(CancellationToken.None)
+                    new ManagerLoops(store, dispatcher, Time, Random, NullLoggerFactory.Instance) { Volumes = Dial }.RunAsync(
+                        CancellationToken.None
+                    )
                 );
             }
         });
@@ -75,6 +78,8 @@ public sealed class SimulatedCluster
     public SimulatedTime Time => _scheduler.Time;
 
     public MemoryStore Store { get; }
+
+    public VolumeControl Volumes => new(Store, Dial, Time);
 
     public Invariants Checks { get; }
 
@@ -124,6 +129,8 @@ public sealed class SimulatedCluster
     public void Track(string what, Task task) => _tracked.Add((what, task));
 
     public void OnCommit() => Checks.OnCommit();
+
+    private ScriptedVolumes Dial(string address, string nodeId) => Machines.Single(machine => machine.Id == nodeId).Volumes;
 
     private void Examine()
     {

@@ -28,8 +28,26 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
             return;
         }
 
-        switch (random.Next(scenario == Scenario.Crowded ? 19 : 16))
+        switch (
+            random.Next(
+                scenario switch
+                {
+                    Scenario.Crowded => 19,
+                    Scenario.Volumes => 36,
+                    _ => 16,
+                }
+            )
+        )
         {
+            case <= 3 or >= 24 when scenario == Scenario.Volumes:
+                new VolumeWorkload(world, Do).Step(machine);
+                break;
+            case >= 16 when scenario == Scenario.Volumes:
+                // Data only moves between nodes that work.
+                Do($"healing of {machine.Id}", () => Heal(machine));
+                SetAvailability(machine, NodeAvailability.Active);
+                Lead(random.Next(3));
+                break;
             case 0 or 1:
                 CreateService();
                 break;
@@ -116,6 +134,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
 
     private static void Heal(Machine machine)
     {
+        machine.Volumes.IsFull = false;
         if (machine.Link.IsCut || machine.Link.IsStalled)
         {
             machine.Link.Heal();

@@ -28,6 +28,20 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
     /// <summary>Number of tasks of all services that run or should run.</summary>
     internal int Active { get; private set; }
 
+    internal IEnumerable<SwarmTask> Tasks => _tasks.Values;
+
+    /// <summary>Returns a node with those of the tasks that are assigned, for a plan outside the scheduling loop.</summary>
+    internal static NodeInfo Of(Node node, IEnumerable<SwarmTask> tasks)
+    {
+        var info = new NodeInfo(node);
+        foreach (var task in tasks.Where(task => task.Status.State >= TaskState.Assigned))
+        {
+            info.Set(task);
+        }
+
+        return info;
+    }
+
     internal int ActiveOf(string serviceId) => _activeByService.GetValueOrDefault(serviceId);
 
     internal bool HoldsPort(PortConfig port) => port.PublishedPort != 0 && _ports.ContainsKey((port.Protocol, port.PublishedPort));

@@ -16,7 +16,7 @@ internal sealed class BackupCommand(Cli cli)
     private readonly Option<bool> _pause = new("--pause") { Description = "Freeze the containers of a volume while it is read" };
     private readonly Option<string[]> _volumes = new("--volume")
     {
-        Description = "Back up this volume of the engine's node instead of the cluster's state (repeatable)",
+        Description = "Back up this volume instead of the cluster's state. A manager finds it on any node (repeatable)",
         HelpName = "name",
     };
     private readonly Option<int?> _keep = new("--keep")
@@ -108,7 +108,44 @@ internal sealed class BackupCommand(Cli cli)
         );
     }
 
-    private async Task<Source> VolumeAsync(EngineClient client, string name, bool pause, CancellationToken cancellation)
+    private async Task<Source> VolumeAsync(EngineClient client, string reference, bool pause, CancellationToken cancellation)
+    {
+        var own = await VolumeOrigins.OfNodeAsync(client, cancellation);
+        var found = await VolumeOrigins.FindAsync(client, reference, cli.Error, cancellation);
+        if (found.Count == 0)
+        {
+            return await LocalVolumeAsync(client, reference, own, pause, cancellation);
+        }
+
+        var self = (await client.InfoAsync(cancellation)).Swarm?.NodeID;
+        var volume = found.Find(one => one.NodeID == self || found.Count == 1)
+            ?? throw new CommandException(
+                $"several nodes have such a volume: write {string.Join(" or ", found.Select(one => $"{one.Name}@{one.Node}"))}"
+            );
+        if (volume.State == "away")
+        {
+            throw new CommandException($"volume {volume.Name} is on node {volume.Node}, and {volume.Note}");
+        }
+
+        // Backups that --keep counts together must be of the same data.
+        var followsService = volume.ID.Length > 0 && found.Count == 1 && reference == volume.Name;
+        var origin = followsService ? own.OfServiceOn(volume.Node) : VolumeOrigin.OfNode(volume.Node, volume.NodeID, own.Owner);
+        if (volume.NodeID == self)
+        {
+            return await LocalVolumeAsync(client, volume.Name, origin, pause, cancellation);
+        }
+
+        var path = $"/swarm/volumes/{Uri.EscapeDataString(volume.Name)}/export?node={volume.NodeID}&pause={(pause ? 1 : 0)}";
+        return new Source(volume.Name, $"{origin}", volume.Labels, output => ExportAsync(client, volume.Name, path, output, cancellation));
+    }
+
+    private async Task<Source> LocalVolumeAsync(
+        EngineClient client,
+        string name,
+        VolumeOrigin origin,
+        bool pause,
+        CancellationToken cancellation
+    )
     {
         var path = "/volumes/" + Uri.EscapeDataString(name);
         var volume = await client.JsonAsync(HttpMethod.Get, path, cancellation);
@@ -120,24 +157,23 @@ internal sealed class BackupCommand(Cli cli)
         var labels = volume.GetProperty("Labels") is { ValueKind: JsonValueKind.Object } all
             ? all.EnumerateObject().ToDictionary(label => label.Name, label => label.Value.GetString() ?? "")
             : null;
-        var origin = await VolumeOrigins.OfNodeAsync(client, cancellation);
-        return new Source(name, $"{origin}", labels, async output =>
+        return new Source(name, $"{origin}", labels, output =>
+            ExportAsync(client, name, $"{path}/export?changes=1&pause={(pause ? 1 : 0)}", output, cancellation)
+        );
+    }
+
+    private async Task ExportAsync(EngineClient client, string name, string path, Stream output, CancellationToken cancellation)
+    {
+        using var response = await client.RequestAsync(HttpMethod.Post, path, cancellation);
+        await using var archive = await response.Content.ReadAsStreamAsync(cancellation);
+        try
         {
-            using var response = await client.RequestAsync(
-                HttpMethod.Post,
-                $"{path}/export?changes=1&pause={(pause ? 1 : 0)}",
-                cancellation
-            );
-            await using var archive = await response.Content.ReadAsStreamAsync(cancellation);
-            try
-            {
-                Warn(name, await ChangedFiles.SplitAsync(archive, output, cancellation));
-            }
-            catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
-            {
-                throw new IOException($"the engine stopped sending volume {name}, see its log", e);
-            }
-        });
+            Warn(name, await ChangedFiles.SplitAsync(archive, output, cancellation));
+        }
+        catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
+        {
+            throw new IOException($"the engine stopped sending volume {name}, see its log", e);
+        }
     }
 
     private void Warn(string volume, ChangedFiles changed)

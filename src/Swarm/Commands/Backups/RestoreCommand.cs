@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
+using Swarm.Cli.Volumes;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
 
@@ -23,6 +24,15 @@ internal sealed class RestoreCommand(Cli cli)
         Description = "Restore this volume to the engine's node instead of the cluster's state",
         HelpName = "name",
     };
+    private readonly Option<bool> _replace = new("--replace")
+    {
+        Description = "Make the backup the data of a service's volume, and set its present data aside",
+    };
+    private readonly Option<string?> _node = new("--node")
+    {
+        Description = "With --replace: the node that gets the volume",
+        HelpName = "node",
+    };
     private readonly Option<string?> _name = new("--name")
     {
         Description = "Backup to use, from `swarm backup --list` (default: the newest)",
@@ -42,6 +52,8 @@ internal sealed class RestoreCommand(Cli cli)
             one._arguments.Location,
             one._volume,
             one._as,
+            one._replace,
+            one._node,
             one._name,
             one._origin,
             one._dryRun,
@@ -53,6 +65,11 @@ internal sealed class RestoreCommand(Cli cli)
 
     private async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
+        if (parsed.GetValue(_node) is not null && !parsed.GetValue(_replace))
+        {
+            throw new CommandException("--node needs --replace", Cli.UsageError);
+        }
+
         var (opened, single) = _arguments.Open(parsed);
         using var location = opened;
         var volume = parsed.GetValue(_volume);
@@ -62,7 +79,7 @@ internal sealed class RestoreCommand(Cli cli)
         var (info, stream) = await BackupFile.OpenAsync(file, passphrase, cancellation);
         await using var content = stream;
         var description = $"{name} has {(info.Volume is null ? "the state of a cluster" : $"volume {info.Volume}")} from {info.Created:u}";
-        var isVolumeMeant = volume is not null || parsed.GetValue(_as) is not null;
+        var isVolumeMeant = volume is not null || parsed.GetValue(_as) is not null || parsed.GetValue(_replace);
         if (isVolumeMeant && (info.Volume is null || (volume ?? info.Volume) != info.Volume))
         {
             throw new CommandException($"{description}, not {(volume is null ? "a volume" : $"volume {volume}")}");
@@ -94,7 +111,29 @@ internal sealed class RestoreCommand(Cli cli)
             );
         }
 
-        await VolumeAsync(client, parsed.GetValue(_as) ?? info.Volume, info, content, cancellation);
+        var target = parsed.GetValue(_as) ?? info.Volume;
+        if (parsed.GetValue(_replace))
+        {
+            await client.ClusterVolumeAsync(target, cancellation);
+            var change = await client.ReplaceVolumeAsync(target, parsed.GetValue(_node) ?? "", content, cancellation);
+            await VolumeSwitch.WaitAsync(client, change, cli.Out, cli.Time, cancellation);
+            return;
+        }
+
+        await VolumeAsync(client, target, info, content, cancellation);
+        await WarnIfUnusedAsync(client, target, cancellation);
+    }
+
+    private async Task WarnIfUnusedAsync(EngineClient client, string name, CancellationToken cancellation)
+    {
+        var self = (await client.InfoAsync(cancellation)).Swarm?.NodeID;
+        if (await VolumeOrigins.FindAsync(client, name, cli.Error, cancellation) is [{ ID.Length: > 0 } current] && current.NodeID != self)
+        {
+            await cli.Error.WriteLineAsync(
+                $"WARNING: services do not use this copy, but the one on node {current.Node}. "
+                    + $"`swarm volume recover {name} --existing --node {self}` switches them to it"
+            );
+        }
     }
 
     private async Task<string> ChooseAsync(BackupLocation location, ParseResult parsed, CancellationToken cancellation)

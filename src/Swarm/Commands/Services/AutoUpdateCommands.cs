@@ -60,7 +60,7 @@ internal static class AutoUpdateCommands
                 return;
             }
 
-            var ended = await Polling.UntilAsync(EndedAsync, cli.Time, cancellation);
+            var ended = await Swarm.Cli.Sessions.Polling.UntilAsync(EndedAsync, cli.Time, cancellation);
             if (ended is not { State: "completed", Message: null })
             {
                 throw new CommandException($"{service}: {ended.Message}");

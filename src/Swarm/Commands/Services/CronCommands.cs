@@ -66,7 +66,11 @@ internal static class CronCommands
             var run = await client.RunScheduledAsync(service, cancellation);
             var shown = "";
             await ShowAsync(run);
-            return parsed.GetValue(detach) || (await Polling.UntilAsync(EndedAsync, cli.Time, cancellation)).State == "succeeded" ? 0 : 1;
+            return
+                parsed.GetValue(detach)
+                || (await Swarm.Cli.Sessions.Polling.UntilAsync(EndedAsync, cli.Time, cancellation)).State == "succeeded"
+                ? 0
+                : 1;
 
             async Task<CronRunInfo?> EndedAsync()
             {

@@ -16,11 +16,13 @@ internal static class RebalanceCommand
             HelpName = "tasks",
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the planned moves without executing them" };
+        var volumes = new Option<bool>("--volumes") { Description = "Also move tasks that have volumes to themselves, with their data" };
         var command = new Command("rebalance", "Spread a service's tasks evenly over the nodes, starting each replacement first")
         {
             name,
             budget,
             dryRun,
+            volumes,
         };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
@@ -28,11 +30,23 @@ internal static class RebalanceCommand
                 parsed.GetRequiredValue(name),
                 parsed.GetValue(budget),
                 parsed.GetValue(dryRun),
+                parsed.GetValue(volumes),
                 cancellation
             );
             if (result.Moves.Count == 0)
             {
-                await cli.Out.WriteLineAsync("already balanced: no tasks to move");
+                var bound = await client.RebalanceServiceAsync(
+                    parsed.GetRequiredValue(name),
+                    budget: 1,
+                    dryRun: true,
+                    withVolumes: true,
+                    cancellation
+                );
+                await cli.Out.WriteLineAsync(
+                    bound.Moves.Count == 0
+                        ? "already balanced: no tasks to move"
+                        : "no tasks to move: they stay with their volumes, unless you add --volumes"
+                );
                 return;
             }
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Swarm.Api.Client;
 
-namespace Swarm.Commands.Services;
+namespace Swarm.Cli.Sessions;
 
 /// <summary>Waits for something that the managers do, also across a change of leader.</summary>
 internal static class Polling

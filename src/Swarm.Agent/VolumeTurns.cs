@@ -1,0 +1,65 @@
+using Swarm.Model;
+using Swarm.Model.Templates;
+
+namespace Swarm.Agent;
+
+/// <summary>
+/// Keeps a task from starting while its predecessor still uses its volume. The managers cannot ensure that: they give up on the
+/// tasks of a silent node, which stops them only when it is back.
+/// </summary>
+internal sealed class VolumeTurns
+{
+    private readonly Lock _lock = new();
+    private readonly List<TaskWorker> _users = [];
+
+    /// <summary>Is held while assignments are applied, so that no task starts before all of them have been told to stop.</summary>
+    internal Lock Applying { get; } = new();
+
+    /// <summary>Registers a task whose container runs already.</summary>
+    internal void Adopt(TaskWorker worker)
+    {
+        lock (_lock)
+        {
+            _users.Add(worker);
+        }
+    }
+
+    /// <summary>Registers a task that is about to start, or returns the one that it must wait for.</summary>
+    internal TaskWorker? TryEnter(TaskWorker worker)
+    {
+        if (!NamedVolume.MayBeIn(worker.Task.Spec))
+        {
+            return null;
+        }
+
+        using var applied = Applying.EnterScope();
+        lock (_lock)
+        {
+            var predecessor = _users.Find(other => worker.Task.ExclusiveVolumes.Any(name => Precedes(other, worker.Task, name)));
+            if (predecessor is null)
+            {
+                _users.Add(worker);
+            }
+
+            return predecessor;
+        }
+    }
+
+    internal void Leave(TaskWorker worker)
+    {
+        lock (_lock)
+        {
+            _users.Remove(worker);
+        }
+    }
+
+    /// <summary>Other services may share the volume. A task without a spec was found as a container, and may mount anything.</summary>
+    private static bool Precedes(TaskWorker other, SwarmTask task, string volume) =>
+        other.Task.ServiceId.Length == 0
+        || (NamedVolume.IsMountedBy(other.Task, volume) && (other.IsEnding || IsSameReplica(other.Task, task)));
+
+    /// <summary>A service that was removed and created again has another id, and may number its only replica differently.</summary>
+    private static bool IsSameReplica(SwarmTask one, SwarmTask other) =>
+        one.ServiceName == other.ServiceName
+        && (one.Slot == other.Slot || one.ServiceId != other.ServiceId || !one.ExclusiveVolumes.IsEmpty);
+}

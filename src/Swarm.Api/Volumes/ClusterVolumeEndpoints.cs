@@ -1,0 +1,156 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Swarm.Api.Http;
+using Swarm.Api.Membership;
+using Swarm.Api.Wire;
+using Swarm.Engine;
+using Swarm.Manager.Volumes;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Api.Volumes;
+
+/// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/guide/data.md#the-api).</summary>
+internal static class ClusterVolumeEndpoints
+{
+    private const string Wait = "wait",
+        Failover = "failover";
+
+    internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
+    {
+        routes.MapGet("/swarm/volumes", context => ListAsync(context, access));
+        routes.MapGet("/swarm/volumes/{name}", context => InspectAsync(context, access));
+        routes.MapPost("/swarm/volumes/{name}/move", context =>
+            BeginAsync(context, access.Tasks.Volumes.MoveAsync(NameOf(context), NodeOf(context), context.RequestAborted))
+        );
+        routes.MapPost("/swarm/volumes/{name}/adopt", context =>
+            BeginAsync(context, access.Tasks.Volumes.AdoptAsync(NameOf(context), NodeOf(context), context.RequestAborted))
+        );
+        routes.MapPost("/swarm/volumes/{name}/reset", context => ReplaceAsync(context, access, archive: null));
+        routes.MapPost("/swarm/volumes/{name}/replace", context => ReplaceAsync(context, access, context.Request.Body));
+        routes.MapPost("/swarm/volumes/{name}/discard", context => DiscardAsync(context, access));
+        routes.MapPost("/swarm/volumes/{name}/export", context => ExportAsync(context, access));
+        routes.MapGet("/swarm/volume-policy", context => ShowPolicyAsync(context, access));
+        routes.MapPost("/swarm/volume-policy", context => SetPolicyAsync(context, access));
+    }
+
+    internal static ClusterVolume Write(VolumeStatus volume) =>
+        new(
+            volume.Id,
+            volume.Name,
+            volume.NodeId,
+            volume.Node,
+            volume.State,
+            volume.Size,
+            volume.Users,
+            volume.Note,
+            volume.Error,
+            volume.Copy?.Path,
+            volume.Copy?.Labels.ToDictionary()
+        );
+
+    private static string NameOf(HttpContext context) => context.RouteString("name");
+
+    private static string NodeOf(HttpContext context)
+    {
+        if (context.QueryString("node") is not { Length: > 0 } node)
+        {
+            throw EngineException.BadRequest("a node is required");
+        }
+
+        return node;
+    }
+
+    private static async Task ListAsync(HttpContext context, ManagerAccess access)
+    {
+        var filters = Filters.Read(context, "name", "label", "node", "state");
+        var (volumes, missing) = await access.Tasks.Volumes.ListAsync(context.QueryParsedBool("size"), context.RequestAborted);
+        var shown = volumes
+            .Select(Write)
+            .Where(volume =>
+                (!filters.Has("name") || filters["name"].Any(part => volume.Name.Contains(part, StringComparison.Ordinal)))
+                && filters.Labels("label", volume.Labels ?? [])
+                && (filters.Exact("node", volume.Node) || filters.Exact("node", volume.NodeID))
+                && filters.Exact("state", volume.State)
+            );
+        await context.WriteJsonAsync(new ClusterVolumeList([.. shown], missing), SwarmJson.Default.ClusterVolumeList);
+    }
+
+    private static async Task InspectAsync(HttpContext context, ManagerAccess access) =>
+        await context.WriteJsonAsync(
+            Write(await access.Tasks.Volumes.InspectAsync(NameOf(context), context.RequestAborted)),
+            SwarmJson.Default.ClusterVolume
+        );
+
+    private static async Task ReplaceAsync(HttpContext context, ManagerAccess access, Stream? archive)
+    {
+        if (archive is not null)
+        {
+            var start = await context.Request.BodyReader.ReadAsync(context.RequestAborted);
+            var isEmpty = start.Buffer.IsEmpty;
+            context.Request.BodyReader.AdvanceTo(start.Buffer.Start);
+            if (isEmpty)
+            {
+                throw EngineException.BadRequest("the body must be a tar archive");
+            }
+        }
+
+        try
+        {
+            await BeginAsync(
+                context,
+                access.Tasks.Volumes.ReplaceAsync(NameOf(context), context.QueryString("node"), archive, context.RequestAborted)
+            );
+        }
+        catch (Manager.Requests.ControlException) when (archive is not null)
+        {
+            // A client that is still sending would only see a broken connection.
+            await archive.CopyToAsync(Stream.Null, context.RequestAborted);
+            throw;
+        }
+    }
+
+    private static async Task BeginAsync(HttpContext context, Task<(string VolumeId, string NodeId)> beginning)
+    {
+        var (volumeId, nodeId) = await beginning;
+        await context.WriteJsonAsync(
+            new ClusterVolumeChange(volumeId, nodeId),
+            SwarmJson.Default.ClusterVolumeChange,
+            StatusCodes.Status202Accepted
+        );
+    }
+
+    private static async Task DiscardAsync(HttpContext context, ManagerAccess access)
+    {
+        await access.Tasks.Volumes.DiscardAsync(NameOf(context), NodeOf(context), context.RequestAborted);
+        await context.SendEmptyAsync();
+    }
+
+    private static Task ExportAsync(HttpContext context, ManagerAccess access)
+    {
+        var export = new VolumeExport { Name = NameOf(context), Pause = context.QueryParsedBool("pause") };
+        context.Response.ContentType = "application/x-tar";
+        return access.Tasks.Volumes.ExportAsync(export, NodeOf(context), context.Response.Body, context.RequestAborted);
+    }
+
+    private static async Task ShowPolicyAsync(HttpContext context, ManagerAccess access)
+    {
+        var view = await access.ReadAsync(context.RequestAborted);
+        await context.WriteJsonAsync(
+            new VolumePolicy(view.Cluster?.WaitsForVolumes == true ? Wait : Failover),
+            SwarmJson.Default.VolumePolicy
+        );
+    }
+
+    private static async Task SetPolicyAsync(HttpContext context, ManagerAccess access)
+    {
+        var policy = (await context.ReadJsonAsync(SwarmJson.Default.VolumePolicy))?.Policy;
+        if (policy is not (Wait or Failover))
+        {
+            throw EngineException.BadRequest($"invalid policy \"{policy}\": expected {Wait} or {Failover}");
+        }
+
+        await access.Tasks.Volumes.SetPolicyAsync(policy == Wait, context.RequestAborted);
+        await context.SendEmptyAsync();
+    }
+}

@@ -1,0 +1,116 @@
+using Swarm.Api.Wire;
+using Swarm.Cli.Output;
+
+namespace Swarm.Cli.Volumes;
+
+/// <summary>The commands of `swarm volume` that concern the data of services on all nodes.</summary>
+internal static class ClusterVolumeCommands
+{
+    private static FieldList<ClusterVolume> Fields { get; } =
+        new()
+        {
+            { "Name", "VOLUME NAME", volume => volume.Name },
+            { "Node", "NODE", volume => volume.Node },
+            { "State", "STATE", volume => volume.State },
+            { "Size", "SIZE", volume => volume.Size is { } size ? Units.Size(size) : "N/A" },
+            { "Users", "USERS", volume => string.Join(",", volume.Users) },
+            { "Note", "NOTE", volume => volume.Note },
+            { "Mountpoint", "MOUNTPOINT", volume => volume.Mountpoint ?? "" },
+            { "Labels", "LABELS", volume => Labels.Text(volume.Labels) },
+        };
+
+    public static async Task ListAsync(Session session, ListFlags list, CancellationToken cancellation)
+    {
+        var found = await session.Engine.ClusterVolumesAsync(withSizes: !list.IsQuiet, cancellation, list.Filters);
+
+        // The user's default format is for the fields of local volumes.
+        var format = list.HasFormat || list.IsQuiet ? list.Format(session) : "";
+        var volumes = list.IsQuiet ? found.Volumes.DistinctBy(volume => volume.Name) : found.Volumes;
+        await new ListFormat<ClusterVolume>(Fields, "{{.Name}}\t{{.Node}}\t{{.State}}\t{{.Size}}\t{{.Users}}\t{{.Note}}").WriteAsync(
+            session,
+            format,
+            volumes
+        );
+        foreach (var sentence in found.Missing)
+        {
+            session.Warn(sentence);
+        }
+    }
+
+    public static Command Move()
+    {
+        var flags = new FlagSet();
+        var detach = flags.Switch("detach", 'd', "Return when the move has begun");
+        return new Command(
+            "VOLUME NODE",
+            "Move a service's volume, and its tasks, to another node",
+            flags,
+            ArgumentCount.Exactly(2),
+            async call =>
+            {
+                var session = call.Session;
+                var change = await session.Engine.MoveVolumeAsync(call.Arguments[0], call.Arguments[1], call.Cancellation);
+                if (!detach.Value)
+                {
+                    await VolumeSwitch.WaitAsync(session.Engine, change, session.Out, session.Time, call.Cancellation);
+                }
+
+                return 0;
+            }
+        );
+    }
+
+    public static Command Recover()
+    {
+        var flags = new FlagSet();
+        var empty = flags.Switch("empty", null, "Continue with an empty volume, because its node is lost");
+        var existing = flags.Switch("existing", null, "Continue with the copy on --node that has diverged or was set aside");
+        var node = flags.Text("node", null, "Node that will have the volume");
+        return new Command("VOLUME", "Give up the current data of a service's volume", flags, ArgumentCount.Exactly(1), async call =>
+        {
+            var (session, volume) = (call.Session, call.Arguments[0]);
+            var beginning = (empty.Value, existing.Value, node.Value) switch
+            {
+                (true, false, _) => session.Engine.ResetVolumeAsync(volume, node.Value, call.Cancellation),
+                (false, true, not "") => session.Engine.AdoptVolumeCopyAsync(volume, node.Value, call.Cancellation),
+                _ => throw new CommandException(
+                    $"use either --empty, or --existing with --node. For a backup, use `swarm restore LOCATION --volume {volume} --replace`"
+                ),
+            };
+            await VolumeSwitch.WaitAsync(session.Engine, await beginning, session.Out, session.Time, call.Cancellation);
+            return 0;
+        });
+    }
+
+    public static Command Discard() =>
+        new(
+            "VOLUME NODE",
+            "Delete a node's copies of a volume that have diverged or were set aside",
+            new FlagSet(),
+            ArgumentCount.Exactly(2),
+            async call =>
+            {
+                await call.Session.Engine.DiscardVolumeCopiesAsync(call.Arguments[0], call.Arguments[1], call.Cancellation);
+                await call.Session.Out.WriteLineAsync(call.Arguments[0]);
+                return 0;
+            }
+        );
+
+    public static Command Policy() =>
+        new(
+            "[wait|failover]",
+            "Show or set what a task does while the node with its data is away",
+            new FlagSet(),
+            ArgumentCount.Between(0, 1),
+            async call =>
+            {
+                if (call.Arguments is [var policy])
+                {
+                    await call.Session.Engine.SetVolumePolicyAsync(new VolumePolicy(policy), call.Cancellation);
+                }
+
+                await call.Session.Out.WriteLineAsync((await call.Session.Engine.VolumePolicyAsync(call.Cancellation)).Policy);
+                return 0;
+            }
+        );
+}

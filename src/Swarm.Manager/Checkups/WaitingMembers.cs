@@ -1,0 +1,41 @@
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Checkups;
+
+/// <summary>Finds tasks that may be waiting for each other: their names lead to them only when they are healthy.</summary>
+internal static class WaitingMembers
+{
+    internal const string Topic = "discovery";
+
+    /// <summary>Longer than the first health check takes by default.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
+
+    internal static IEnumerable<Condition> Of(StoreView view, DateTimeOffset now) =>
+        from task in view.Services.Where(service => service.Job is null).SelectMany(service => Stuck(view, service, now))
+        from target in task.Spec.Networks
+        group task by target.Target into members
+        let network = view.Networks.Find(members.Key)?.Annotations.Name
+        where network is not null && members.Count() > 1
+        select Condition.Warning(
+            Topic,
+            network,
+            $"no task of {string.Join(", ", members.Select(task => task.ServiceName).Distinct().Order())} becomes healthy",
+            DiscoveryLabel.Hint
+        );
+
+    private static List<SwarmTask> Stuck(StoreView view, Service service, DateTimeOffset now)
+    {
+        var tasks = view.TasksOfService(service.Id);
+        if (DiscoveryLabel.IncludesStarting(service.Spec.Annotations.Labels) || tasks.Any(task => task.Status.State == TaskState.Running))
+        {
+            return [];
+        }
+
+        var isStuck = tasks.Any(task =>
+            (task.Status.State == TaskState.Starting && now - task.Meta.UpdatedAt > Patience)
+            || (task.SpecVersion == service.SpecVersion && task.Status is { Message: "starting", Error: DiscoveryLabel.UnhealthyError })
+        );
+        return [.. tasks.Where(task => isStuck && task.DesiredState <= TaskState.Running)];
+    }
+}

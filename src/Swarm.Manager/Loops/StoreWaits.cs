@@ -1,0 +1,64 @@
+using Swarm.Store;
+
+namespace Swarm.Manager.Loops;
+
+/// <summary>Waits and commits for the leader's loops that call other nodes between their decisions.</summary>
+internal static class StoreWaits
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Waits for a relevant commit. Returns false if the time has passed without one.</summary>
+    internal static async Task<bool> WaitForAsync(
+        this StoreWatch watch,
+        Func<StoreCommit, bool> isRelevant,
+        TimeSpan limit,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            await watch.WaitForAsync(isRelevant, either.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns whether the transaction is known to be committed. If it is not, the caller decides again from a newer view.</summary>
+    internal static async Task<bool> TryCommitAsync(
+        this IObjectStore store,
+        StoreTransaction transaction,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        if (transaction.Count == 0 || (await store.CommitAsync(transaction, cancellation)).IsCommitted)
+        {
+            return true;
+        }
+
+        await Task.Delay(Pause, time, cancellation);
+        return false;
+    }
+
+    /// <summary>Returns a view that has everything committed so far, and waits for a leader if there is none.</summary>
+    internal static async Task<StoreView> ReadWhenLedAsync(this IObjectStore store, TimeProvider time, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await store.ReadAsync(cancellation);
+            }
+            catch (NoLeaderException)
+            {
+                await Task.Delay(Pause, time, cancellation);
+            }
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Scheduling;
+
+/// <summary>Chooses nodes for the waiting tasks of a service with named volumes.</summary>
+internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPipeline filters, DateTimeOffset now)
+{
+    private readonly VolumeMap _map = new(view);
+    private ILookup<ulong, SwarmTask>? _bySlot;
+
+    /// <summary>Returns the node for a task, or why it waits. The reason is empty while the nodes are asked for its volumes.</summary>
+    internal (NodeInfo? Node, string Reason) Choose(SwarmTask task)
+    {
+        if (view.Services.Find(task.ServiceId) is null or { PendingDelete: true })
+        {
+            return (null, task.Status.Error);
+        }
+
+        if (_map.ClaimsOf(task).Any(claim => _map.Find(task, claim.Name) is null))
+        {
+            return (null, nodes.All.Any(filters.Accepts) ? "" : filters.Explain(nodes.All));
+        }
+
+        var volumes = _map.Of(task);
+        if (volumes.Count == 0)
+        {
+            return Previous(task) is { } previous ? (previous, "") : Best(task, nodes.All);
+        }
+
+        var binding = volumes.Where(Binds).ToList();
+        if (binding.Select(Obstacle).FirstOrDefault(reason => reason is not null) is { } obstacle)
+        {
+            return (null, obstacle);
+        }
+
+        var free = nodes.All.Where(node => volumes.Except(binding).All(volume => MayBeginOn(volume, node))).ToList();
+        if (binding.Count == 0)
+        {
+            var sharers = VolumeGroup.Of(_map, volumes).Users.Select(FilterPipeline.OfPlacement).ToList();
+            var common = free.FindAll(node => filters.Accepts(node) && sharers.TrueForAll(sharer => sharer.Accepts(node)));
+            return Best(task, common.Count > 0 ? common : free);
+        }
+
+        var home = nodes.Find(binding[0].NodeId)!;
+        var isSuitable = binding.TrueForAll(volume => volume.NodeId == home.Id) && free.Contains(home) && filters.Accepts(home);
+        return isSuitable ? (home, "") : (null, Unsuitable(binding, home));
+    }
+
+    /// <summary>
+    /// Returns the records to write with the assignment. Unchanged ones are written too, so that the assignment conflicts with a
+    /// move that has just begun to stop the volume's tasks.
+    /// </summary>
+    internal List<ServiceVolume> Bind(SwarmTask task, NodeInfo node) =>
+        [
+            .. _map.Of(task)
+                .Select(volume =>
+                    volume with
+                    {
+                        NodeId = node.Id,
+                        Move = Binds(volume) ? volume.Move : null,
+                        FirstTaskId = HasData(volume) ? "" : task.Id,
+                        Users =
+                        [
+                            .. volume.Users.Select(user => user.ServiceName == task.ServiceName ? user with { Slot = task.Slot } : user),
+                        ],
+                    }
+                ),
+        ];
+
+    private bool HasData(ServiceVolume volume) =>
+        volume.NodeId.Length > 0 && view.Tasks.Find(volume.FirstTaskId)?.Status is not { State: TaskState.Rejected, Container: null };
+
+    private bool Binds(ServiceVolume volume)
+    {
+        if (volume.PendingCopyId.Length > 0 || volume.Move?.Cause == VolumeMoveCause.Replacement)
+        {
+            return true;
+        }
+
+        var failsOver = view.Cluster?.WaitsForVolumes != true && VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is not null;
+        return HasData(volume) && !failsOver;
+    }
+
+    private bool MayBeginOn(ServiceVolume volume, NodeInfo node) =>
+        !volume.OutdatedNodeIds.Contains(node.Id) && !_map.HasNamesake(volume, node.Id);
+
+    private string? Obstacle(ServiceVolume volume)
+    {
+        if (VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is { } absence)
+        {
+            return $"waiting for volume {volume.Name}: its node {_map.NameOfNode(volume.NodeId)} {absence}; {VolumeTexts.Recovery(volume)}";
+        }
+
+        return volume.Move is { IsStopping: true } || volume.PendingCopyId.Length > 0 ? VolumeTexts.Moving(_map, volume) : null;
+    }
+
+    private string Unsuitable(List<ServiceVolume> volumes, NodeInfo home)
+    {
+        if (volumes.Find(volume => volume.Move is not null) is { } moving)
+        {
+            return VolumeTexts.Moving(_map, moving);
+        }
+
+        if (volumes.Find(volume => volume.Failure is not null) is { } failed)
+        {
+            return VolumeTexts.Failed(_map, failed, failed.Failure!);
+        }
+
+        if (!nodes.All.Any(filters.Accepts))
+        {
+            return filters.Explain(nodes.All);
+        }
+
+        var places = string.Join(", ", volumes.Select(volume => $"volume {volume.Name} is on node {_map.NameOfNode(volume.NodeId)}"));
+        return $"{filters.Explain([home])}: {places}; `swarm volume move {volumes[0].Name} NODE` moves it";
+    }
+
+    /// <summary>A task that no volume binds still prefers the node of its predecessor, unless another replica runs there.</summary>
+    private NodeInfo? Previous(SwarmTask task)
+    {
+        _bySlot ??= view.TasksOfService(task.ServiceId).Where(one => one.NodeId.Length > 0).ToLookup(one => one.Slot);
+        if (
+            _bySlot[task.Slot].MaxBy(one => one.Meta.CreatedAt) is not { Status.Container: not null } last
+            || nodes.Find(last.NodeId) is not { } node
+        )
+        {
+            return null;
+        }
+
+        return node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, now) && filters.Accepts(node) ? node : null;
+    }
+
+    private (NodeInfo?, string) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
+    {
+        var best = new Spread(task, NodeBranches.Of(candidates, task.Spec.Placement.SpreadOver), filters, now).Best;
+        return (best, best is null ? filters.Explain(candidates) : "");
+    }
+}

@@ -1,0 +1,43 @@
+using Swarm.Manager.Slots;
+using Swarm.Model;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>Tells the orchestrator to keep a task running while its data is copied, and when to stop it.</summary>
+internal static class MoveGate
+{
+    /// <summary>A target can disappear by changes that do not wake the service.</summary>
+    private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
+
+    internal static bool Stops(ServicePass pass, SwarmTask task) =>
+        pass.Volumes.Of(task).Any(volume => volume.Move is { IsStopping: true });
+
+    /// <summary>Returns why a task that should be replaced keeps running, or <c>null</c> if no move holds it.</summary>
+    internal static string? Holds(ServicePass pass, SwarmTask task)
+    {
+        if (task.Status.State is not (TaskState.Starting or TaskState.Running) || pass.Volumes.Of(task) is not [var first, ..] volumes)
+        {
+            return null;
+        }
+
+        var group = VolumeGroup.Of(pass.Volumes, volumes);
+        var plan = new MovePlan(pass.Volumes, pass.Now);
+        if (
+            first.NodeId != task.NodeId
+            || !plan.IsInReach(group)
+            || !plan.IsMisplaced(group)
+            || (!group.IsMoving && plan.TargetOf(group) is null)
+        )
+        {
+            return null;
+        }
+
+        pass.WakeIn(Recheck);
+        if (!group.IsMoving && volumes.FirstOrDefault(volume => volume.Failure is not null) is { } failed)
+        {
+            return $"waiting, because {VolumeTexts.Failed(pass.Volumes, failed, failed.Failure!)}";
+        }
+
+        return $"waiting for volume {first.Name} to move";
+    }
+}

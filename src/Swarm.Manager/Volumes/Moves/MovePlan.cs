@@ -1,0 +1,143 @@
+using Swarm.Manager.Scheduling;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>Decides from one view whether groups of volumes must move, and where they can go.</summary>
+internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
+{
+    private Dictionary<string, NodeInfo>? _nodes;
+
+    /// <summary>The nodes with their tasks, and with those that moves will bring.</summary>
+    private Dictionary<string, NodeInfo> Nodes
+    {
+        get
+        {
+            if (_nodes is null)
+            {
+                _nodes = map.View.Nodes.ToDictionary(node => node.Id, node => NodeInfo.Of(node, map.View.TasksOnNode(node.Id)));
+                foreach (var volume in map.View.Volumes.Where(volume => volume.Move is not null))
+                {
+                    Reserve(map.UsersOf(volume), volume.Move!.TargetNodeId);
+                }
+            }
+
+            return _nodes;
+        }
+    }
+
+    /// <summary>Returns whether the group's tasks cannot stay with their data where it is.</summary>
+    internal bool IsMisplaced(VolumeGroup group) =>
+        group.NodeIds.ToList() switch
+        {
+            [] => false,
+            [var id] => map.View.Nodes.Find(id) is { } node && group.Users.Any(user => !MayStay(user, node)),
+            _ => true,
+        };
+
+    internal bool IsInReach(VolumeGroup group) => group.NodeIds.All(id => VolumeTexts.AbsenceOf(map.View.Nodes.Find(id)) is null);
+
+    /// <summary>Returns the best node for a group: one that has not failed as its target, and has some of its data.</summary>
+    internal Node? TargetOf(VolumeGroup group)
+    {
+        var failed = group.Volumes.SelectMany(volume => volume.Failure?.TargetNodeIds ?? []).ToList();
+        var best = Nodes
+            .Values.Where(node => RefusalOf(group, node.Id) is null)
+            .GroupBy(node =>
+                (failed.LastIndexOf(node.Id), -group.Volumes.Where(volume => volume.NodeId == node.Id).Sum(volume => volume.Size + 1))
+            )
+            .MinBy(equals => equals.Key);
+        if (best is null || group.Users is not [var user, ..])
+        {
+            return best?.First().Node;
+        }
+
+        return new Spread(user, NodeBranches.Of([.. best], user.Spec.Placement.SpreadOver), FilterPipeline.OfPlacement(user), now)
+            .Best
+            ?.Node;
+    }
+
+    /// <summary>Returns why a node cannot take the group, or <c>null</c> if it can.</summary>
+    internal string? RefusalOf(VolumeGroup group, string nodeId)
+    {
+        var node = Nodes[nodeId];
+        if (!TakesVolumes(node.Node))
+        {
+            return "it is not ready and active";
+        }
+
+        if (group.Volumes.FirstOrDefault(volume => map.HasNamesake(volume, nodeId)) is { } taken)
+        {
+            return $"other services have a volume called {taken.Name} there";
+        }
+
+        // The tasks are added one by one to a copy of the node, so that they must fit together.
+        var others = node.Tasks.Where(task => !group.Users.Any(user => (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)));
+        var trial = NodeInfo.Of(node.Node with { Status = node.Node.Status with { State = NodeState.Ready } }, others);
+        foreach (var user in group.Users.Select(AsAssigned))
+        {
+            var filters = new FilterPipeline(new TaskNeeds(user));
+            if (!filters.Accepts(trial))
+            {
+                return $"service {user.ServiceName} would have {filters.Explain([trial])}";
+            }
+
+            trial.Set(user);
+        }
+
+        return null;
+    }
+
+    /// <summary>Counts tasks on the node that they will move to.</summary>
+    internal void Reserve(IEnumerable<SwarmTask> users, string nodeId)
+    {
+        foreach (var user in users)
+        {
+            Nodes.GetValueOrDefault(nodeId)?.Set(AsAssigned(user));
+        }
+    }
+
+    /// <summary>Returns whether a move may continue to its target. A target that is silent for a moment does not end it.</summary>
+    internal bool StillSuits(VolumeGroup group, string targetId) =>
+        map.View.Nodes.Find(targetId) is { Spec.Availability: NodeAvailability.Active } node
+        && group.Users.All(user => MayStay(user, node));
+
+    /// <summary>All nodes are suspect for a moment after an election, which must not make a drain stop its tasks at once.</summary>
+    private static bool TakesVolumes(Node node) =>
+        node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Active };
+
+    private SwarmTask AsAssigned(SwarmTask user) =>
+        user with
+        {
+            Id = $"{user.ServiceId}.{user.Slot}",
+            Status = new()
+            {
+                State = TaskState.Assigned,
+                HostPorts = Allocation.HostPorts.Of(map.View.Services.Find(user.ServiceId)!.Spec),
+            },
+        };
+
+    private bool MayStay(SwarmTask user, Node node)
+    {
+        if (node.Spec.Availability == NodeAvailability.Drain)
+        {
+            return false;
+        }
+
+        var info = new NodeInfo(node);
+        if (FilterPipeline.OfPlacement(user).Accepts(info))
+        {
+            return true;
+        }
+
+        // A paused update leaves the remaining tasks as they are.
+        return map.View.Services.Find(user.ServiceId)!.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused
+            && map.View.TasksOnNode(node.Id)
+                .Any(task =>
+                    (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)
+                    && VolumeMap.IsActive(task)
+                    && FilterPipeline.OfPlacement(task).Accepts(info)
+                );
+    }
+}

@@ -1,0 +1,250 @@
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>One move: it copies while the tasks run, has them stopped, copies the rest, and switches in one commit.</summary>
+internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string moveId, TimeProvider time)
+{
+    /// <summary>Passes are repeated while they transfer more than <see cref="SmallPass"/> bytes, but a busy writer could go on for ever.</summary>
+    private const int MaxPasses = 4;
+    private const long SmallPass = 64 << 20;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Time for which a node may be silent while the tasks run, and while they are stopped.</summary>
+    private static readonly TimeSpan CopyingPatience = TimeSpan.FromSeconds(30),
+        StoppedPatience = TimeSpan.FromSeconds(5);
+
+    /// <summary>Time that a move waits for other replicas of its services to come up. They may never do.</summary>
+    private static readonly TimeSpan ReplicaPatience = TimeSpan.FromMinutes(2);
+
+    /// <summary>Time after which a replacement ends if its request has stopped renewing it.</summary>
+    internal static readonly TimeSpan ReplacementLease = TimeSpan.FromSeconds(30);
+
+    internal async Task RunAsync(CancellationToken cancellation)
+    {
+        if (VolumesOf(store.View) is not [{ Move: { } move }, ..])
+        {
+            return;
+        }
+
+        try
+        {
+            if (move.Cause == VolumeMoveCause.Replacement)
+            {
+                await WaitForReplacementAsync(cancellation);
+            }
+            else if (!move.IsStopping)
+            {
+                await CopyWhileRunningAsync(cancellation);
+                await WaitUntilAsync(AreOtherReplicasUp, ReplicaPatience, cancellation);
+                await UpdateAsync(MoveSteps.Stop, cancellation);
+            }
+
+            await WaitUntilAsync(HaveTasksStopped, Timeout.InfiniteTimeSpan, cancellation);
+            foreach (var volume in VolumesOf(store.View).Where(_ => move.Cause != VolumeMoveCause.Replacement))
+            {
+                await PassAsync(volume, isFinal: true, cancellation);
+            }
+
+            await UpdateAsync(MoveSteps.Switch, cancellation);
+        }
+        catch (RpcFault fault)
+        {
+            await UpdateAsync(volume => MoveSteps.Fail(volume, fault.Message, time.GetUtcNow()), cancellation);
+        }
+    }
+
+    /// <summary>Changes the volumes that still have this move.</summary>
+    private async Task UpdateAsync(Func<ServiceVolume, ServiceVolume> change, CancellationToken cancellation)
+    {
+        while (VolumesOf(store.View) is [_, ..] volumes)
+        {
+            if (
+                await store.TryCommitAsync(
+                    volumes.Aggregate(new StoreTransaction(), (all, one) => all.Update(change(one))),
+                    time,
+                    cancellation
+                )
+            )
+            {
+                return;
+            }
+        }
+    }
+
+    private List<ServiceVolume> VolumesOf(StoreView view) => [.. view.Volumes.Where(volume => volume.Move?.Id == moveId)];
+
+    private async Task WaitForReplacementAsync(CancellationToken cancellation)
+    {
+        while (VolumesOf(store.View) is [{ Move.IsStopping: false } seen])
+        {
+            if (!await WaitUntilAsync(view => view.Volumes.Find(seen.Id)?.Meta != seen.Meta, ReplacementLease, cancellation))
+            {
+                throw new RpcFault(RpcStatus.Unavailable, "the manager that received the new data has stopped");
+            }
+        }
+    }
+
+    private async Task CopyWhileRunningAsync(CancellationToken cancellation)
+    {
+        var transferred = long.MaxValue;
+        for (var pass = 0; pass < MaxPasses && transferred > SmallPass; pass++)
+        {
+            transferred = 0;
+            foreach (var volume in VolumesOf(store.View))
+            {
+                transferred += await PassAsync(volume, isFinal: false, cancellation);
+            }
+        }
+    }
+
+    /// <summary>A replicated database must not lose two members at once.</summary>
+    private bool AreOtherReplicasUp(StoreView view)
+    {
+        var map = new VolumeMap(view);
+        var volumes = VolumesOf(view);
+        var users = volumes.SelectMany(map.UsersOf).ToList();
+        return !volumes.Exists(volume => map.MountersOf(volume.Name, volume.NodeId).Any(task => task.Status.State == TaskState.Running))
+            || users.TrueForAll(user => view.TasksOfService(user.ServiceId).All(task => task.Slot == user.Slot || !IsComingUp(map, task)));
+    }
+
+    /// <summary>A task whose own data must move first is not waited for, because it waits for this move.</summary>
+    private bool IsComingUp(VolumeMap map, SwarmTask task) =>
+        VolumeMap.IsActive(task)
+        && task.Status.State < TaskState.Running
+        && map.Of(task) is [_, ..] volumes
+        && volumes.All(volume => volume.NodeId.Length > 0)
+        && !new MovePlan(map, time.GetUtcNow()).IsMisplaced(VolumeGroup.Of(map, volumes));
+
+    /// <summary>Other tasks than these are not stopped. The source refuses the last pass if one of them runs.</summary>
+    private bool HaveTasksStopped(StoreView view)
+    {
+        var map = new VolumeMap(view);
+        return VolumesOf(view)
+            .TrueForAll(volume =>
+                map.MountersOf(volume.Name, volume.NodeId)
+                    .All(task => VolumeMap.IsActive(task) ? !map.Of(task).Contains(volume) : NodeHealth.IsStopped(view, task))
+            );
+    }
+
+    /// <summary>Brings the copy of a volume up to date. Returns the bytes that this took.</summary>
+    private async Task<long> PassAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
+    {
+        var (patience, copied) = (isFinal ? StoppedPatience : CopyingPatience, 0L);
+        long? failingSince = null;
+        while (true)
+        {
+            try
+            {
+                var (size, progress) = await PullAsync(volume, isFinal, cancellation);
+                if (!isFinal)
+                {
+                    await UpdateAsync(one => one.Id == volume.Id ? WithProgress(one, size, progress) : one, cancellation);
+                }
+
+                if (progress.IsDone)
+                {
+                    return progress.Transferred;
+                }
+
+                if (progress.Copied > copied)
+                {
+                    (failingSince, copied) = (null, progress.Copied);
+                }
+            }
+            catch (RpcFault fault)
+                when (fault.Status == RpcStatus.Unavailable && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < patience)
+            {
+                await Task.Delay(RetryDelay, time, cancellation);
+            }
+        }
+    }
+
+    private static ServiceVolume WithProgress(ServiceVolume volume, long size, PassProgress progress) =>
+        volume with
+        {
+            Size = size,
+            Move = volume.Move! with { Copied = Math.Max(volume.Move.Copied, progress.IsDone ? size : progress.Copied) },
+        };
+
+    /// <summary>The offer is repeated with each pull, because it expires and does not survive a restart of the source.</summary>
+    private async Task<(long Size, PassProgress Progress)> PullAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
+    {
+        var (map, move) = (new VolumeMap(store.View), volume.Move!);
+        var mounters = map.MountersOf(volume.Name, volume.NodeId).ToList();
+        if (isFinal && !mounters.TrueForAll(VolumeMap.IsActive))
+        {
+            // The node may still start a task that it was never told to stop.
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"node {map.NameOfNode(volume.NodeId)} went down");
+        }
+
+        var stoppable = mounters.Where(task => !VolumeMap.IsActive(task)).Concat(map.UsersOf(volume));
+        var offer = new VolumeOffer
+        {
+            Name = volume.Name,
+            CopyId = move.CopyId,
+            TargetNodeId = move.TargetNodeId,
+            Services = [.. stoppable.Where(_ => !isFinal).Select(task => task.ServiceName).Distinct()],
+        };
+        var offered = await nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
+        if (!offered.Exists)
+        {
+            if (isFinal)
+            {
+                await nodes.Of(move.TargetNodeId).ImportAsync(ImportOf(map, volume), Stream.Null, cancellation);
+            }
+
+            return (0, new PassProgress { IsDone = true });
+        }
+
+        var pull = new VolumePull
+        {
+            Name = volume.Name,
+            CopyId = move.CopyId,
+            SourceNodeId = volume.NodeId,
+            SourceAddress = nodes.AddressOf(volume.NodeId),
+            Size = offered.Size,
+            Labels = offered.Labels,
+            IsFinal = isFinal,
+            IdMap = offered.IdMap,
+            Images =
+            [
+                .. from user in map.UsersOf(volume)
+                where mounters.Exists(task => task.ServiceId == user.ServiceId && task.Status.State == TaskState.Running)
+                select new NeededImage { Reference = user.Spec.Container.Image, RegistryAuth = user.Spec.Container.RegistryAuth },
+            ],
+        };
+        return (offered.Size, await nodes.Of(move.TargetNodeId).PullAsync(pull, cancellation));
+    }
+
+    /// <summary>Describes a new copy with the labels that a task would give the volume.</summary>
+    internal static VolumeImport ImportOf(VolumeMap map, ServiceVolume volume)
+    {
+        var claim = map.UsersOf(volume).SelectMany(map.ClaimsOf).FirstOrDefault(one => one.Name == volume.Name);
+        return new VolumeImport
+        {
+            Name = volume.Name,
+            CopyId = volume.Move!.CopyId,
+            Labels = (claim?.Mount ?? new Mount()).VolumeLabels,
+        };
+    }
+
+    private async Task<bool> WaitUntilAsync(Func<StoreView, bool> holds, TimeSpan limit, CancellationToken cancellation)
+    {
+        do
+        {
+            using var watch = store.Watch();
+            if (!holds(watch.Start) && !await watch.WaitForAsync(commit => holds(commit.View), limit, time, cancellation))
+            {
+                return false;
+            }
+        } while (!holds(store.View));
+
+        return true;
+    }
+}

@@ -1,0 +1,166 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Rpc.Volumes;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>
+/// Gives each claim of a task a record, before the scheduler places the task. It asks the nodes first, because the data may be older
+/// than the service: restored from a backup, or written before the cluster recorded volumes.
+/// </summary>
+internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeProvider time)
+{
+    private const int ClaimsAtOnce = 100;
+
+    internal async Task RunAsync(CancellationToken leading)
+    {
+        while (true)
+        {
+            using var watch = store.Watch();
+            var names = Unlocated(new VolumeMap(watch.Start)).Select(claim => claim.Name).Take(ClaimsAtOnce).ToList();
+            if (names.Count == 0)
+            {
+                await watch.WaitForAsync(commit => commit.Changes.Any(IsRelevant), leading);
+                continue;
+            }
+
+            var survey = await nodes.SurveyAsync(new CopyQuery { Names = [.. names], Measures = true }, leading);
+            var map = new VolumeMap(store.View);
+            var transaction = new StoreTransaction();
+            foreach (var (task, name) in Unlocated(map).Where(claim => names.Contains(claim.Name)))
+            {
+                Locate(map, task, name, survey, transaction);
+            }
+
+            await store.TryCommitAsync(transaction, time, leading);
+        }
+    }
+
+    private static bool IsRelevant(StoreChange change) =>
+        change.Object switch
+        {
+            SwarmTask task => NamedVolume.MayBeIn(task.Spec) && (change.Old as SwarmTask)?.DesiredState != task.DesiredState,
+            Service service => NamedVolume.MayBeIn(service.Spec.Task),
+            Node => NodeHealth.MattersToTasks(change.Old as Node, change.New as Node),
+            var other => other is ServiceVolume,
+        };
+
+    /// <summary>Returns at most one claim for each name. Tasks that have a node come first, since they show where the data is.</summary>
+    private static IEnumerable<(SwarmTask Task, string Name)> Unlocated(VolumeMap map) =>
+        (
+            from task in map.View.Tasks
+            where NamedVolume.MayBeIn(task.Spec) && VolumeMap.IsActive(task)
+            from claim in map.ClaimsOf(task)
+            group task by (task.ServiceId, claim.Name) into rivals
+            let placed = rivals.Where(task => task.NodeId.Length > 0).DistinctBy(task => task.NodeId).ToList()
+            let first = placed.FirstOrDefault() ?? rivals.First()
+
+            // A service that is being scaled down to one replica does not know yet which one remains.
+            where placed.Count <= 1 && NeedsRecord(map, first, rivals.Key.Name)
+            orderby placed.Count descending
+            select (first, rivals.Key.Name)
+        ).DistinctBy(claim => claim.Name);
+
+    private static bool NeedsRecord(VolumeMap map, SwarmTask task, string name)
+    {
+        if (map.Find(task, name) is not { } volume)
+        {
+            return task.NodeId.Length > 0 || map.View.Nodes.Any(node => Suits(task, node));
+        }
+
+        // A task that was placed while no volume bound it keeps the data that it has written since.
+        return task.NodeId.Length > 0
+            && task.NodeId != volume.NodeId
+            && !volume.IsUnbound
+            && !task.ExclusiveVolumes.Contains(name)
+            && !volume.OutdatedNodeIds.Contains(task.NodeId)
+            && !NodeHealth.IsLost(map.View.Nodes.Find(task.NodeId));
+    }
+
+    private static void Locate(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, StoreTransaction transaction)
+    {
+        var known = map.Named(name).ToList();
+        var found = survey
+            .Where(node => node.Live(name) is not null && !known.Exists(volume => volume.OutdatedNodeIds.Contains(node.NodeId)))
+            .ToList();
+        var used = UsedNode(map, task, name, survey, found);
+        var joined = used is null ? Shareable(map, task, known) : known.Find(volume => volume.NodeId == used || volume.IsUnbound);
+        if (used is not null)
+        {
+            joined ??= known.Find(volume => volume.NodeId.Length == 0);
+        }
+
+        // Two managers that create a record at once choose the same id, so that one of them fails.
+        var id = Enumerable.Range(1, known.Count + 1).Select(number => $"{name}~{number}").First(one => map.View.Volumes.Find(one) is null);
+        var volume = joined ?? new ServiceVolume { Id = id, Name = name };
+        if (volume.NodeId.Length == 0)
+        {
+            var nodeId = used ?? Newest(map, task, name, found.Where(node => !map.HasNamesake(volume, node.NodeId))) ?? "";
+            var copy = found.Find(node => node.NodeId == nodeId)?.Live(name);
+            volume = volume with
+            {
+                NodeId = nodeId,
+                Size = Math.Max(0, copy?.Size ?? 0),
+                IsUnbound = copy?.IsUnbound ?? found.Exists(node => node.Live(name)!.IsUnbound),
+            };
+        }
+
+        var others = volume.Users.Where(user =>
+            user.ServiceName != task.ServiceName && map.View.Services.FindByName(user.ServiceName) is not null
+        );
+        volume = volume with { Users = [.. others, new VolumeUser { ServiceName = task.ServiceName, Slot = task.Slot }] };
+        if (joined is null)
+        {
+            transaction.Create(volume);
+        }
+        else
+        {
+            transaction.Update(volume);
+        }
+
+        if (map.Find(task, name) is { } former && former.Id != volume.Id)
+        {
+            transaction.Update(former with { Users = former.Users.RemoveAll(user => user.ServiceName == task.ServiceName) });
+        }
+    }
+
+    /// <summary>Returns the node on which the service uses the volume, or last did if the data may still be there.</summary>
+    private static string? UsedNode(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, List<NodeCopies> found)
+    {
+        if (task.NodeId.Length > 0)
+        {
+            return task.NodeId;
+        }
+
+        var last = map
+            .View.TasksOfService(task.ServiceId)
+            .Where(one => one.Status.Container is not null && NamedVolume.IsMountedBy(one, name))
+            .MaxBy(one => one.Meta.CreatedAt)
+            ?.NodeId;
+        var isSilent = !map.Named(name).Any() && survey.Any(node => node.NodeId == last && node.Error is not null);
+        return isSilent || found.Exists(node => node.NodeId == last) ? last : null;
+    }
+
+    /// <summary>Returns a volume whose services can run on one node with the task. Services that cannot keep separate data.</summary>
+    private static ServiceVolume? Shareable(VolumeMap map, SwarmTask task, List<ServiceVolume> known) =>
+        known.Find(volume => volume.IsUnbound || Suits(task, map.View.Nodes.Find(volume.NodeId)))
+        ?? known.Find(volume => map.View.Nodes.Any(node => VolumeGroup.Of(map, volume).Users.Append(task).All(user => Suits(user, node))));
+
+    /// <summary>Returns the node with the newest data that the task may take. Data of other containers is not taken from them.</summary>
+    private static string? Newest(VolumeMap map, SwarmTask task, string name, IEnumerable<NodeCopies> candidates) =>
+        (
+            from node in candidates
+            let copy = node.Live(name)!
+            let suits = Suits(task, map.View.Nodes.Find(node.NodeId))
+            where !copy.IsEmpty && (suits || !copy.HasContainers)
+            orderby suits descending, copy.ModifiedAt descending
+            select node.NodeId
+        ).FirstOrDefault();
+
+    private static bool Suits(SwarmTask task, Node? node) =>
+        node is not null && FilterPipeline.OfPlacement(task).Accepts(new NodeInfo(node));
+}

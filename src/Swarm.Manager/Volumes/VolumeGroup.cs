@@ -1,0 +1,45 @@
+using Swarm.Model;
+
+namespace Swarm.Manager.Volumes;
+
+/// <summary>Volumes and slots that must be on one node, because slots share a volume or have several.</summary>
+/// <param name="Users">A prototype of each slot's task.</param>
+internal sealed record VolumeGroup(IReadOnlyList<ServiceVolume> Volumes, IReadOnlyList<SwarmTask> Users)
+{
+    internal bool IsMoving => Volumes.Any(volume => volume.Move is not null || volume.PendingCopyId.Length > 0);
+
+    /// <summary>The nodes that have data of the group.</summary>
+    internal IEnumerable<string> NodeIds => Volumes.Select(volume => volume.NodeId).Where(id => id.Length > 0).Distinct();
+
+    internal static VolumeGroup Of(VolumeMap map, params IEnumerable<ServiceVolume> members)
+    {
+        List<ServiceVolume> volumes = [.. members];
+        List<SwarmTask> users = [];
+        HashSet<(string, ulong)> slots = [];
+        var ids = volumes.Select(volume => volume.Id).ToHashSet();
+        for (var i = 0; i < volumes.Count; i++)
+        {
+            foreach (var user in map.UsersOf(volumes[i]).Where(user => slots.Add((user.ServiceId, user.Slot))))
+            {
+                users.Add(user);
+                volumes.AddRange(map.Of(user).Where(volume => ids.Add(volume.Id)));
+            }
+        }
+
+        return new VolumeGroup(volumes, users);
+    }
+
+    internal static IEnumerable<VolumeGroup> All(VolumeMap map)
+    {
+        HashSet<string> seen = [];
+        foreach (var volume in map.View.Volumes.Where(volume => !volume.IsUnbound && !seen.Contains(volume.Id)))
+        {
+            var group = Of(map, volume);
+            if (!group.Volumes.Any(member => seen.Contains(member.Id)))
+            {
+                seen.UnionWith(group.Volumes.Select(member => member.Id));
+                yield return group;
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes;
+
+/// <summary>Relates the tasks of one view to the records of their volumes.</summary>
+internal sealed class VolumeMap(StoreView view)
+{
+    private ILookup<string, ServiceVolume>? _byName;
+
+    internal StoreView View { get; } = view;
+
+    /// <summary>Returns the volumes that a task has to itself within its service, and whose data must stay with it.</summary>
+    internal static IEnumerable<NamedVolume> ClaimsOf(ServiceSpec service, SwarmTask task)
+    {
+        if (!NamedVolume.MayBeIn(task.Spec) || service.Mode.IsPerNode() || VolumeLabel.IsDisposable(service.Annotations.Labels))
+        {
+            return [];
+        }
+
+        return NamedVolume
+            .Of(task)
+            .Where(volume => (volume.IsPerSlot || service.Replicas <= 1) && !VolumeLabel.IsDisposable(volume.Mount.VolumeLabels))
+            .DistinctBy(volume => volume.Name);
+    }
+
+    /// <summary>Returns a task as the service would create it now in a slot, without an identity.</summary>
+    internal static SwarmTask Prototype(Service service, ulong slot) =>
+        new()
+        {
+            ServiceId = service.Id,
+            ServiceName = service.Spec.Annotations.Name,
+            ServiceLabels = service.Spec.Annotations.Labels,
+            Slot = slot,
+            Spec = service.Spec.Task,
+            SpecVersion = service.SpecVersion,
+        };
+
+    /// <summary>Returns whether the task runs, or is meant to.</summary>
+    internal static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal();
+
+    internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task) =>
+        NamedVolume.MayBeIn(task.Spec) && View.Services.Find(task.ServiceId) is { } service ? ClaimsOf(service.Spec, task) : [];
+
+    internal IEnumerable<ServiceVolume> Named(string name) =>
+        (_byName ??= View.Volumes.ToLookup(volume => volume.Name, StringComparer.Ordinal))[name];
+
+    /// <summary>Returns the record for a task's claim, or <c>null</c> if the data has not been located yet.</summary>
+    internal ServiceVolume? Find(SwarmTask task, string name) =>
+        Named(name).FirstOrDefault(volume => volume.Users.Any(user => user.ServiceName == task.ServiceName));
+
+    /// <summary>Returns the located volumes that bind a task to their node.</summary>
+    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task)
+    {
+        if (!NamedVolume.MayBeIn(task.Spec))
+        {
+            return [];
+        }
+
+        return [.. ClaimsOf(task).Select(claim => Find(task, claim.Name)).OfType<ServiceVolume>().Where(volume => !volume.IsUnbound)];
+    }
+
+    /// <summary>Returns a prototype for each slot that the volume belongs to, whether it has a task now or not.</summary>
+    internal IEnumerable<SwarmTask> UsersOf(ServiceVolume volume) =>
+        from user in volume.Users
+        let service = View.Services.FindByName(user.ServiceName)
+        where service is not null
+        let task = Prototype(service, user.Slot)
+        where ClaimsOf(task).Any(claim => claim.Name == volume.Name)
+        select task;
+
+    /// <summary>Returns the tasks of all services that may be using a volume on a node.</summary>
+    internal IEnumerable<SwarmTask> MountersOf(string name, string nodeId) =>
+        View.TasksOnNode(nodeId)
+            .Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running && NamedVolume.IsMountedBy(task, name));
+
+    /// <summary>Returns whether the node has, or is getting, another volume with the same name.</summary>
+    internal bool HasNamesake(ServiceVolume volume, string nodeId) =>
+        Named(volume.Name)
+            .Any(other =>
+                other.Id != volume.Id
+                && (other.NodeId == nodeId || other.Move?.TargetNodeId == nodeId || other.OutdatedNodeIds.Contains(nodeId))
+            );
+
+    internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
+}

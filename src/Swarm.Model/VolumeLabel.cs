@@ -1,0 +1,21 @@
+namespace Swarm.Model;
+
+/// <summary>A label of a volume, or of a service for all its volumes. It lets tasks leave the data behind.</summary>
+public static class VolumeLabel
+{
+    public const string Name = "swarm.volume";
+
+    private const string Disposable = "disposable";
+
+    public static bool IsDisposable(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Disposable;
+
+    /// <exception cref="FormatException">The service or one of its mounts has the label with an unknown value.</exception>
+    public static void Check(ServiceSpec spec)
+    {
+        var all = spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
+        if (all.Any(labels => labels.GetValueOrDefault(Name) is not (null or "" or Disposable)))
+        {
+            throw new FormatException($"invalid value of label {Name}: expected {Disposable}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Grpc.Core;
+using Swarm.Rpc.Volumes;
+using Swarm.Rpc.Wire;
+
+namespace Swarm.Rpc.Hosting;
+
+internal sealed partial class RpcCalls
+{
+    private IVolumeHost Volumes => Available(services().Volumes);
+
+    /// <summary>Workers may only read what a manager has offered to them.</summary>
+    internal ServerServiceDefinition BindVolumes() =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(
+                VolumeMethods.List,
+                Unary(VolumeMethods.List, CallPolicy.Manager, (_, query, _, token) => Volumes.ListAsync(query, token))
+            )
+            .AddMethod(
+                VolumeMethods.Offer,
+                Unary(VolumeMethods.Offer, CallPolicy.Manager, (_, offer, _, token) => Volumes.OfferAsync(offer, token))
+            )
+            .AddMethod(
+                VolumeMethods.Pull,
+                Unary(VolumeMethods.Pull, CallPolicy.Manager, (_, pull, _, token) => Volumes.PullAsync(pull, token))
+            )
+            .AddMethod(
+                VolumeMethods.Change,
+                Unary(VolumeMethods.Change, CallPolicy.Manager, (_, change, _, token) => ChangeCopyAsync(change, token))
+            )
+            .AddMethod(
+                VolumeMethods.Import,
+                Duplex(VolumeMethods.Import, CallPolicy.Manager, (_, messages, call) =>
+                    ByteCall.AnswerAsync<VolumeImport>(
+                        messages,
+                        (import, input, _, token) => Volumes.ImportAsync(import, input, token),
+                        call
+                    )
+                )
+            )
+            .AddMethod(
+                VolumeMethods.Export,
+                Duplex(VolumeMethods.Export, CallPolicy.Manager, (_, messages, call) =>
+                    ByteCall.AnswerAsync<VolumeExport>(
+                        messages,
+                        (export, _, output, token) => Volumes.ExportAsync(export, output, token),
+                        call
+                    )
+                )
+            )
+            .AddMethod(
+                VolumeMethods.Send,
+                Duplex(VolumeMethods.Send, CallPolicy.Node, (caller, messages, call) =>
+                    ByteCall.AnswerAsync<VolumePull>(
+                        messages,
+                        (pull, input, output, token) => Volumes.SendAsync(caller.NodeId, pull, input, output, token),
+                        call
+                    )
+                )
+            )
+            .Build();
+
+    private async Task<CopyChanged> ChangeCopyAsync(CopyChange change, CancellationToken cancellation)
+    {
+        await Volumes.ChangeAsync(change, cancellation);
+        return new CopyChanged();
+    }
+}

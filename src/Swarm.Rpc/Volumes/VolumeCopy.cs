@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using MessagePack;
+
+namespace Swarm.Rpc.Volumes;
+
+public enum CopyState : byte
+{
+    /// <summary>Containers get this copy by the volume's name.</summary>
+    Live = 0,
+    Incoming = 1,
+    SetAside = 2,
+}
+
+/// <summary>A directory with the data of a volume on one node.</summary>
+[MessagePackObject]
+public sealed record VolumeCopy
+{
+    /// <summary>Empty for an incoming copy that is not whole.</summary>
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public string Id { get; init; } = "";
+
+    [Key(2)]
+    public CopyState State { get; init; }
+
+    /// <summary>Whether the volume mounts a device, or is disposable.</summary>
+    [Key(3)]
+    public bool IsUnbound { get; init; }
+
+    [Key(4)]
+    public bool IsEmpty { get; init; }
+
+    /// <summary>Whether containers have the volume, running or not.</summary>
+    [Key(5)]
+    public bool HasContainers { get; init; }
+
+    /// <summary>Bytes on disk, or -1 if the copy was not measured.</summary>
+    [Key(6)]
+    public long Size { get; init; }
+
+    /// <summary>When a file was last written, if the copy was measured.</summary>
+    [Key(7)]
+    public DateTimeOffset ModifiedAt { get; init; }
+
+    [Key(8)]
+    public ImmutableSortedDictionary<string, string> Labels { get; init; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>The directory on the node.</summary>
+    [Key(9)]
+    public string Path { get; init; } = "";
+}
+
+[MessagePackObject]
+public sealed record CopyQuery
+{
+    /// <summary>The volumes to list, or none for all named volumes. Incoming copies are always listed.</summary>
+    [Key(0)]
+    public ImmutableArray<string> Names { get; init; } = [];
+
+    /// <summary>Whether to walk through the files of each copy.</summary>
+    [Key(1)]
+    public bool Measures { get; init; }
+}
+
+[MessagePackObject]
+public sealed record CopyList
+{
+    [Key(0)]
+    public ImmutableArray<VolumeCopy> Copies { get; init; } = [];
+}
+
+public enum CopyAction : byte
+{
+    /// <summary>Makes a whole copy the live one, and sets the previous one aside.</summary>
+    Install = 1,
+
+    /// <summary>Has no effect unless the copy is live.</summary>
+    SetAside = 2,
+
+    /// <summary>Deletes a copy that is not live.</summary>
+    Discard = 3,
+}
+
+[MessagePackObject]
+public sealed record CopyChange
+{
+    [Key(0)]
+    public string CopyId { get; init; } = "";
+
+    [Key(1)]
+    public CopyAction Action { get; init; }
+}
+
+[MessagePackObject]
+public sealed record CopyChanged;

@@ -1,0 +1,222 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Swarm.Engine;
+using Swarm.Engine.Archives;
+using Swarm.Engine.Containers;
+using Swarm.Engine.Volumes;
+using Swarm.Linux;
+using Swarm.Model;
+using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Daemon;
+
+/// <summary>Serves the requests of managers about this node's volumes, and sends offered volumes to other nodes.</summary>
+/// <param name="idMap">See <see cref="OfferedVolume.IdMap"/>.</param>
+internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, string idMap, TimeProvider time) : IVolumeHost
+{
+    /// <summary>The leader repeats an offer every second while it is needed.</summary>
+    private static readonly TimeSpan OfferLifetime = TimeSpan.FromMinutes(3);
+
+    private readonly ConcurrentDictionary<string, (VolumeOffer Offer, long Size, long At)> _offers = new(StringComparer.Ordinal);
+
+    internal VolumePulls Pulls => pulls;
+
+    /// <summary>Runs work on files on a thread of its own, and turns its expected failures into those of a call.</summary>
+    internal static Task RunBlockingAsync(Action work) =>
+        AnswerAsync(() => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+
+    internal static async Task AnswerAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, DiskFull.Text(e), inner: e);
+        }
+    }
+
+    public async Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation)
+    {
+        var names = query.Names.ToHashSet();
+        List<VolumeCopy> copies = [];
+        await RunBlockingAsync(() =>
+            copies.AddRange(
+                from copy in engine.Volumes.Copies()
+                where names.Count == 0 || StateOf(copy) == CopyState.Incoming || names.Contains(copy.Record!.Name)
+                select Describe(copy, query.Measures, cancellation)
+            )
+        );
+        return new CopyList { Copies = [.. copies] };
+    }
+
+    public async Task<OfferedVolume> OfferAsync(VolumeOffer offer, CancellationToken cancellation)
+    {
+        if (engine.Volumes.Find(offer.Name) is not { } volume)
+        {
+            return new OfferedVolume();
+        }
+
+        if (volume.Options.Count > 0)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} mounts a device, whose data does not move");
+        }
+
+        EnsureIdle(offer.Name, offer.Services);
+        if (!_offers.TryGetValue(offer.CopyId, out var known))
+        {
+            await RunBlockingAsync(() => known.Size = StoredCopy.Measure(engine.Volumes.DataPath(offer.Name), cancellation).Size);
+        }
+
+        _offers[offer.CopyId] = (offer, known.Size, time.GetTimestamp());
+        ForgetExpiredOffers();
+        return new OfferedVolume
+        {
+            Exists = true,
+            Size = known.Size,
+            Labels = Sorted(volume.Labels),
+            IdMap = idMap,
+        };
+    }
+
+    public Task SendAsync(string callerNodeId, VolumePull pull, Stream manifest, Stream changes, CancellationToken cancellation)
+    {
+        ForgetExpiredOffers();
+        if (!_offers.TryGetValue(pull.CopyId, out var known) || known.Offer.TargetNodeId != callerNodeId)
+        {
+            throw new RpcFault(RpcStatus.PermissionDenied, $"no manager has offered this volume to node {callerNodeId}");
+        }
+
+        var name = known.Offer.Name;
+        var runs = RunsOf(name);
+        return RunBlockingAsync(() => engine.Volumes.Send(name, manifest, changes, pull.IsFinal ? ConfirmUnchanged : null, cancellation));
+
+        void ConfirmUnchanged()
+        {
+            EnsureIdle(name);
+            if (!runs.IsSupersetOf(RunsOf(name)))
+            {
+                throw new RpcFault(RpcStatus.FailedPrecondition, $"a container used volume {name} during the last pass");
+            }
+        }
+    }
+
+    public Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
+    {
+        if (pull.IdMap != idMap)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, "the two nodes have different settings of userns-remap: use a backup instead");
+        }
+
+        // A volume with the same name must make way after the switch, when the move can no longer fail.
+        EnsureIdle(pull.Name);
+        return pulls.PullAsync(pull, cancellation);
+    }
+
+    public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) => pulls.ReplaceAsync(import.CopyId, () =>
+        {
+            if (engine.Volumes.Copies().Any(copy => copy.Id == import.CopyId && copy.Record is null))
+            {
+                engine.Volumes.Discard(import.CopyId);
+            }
+
+            if (engine.Volumes.OpenIncoming(import.CopyId, import.Name, import.Labels) is { } copy)
+            {
+                engine.VolumeArchives.Fill(copy, archive);
+            }
+        });
+
+    public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation) =>
+        AnswerAsync(async () =>
+        {
+            if (!export.Pause)
+            {
+                await WriteAsync(export.Name, archive);
+                return;
+            }
+
+            await using var frozen = await engine.Freezer.FreezeVolumeAsync(export.Name, cancellation);
+            var writing = WriteAsync(export.Name, archive);
+            if (await Task.WhenAny(writing, engine.Freezer.ShuttingDown) != writing)
+            {
+                throw new RpcFault(RpcStatus.Unavailable, "the machine is shutting down");
+            }
+
+            await writing;
+        });
+
+    public Task ChangeAsync(CopyChange change, CancellationToken cancellation) =>
+        change.Action switch
+        {
+            CopyAction.Install => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Install(change.CopyId, name => EnsureIdle(name))),
+            CopyAction.SetAside => RunBlockingAsync(() => engine.Volumes.SetAside(change.CopyId, name => EnsureIdle(name))),
+            CopyAction.Discard => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Discard(change.CopyId)),
+            _ => throw new RpcFault(RpcStatus.InvalidArgument, $"this node does not know action {change.Action}"),
+        };
+
+    private static CopyState StateOf(StoredCopy copy) =>
+        copy switch
+        {
+            { IsLive: true } => CopyState.Live,
+            { IsSetAside: true } => CopyState.SetAside,
+            _ => CopyState.Incoming,
+        };
+
+    private static ImmutableSortedDictionary<string, string> Sorted(Dictionary<string, string> labels) =>
+        labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
+
+    private Task WriteAsync(string name, Stream archive) =>
+        RunBlockingAsync(() =>
+        {
+            var (output, changed) = (new BufferedStream(archive, 64 << 10), new ChangedFiles());
+            engine.VolumeArchives.Write(name, output, changed);
+            changed.WriteTo(output);
+            output.Flush();
+        });
+
+    /// <summary>A device is not looked into, because a file server may not answer.</summary>
+    private VolumeCopy Describe(StoredCopy copy, bool measures, CancellationToken cancellation)
+    {
+        var (name, labels, isDevice) = (copy.Record?.Name ?? "", copy.Record?.Labels ?? [], copy.Record?.Options.Count > 0);
+        var isReadable = !isDevice && StateOf(copy) != CopyState.Incoming;
+        var (size, modifiedAt) = measures && isReadable ? StoredCopy.Measure(copy.DataPath, cancellation) : (-1, default);
+        return new VolumeCopy
+        {
+            Name = name,
+            Id = copy.Id,
+            State = StateOf(copy),
+            IsUnbound = isDevice || VolumeLabel.IsDisposable(labels),
+            IsEmpty = !isReadable || copy.IsEmpty,
+            HasContainers = engine.VolumeUsers.Of(name).Any(),
+            Size = size,
+            ModifiedAt = modifiedAt,
+            Labels = Sorted(labels),
+            Path = copy.DataPath,
+        };
+    }
+
+    private HashSet<(string, DateTimeOffset?)> RunsOf(string volume) =>
+        [.. engine.VolumeUsers.Of(volume).Select(container => (container.Id, container.State.FinishedAt))];
+
+    private void EnsureIdle(string volume, params ImmutableArray<string> exceptServices)
+    {
+        var running = engine.VolumeUsers.Of(volume).Where(container => container.State.IsRunning);
+        if (running.FirstOrDefault(container => !exceptServices.Contains(TaskContainer.ServiceOf(container.Record))) is { } user)
+        {
+            throw new RpcFault(
+                RpcStatus.FailedPrecondition,
+                $"container {user.Record.Name.TrimStart('/')} runs with a volume called {volume}"
+            );
+        }
+    }
+
+    private void ForgetExpiredOffers()
+    {
+        foreach (var expired in _offers.Where(pair => time.GetElapsedTime(pair.Value.At) > OfferLifetime))
+        {
+            _offers.TryRemove(expired);
+        }
+    }
+}

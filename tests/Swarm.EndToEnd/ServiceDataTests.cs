@@ -1,0 +1,156 @@
+namespace Swarm.EndToEnd;
+
+/// <summary>The commands of docs/guide/data.md, with real nodes. The simulator tries the faults.</summary>
+[Collection(LabFixture.Name)]
+public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
+{
+    /// <summary>The last line is written while the task stops, so only the last pass of a move can have it.</summary>
+    private const string Server =
+        "trap 'echo stopped on $NODE >>/data/log; exit' TERM; echo started on $NODE >>/data/log; sleep infinity & wait";
+
+    private readonly string _volume = $"data-{Guid.NewGuid():N}";
+    private readonly string _backups = Directory.CreateTempSubdirectory("data-e2e-").FullName;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await lab.MakeWholeAsync();
+        Directory.Delete(_backups, recursive: true);
+    }
+
+    [Fact]
+    public async Task Data_moves_with_a_constraint_a_command_and_a_drain()
+    {
+        await CreateOnAsync("w1");
+
+        await OkAsync("service update -d --constraint-add node.hostname==m2 db");
+        await LogAsync("started on w1, stopped on w1, started on m2");
+        Assert.Contains("scheduling constraints not satisfied", await RefusalAsync($"volume move {_volume} w2"));
+        await OkAsync("service update -d --constraint-rm node.hostname==m2 db");
+        Assert.EndsWith($"volume {_volume} is on node w2", await OkAsync($"volume move {_volume} w2"));
+        await LogAsync("started on w1, stopped on w1, started on m2, stopped on m2, started on w2");
+        await OkAsync("service update -d --constraint-add node.role==worker db");
+        await OkAsync("node update --availability drain w2");
+        await LogAsync("started on w1, stopped on w1, started on m2, stopped on m2, started on w2, stopped on w2, started on w1");
+
+        await CopiesAsync("w1:current:db.1, m2:aside:, w1:aside:, w2:aside:");
+        Assert.DoesNotContain(_volume, await lab.DockerOkAsync("w2", "volume", "ls"));
+        Assert.Matches($@"{_volume} +w1 +current +4KiB +db\.1", await OkAsync("top"));
+        await OkAsync($"volume discard {_volume} w1");
+        await CopiesAsync("w1:current:db.1, m2:aside:, w2:aside:");
+        Assert.Contains("has no copy", await RefusalAsync($"volume discard {_volume} w1"));
+    }
+
+    [Fact]
+    public async Task A_move_stops_no_task_while_another_container_uses_the_volume()
+    {
+        await CreateOnAsync("w1");
+        var other = await lab.DockerOkAsync("w1", "run", "-d", "--name", _volume, "-v", $"{_volume}:/data", "busybox", "sleep", "infinity");
+
+        var refusal = await RefusalAsync($"volume move {_volume} w2");
+
+        await lab.DockerOkAsync("w1", "rm", "-f", other);
+        Assert.Contains($"did not move to node w2: container {_volume} runs with", refusal);
+        await LogAsync("started on w1");
+    }
+
+    [Fact]
+    public async Task A_task_waits_for_a_lost_node_until_a_backup_replaces_its_data()
+    {
+        await CreateOnAsync("w1");
+        Assert.Contains("_w1--service--", await OkAsync($"backup {_backups} --volume {_volume} --pause"));
+        await OkAsync("exec db sh -c", "echo after the backup >>/data/log");
+        Assert.Contains("is not lost", await RefusalAsync($"volume recover {_volume} --empty"));
+
+        await lab.Lab.KillAsync(["w1"], daemonOnly: false, CancellationToken.None);
+        await ShowsAsync("service ps --no-trunc db", text => text.Contains($"waiting for volume {_volume}: its node w1 is down"));
+        await OkAsync($"volume recover {_volume} --empty --node m3");
+        await LogAsync("started on m3");
+        await OkAsync($"restore {_backups} --volume {_volume} --replace --node w2");
+        await LogAsync("started on w1, started on w2");
+        Assert.Contains("Deleted", await OkAsync($"backup {_backups} --volume {_volume} --keep 1"));
+
+        await lab.Lab.RestartAsync(["w1"], CancellationToken.None);
+        await CopiesAsync("w2:current:db.1, m3:aside:, w1:aside:");
+        await OkAsync($"volume recover {_volume} --existing --node w1");
+        await LogAsync("started on w1, after the backup, started on w1");
+    }
+
+    [Fact]
+    public async Task Members_that_need_each_other_get_a_hint_and_become_healthy_with_the_label()
+    {
+        await OkAsync("network create -d overlay members");
+        await OkAsync(
+            "service create -d --name member --replicas 2 --network members --stop-signal KILL --restart-delay 100ms --health-interval 300ms --health-retries 10 --health-cmd",
+            "wget -T 1 -q -O /dev/null http://member/hostname",
+            "busybox",
+            "httpd",
+            "-f",
+            "-h",
+            "/etc"
+        );
+
+        await ShowsAsync("node inspect m1 m2 m3", text => text.Contains("swarm.discovery=starting"));
+        await OkAsync("service update -d --label-add swarm.discovery=starting member");
+
+        await lab.RunningAsync("m1", "member", 2);
+        await lab.MakeWholeAsync();
+        await OkAsync("network rm members");
+    }
+
+    private async Task CreateOnAsync(string node)
+    {
+        await OkAsync(
+            $"service create -d --name db --mount src={_volume},dst=/data --constraint node.hostname=={node} -e",
+            "NODE={{.Node.Hostname}}",
+            "busybox",
+            "sh",
+            "-c",
+            Server
+        );
+        await LogAsync($"started on {node}");
+        await OkAsync($"service update -d --constraint-rm node.hostname=={node} db");
+    }
+
+    private Task LogAsync(string lines) => ShowsAsync("exec db cat /data/log", text => text == lines);
+
+    private Task CopiesAsync(string lines) =>
+        ShowsAsync("volume ls --cluster --format {{.Node}}:{{.State}}:{{.Users}} -f name=" + _volume, text => text == lines);
+
+    private async Task ShowsAsync(string words, Func<string, bool> isExpected)
+    {
+        ShellResult? last = null;
+        await Waiting.UntilAsync(
+            words,
+            async () =>
+            {
+                last = await RunAsync(words);
+                return isExpected(last.Output.Trim().Replace("\n", ", ")) ? last : null;
+            },
+            () => $"{last}\n{lab.Logs()}"
+        );
+    }
+
+    private Task<ShellResult> RunAsync(string words, params string[] more) =>
+        Shell.RunAsync(
+            LabFixture.Binary,
+            [.. words.Split(' '), .. more],
+            ("DOCKER_HOST", lab.Lab.Paths("m1").DockerHost),
+            ("SWARM_BACKUP_PASSPHRASE", "word")
+        );
+
+    private async Task<string> OkAsync(string words, params string[] more)
+    {
+        var result = await RunAsync(words, more);
+        Assert.True(result.ExitCode == 0, $"{words}: {result}\n{lab.Logs()}");
+        return result.Output.Trim();
+    }
+
+    private async Task<string> RefusalAsync(string words)
+    {
+        var result = await RunAsync(words);
+        Assert.True(result.ExitCode == 1, $"{words}: {result}");
+        return result.Error;
+    }
+}

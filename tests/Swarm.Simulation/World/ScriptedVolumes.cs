@@ -1,0 +1,201 @@
+using Swarm.Model.Templates;
+using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Simulation.World;
+
+/// <summary>A copy of a volume. Its content is the number of orders that it has.</summary>
+public sealed class ScriptedCopy(string id, string name)
+{
+    public string Id { get; } = id;
+
+    public string Name { get; } = name;
+
+    public CopyState State { get; set; }
+
+    public bool IsWhole { get; set; } = true;
+
+    public bool IsDevice { get; set; }
+
+    public long Orders { get; set; }
+}
+
+/// <summary>A machine's volumes. A call over a stalled link takes effect when the link is healed, long after its caller gave up.</summary>
+public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : INodeVolumes
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly List<Action> _late = [];
+
+    public List<ScriptedCopy> Copies { get; } = [];
+
+    public bool IsFull { get; set; }
+
+    private bool IsReachable => machine.IsUp && !machine.Link.IsCut && !machine.Link.IsStalled;
+
+    public ScriptedCopy? Live(string name) => Copies.Find(copy => copy.State == CopyState.Live && copy.Name == name);
+
+    /// <summary>Returns the volume that a container gets, which is created if it does not exist.</summary>
+    public ScriptedCopy Mount(string name)
+    {
+        if (Live(name) is null)
+        {
+            Copies.Add(new ScriptedCopy(Model.Ids.New(world.Random), name));
+        }
+
+        return Live(name)!;
+    }
+
+    public void DeliverLateCalls()
+    {
+        foreach (var call in _late)
+        {
+            // The caller has gone, and does not get a refusal.
+            Assert.True(Record.Exception(call) is null or RpcFault);
+        }
+
+        _late.Clear();
+    }
+
+    public Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation) =>
+        CallAsync(
+            () =>
+                new CopyList
+                {
+                    Copies =
+                    [
+                        .. Copies
+                            .Where(copy => query.Names.IsEmpty || query.Names.Contains(copy.Name) || copy.State == CopyState.Incoming)
+                            .Select(copy => new VolumeCopy
+                            {
+                                Id = copy.Id,
+                                Name = copy.Name,
+                                State = copy.State,
+                                IsEmpty = copy.Orders == 0,
+                                IsUnbound = copy.IsDevice,
+                                Size = query.Measures ? copy.Orders : -1,
+                                ModifiedAt = DateTimeOffset.UnixEpoch.AddSeconds(copy.Orders),
+                            }),
+                    ],
+                },
+            cancellation
+        );
+
+    /// <summary>A real node refuses for every running container. This one leaves those that the managers know to them.</summary>
+    public Task<OfferedVolume> OfferAsync(VolumeOffer offer, CancellationToken cancellation) =>
+        CallAsync(() => Offer(offer.Name), cancellation);
+
+    public async Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
+    {
+        var progress = await CallAsync(() => Pull(pull), cancellation);
+        await Task.Delay(TimeSpan.FromMilliseconds(world.Random.Next(50, 1000)), world.Time, cancellation);
+        return progress;
+    }
+
+    public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) =>
+        CallAsync(() => Fill(import.CopyId, import.Name, archive.Length, isWhole: true), cancellation);
+
+    public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "simulated volumes have no files");
+
+    public Task ChangeAsync(CopyChange change, CancellationToken cancellation) => CallAsync(() => Change(change), cancellation);
+
+    private OfferedVolume Offer(string name)
+    {
+        if (machine.Executor.RunningTasks.Any(task => NamedVolume.IsMountedBy(task, name) && world.Store.View.Tasks.Find(task.Id) is null))
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, "a container uses the volume");
+        }
+
+        return new OfferedVolume { Exists = Live(name) is not null, Size = Live(name)?.Orders ?? 0 };
+    }
+
+    private PassProgress Pull(VolumePull pull)
+    {
+        var source = world.Machines.Single(one => one.Id == pull.SourceNodeId).Volumes;
+        if (!source.IsReachable || source.Live(pull.Name) is not { } original)
+        {
+            throw new RpcFault(RpcStatus.Unavailable, "the source did not respond");
+        }
+
+        var isDone = world.Random.Next(2) == 0;
+        return Fill(pull.CopyId, pull.Name, isDone ? original.Orders : -1, pull.IsFinal && isDone) with { IsDone = isDone };
+    }
+
+    private PassProgress Fill(string id, string name, long orders, bool isWhole)
+    {
+        if (IsFull)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, "no space left on device");
+        }
+
+        if (Copies.Find(copy => copy.Id == id) is not { IsWhole: true })
+        {
+            Copies.RemoveAll(copy => copy.Id == id);
+            Copies.Add(
+                new ScriptedCopy(id, name)
+                {
+                    State = CopyState.Incoming,
+                    IsWhole = isWhole,
+                    Orders = orders,
+                }
+            );
+        }
+
+        return new PassProgress();
+    }
+
+    private CopyChanged Change(CopyChange change)
+    {
+        var copy = Copies.Find(one => one.Id == change.CopyId);
+        switch (change.Action, copy)
+        {
+            case (CopyAction.Install, not { IsWhole: true }):
+                throw new RpcFault(RpcStatus.NotFound, "no such copy");
+            case (CopyAction.Install, { State: not CopyState.Live }):
+                SetAside(copy.Name);
+                copy.State = CopyState.Live;
+                break;
+            case (CopyAction.SetAside, { State: CopyState.Live }):
+                SetAside(copy.Name);
+                break;
+            case (CopyAction.Discard, { State: not CopyState.Live }):
+                Copies.Remove(copy);
+                break;
+        }
+
+        return new CopyChanged();
+    }
+
+    private void SetAside(string name)
+    {
+        if (machine.Executor.RunningTasks.Any(task => NamedVolume.IsMountedBy(task, name)))
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, "a container uses the volume");
+        }
+
+        Live(name)?.State = CopyState.SetAside;
+    }
+
+    private async Task<T> CallAsync<T>(Func<T> answer, CancellationToken cancellation)
+    {
+        if (machine.Link.IsStalled)
+        {
+            _late.Add(() => answer());
+        }
+
+        await PassAsync(cancellation);
+        var result = answer();
+        await PassAsync(cancellation);
+        return result;
+    }
+
+    private async Task PassAsync(CancellationToken cancellation)
+    {
+        await Task.Delay(machine.Link.IsStalled ? Timeout : TimeSpan.FromMilliseconds(world.Random.Next(1, 20)), world.Time, cancellation);
+        if (!IsReachable)
+        {
+            throw new RpcFault(RpcStatus.Unavailable, $"{machine.Id} did not respond");
+        }
+    }
+}
