@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using LabApi = Swarm.Lab.Lab;
 
@@ -28,7 +27,7 @@ internal static class BackupBenchmark
 
     private static async Task MeasureSizeAsync(LabApi lab, string binary, string folder, int megabytes, int runs, Results results)
     {
-        var (volume, daemon) = ($"random{megabytes}", $"/proc/{lab.Record.Node("m1").Daemon!.Pid}");
+        var volume = $"random{megabytes}";
         await RunAsync($"mkdir data; head -c {megabytes}MB /dev/urandom | split -b {FileMegabytes}MB - data/; sync -f data");
         await RunAsync($"\"$0\" volume create -o type=none -o o=bind -o device={folder}/data {volume} >/dev/null");
         List<double> ours = [],
@@ -43,30 +42,12 @@ internal static class BackupBenchmark
             memory.Add(MiB(await File.ReadAllTextAsync($"{folder}/peak")));
         }
 
-        var peak = File.ReadLines($"{daemon}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
         results.Add($"tar and zstd, {megabytes} MB of random data", "", "", peer, "MB/s");
         results.Add("backup of the same", "", ">= half of that", ours, "MB/s");
         results.Add("peak memory of the command (RSS)", "", "flat", memory, "MiB");
-        results.Add("peak memory of the daemon (RSS)", "", "flat", [MiB(peak["VmHWM:".Length..^"kB".Length])], "MiB");
+        results.Add("peak memory of the daemon (RSS)", "", "flat", [Bench.PeakMemory(lab, "m1")], "MiB");
 
-        // Returns the seconds that a script took.
-        async Task<double> RunAsync(string script)
-        {
-            var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, Path.GetFullPath(binary)])
-            {
-                WorkingDirectory = folder,
-                Environment = { ["DOCKER_HOST"] = lab.Paths("m1").DockerHost, ["SWARM_BACKUP_PASSPHRASE"] = "word" },
-            };
-            var watch = Stopwatch.StartNew();
-            using var process = Process.Start(start)!;
-            await process.WaitForExitAsync();
-            if (process.ExitCode != 0)
-            {
-                throw new InvalidOperationException($"{script}: exit status {process.ExitCode}");
-            }
-
-            return watch.Elapsed.TotalSeconds;
-        }
+        Task<double> RunAsync(string script) => Bench.ShellAsync(lab, binary, folder, "export SWARM_BACKUP_PASSPHRASE=word; " + script);
     }
 
     private static double MiB(string kibibytes) => double.Parse(kibibytes, CultureInfo.InvariantCulture) / KiBPerMiB;

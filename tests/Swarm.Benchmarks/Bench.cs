@@ -41,6 +41,33 @@ internal static class Bench
         }
     }
 
+    /// <summary>Runs a script whose $0 is a client of the lab. Returns the seconds that it took.</summary>
+    public static async Task<double> ShellAsync(LabApi lab, string binary, string folder, string script)
+    {
+        var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, Path.GetFullPath(binary)])
+        {
+            WorkingDirectory = folder,
+            Environment = { ["DOCKER_HOST"] = lab.Paths("m1").DockerHost },
+        };
+        var watch = Stopwatch.StartNew();
+        using var process = Process.Start(start)!;
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{script}: exit status {process.ExitCode}");
+        }
+
+        return watch.Elapsed.TotalSeconds;
+    }
+
+    /// <summary>Returns the most resident memory that a node's daemon has had, in MiB.</summary>
+    public static double PeakMemory(LabApi lab, string node)
+    {
+        var line = File.ReadLines($"/proc/{lab.Record.Node(node).Daemon!.Pid}/status")
+            .Single(one => one.StartsWith("VmHWM:", StringComparison.Ordinal));
+        return double.Parse(line["VmHWM:".Length..^"kB".Length], System.Globalization.CultureInfo.InvariantCulture) / 1024;
+    }
+
     /// <summary>Runs clients in parallel, each on its own thread.</summary>
     public static Task<T[]> OnThreadsAsync<T>(int clients, Func<int, T> run) =>
         Task.WhenAll(

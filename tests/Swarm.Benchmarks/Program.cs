@@ -7,7 +7,7 @@ using Swarm.Benchmarks.Ingress;
 //
 // These groups require root and a built binary in SWARM_BINARY (./swarm native), and create and
 // remove their own labs: process, node, failover, services, snapshot, orchestration (also requires the docker command),
-// memory, million, ingress, backup (also requires zstd and GNU time).
+// memory, million, ingress, backup (also requires zstd and GNU time), move (also requires rsync, socat and sshd).
 // turns compares the labs of three managers listed in SWARM_LABS=A,B, which must already run (`swarm lab up A --workers
 // 0 --binary m1=...`).
 // convergence and apply require root and run in their own namespaces.
@@ -39,6 +39,7 @@ foreach (var group in groups)
                 or "million"
                 or "ingress"
                 or "backup"
+                or "move"
         && (string.IsNullOrEmpty(binary) || !File.Exists(binary) || File.Exists(binary + ".dll"))
     )
     {
@@ -74,6 +75,9 @@ foreach (var group in groups)
             break;
         case "backup":
             await BackupBenchmark.MeasureAsync(binary!, runs, results);
+            break;
+        case "move":
+            await VolumeMoveBenchmark.MeasureAsync(binary!, runs, results);
             break;
         case "memory":
             await MemoryBenchmark.MeasureAsync(binary!, 100, "", results);

@@ -34,6 +34,18 @@ public sealed class Membership(ClusterAccess cluster)
     public Task<IReadOnlyList<Node>> NodesAsync(CancellationToken cancellation, params string[] except) =>
         cluster.AskAsync((client, token) => client.NodesAsync(token), StepLimit, cancellation, except);
 
+    internal Task SetAvailabilityAsync(string name, string availability, CancellationToken cancellation) =>
+        cluster.AskAsync(
+            async (client, token) =>
+            {
+                var node = await client.NodeAsync(name, token);
+                await client.UpdateNodeAsync(node.ID, node.Version!.Index, node.Spec! with { Availability = availability }, token);
+                return true;
+            },
+            StepLimit,
+            cancellation
+        );
+
     /// <summary>Promotes or demotes a node.</summary>
     /// <exception cref="EngineClientException">
     /// The change was refused, because the managers would lose their quorum.

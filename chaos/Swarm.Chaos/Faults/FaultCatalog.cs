@@ -24,6 +24,7 @@ public static class FaultCatalog
         new DiskSlowFault(),
         new PowerCutFault(),
         new MoveFault(),
+        new DrainFault(),
         new TransferFault(),
         new DemoteFault(),
         new RejoinFault(),

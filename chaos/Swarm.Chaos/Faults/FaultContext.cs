@@ -16,6 +16,7 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly List<string> _claimed = [];
+    private int _released;
 
     public ClusterAccess Cluster => cluster;
 
@@ -112,7 +113,12 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
         return true;
     }
 
-    public void ReleaseAll() => claims.Release(_claimed);
+    /// <summary>Lets other faults hit what this one has claimed. Idempotent.</summary>
+    public void ReleaseAll()
+    {
+        claims.Release(_claimed.Skip(_released));
+        _released = _claimed.Count;
+    }
 
     /// <summary>
     /// Returns whether all managers but the given ones are running and unaffected by faults, so that the given ones may

@@ -1,0 +1,112 @@
+using System.Diagnostics;
+using System.Globalization;
+using LabApi = Swarm.Lab.Lab;
+
+namespace Swarm.Benchmarks;
+
+/// <summary>Measures moves of a volume in turns with rsync over ssh between the same nodes. Needs rsync and OpenSSH's server.</summary>
+internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string folder)
+{
+    /// <summary>It rewrites 1 % of the files as it stops, so that only the last pass of a move can copy them.</summary>
+    private const string Server = """
+        stamp() { cut -d" " -f1 /proc/uptime >/data/$1; }
+        trap "head -c 10000000 /dev/urandom | split -b 50000 - /data/1/; rm /data/started; stamp stopped; exit" TERM
+        stamp started; sleep infinity & wait
+        """;
+
+    private (string From, string To) _way = ("w1", "w2");
+
+    private string Data => Path.Combine(lab.Paths(_way.From).Data, "volumes/data/_data");
+
+    public static Task MeasureAsync(string binary, int runs, Results results) =>
+        Bench.InLabAsync("benchv", 1, 2, binary, lab =>
+            new VolumeMoveBenchmark(lab, binary, Directory.CreateDirectory(Path.Combine(lab.Paths("m1").Home, "rsync")).FullName).RunAsync(
+                runs,
+                results
+            )
+        );
+
+    private async Task RunAsync(int runs, Results results)
+    {
+        await ShellAsync(
+            $"\"$0\" service create -q --name db --mount src=data,dst=/data --constraint node.hostname==w1 busybox sh -c '{Server}'"
+        );
+        await ShellAsync(
+            "\"$0\" service update -d --constraint-rm node.hostname==w1 db; ssh-keygen -qt ed25519 -N '' -f key; mkdir -p /run/sshd"
+        );
+        await FillAsync(1, 100);
+        List<double> copies = [],
+            syncs = [],
+            moves = [],
+            restarts = [],
+            outages = [];
+        for (var run = 0; run < runs; run++)
+        {
+            copies.Add(await RsyncAsync());
+            syncs.Add(copies[^1] + await ShellAsync("sync -f ."));
+            await ShellAsync("rm -r copy; sync -f .; \"$0\" service update -q --force db");
+            restarts.Add(await OutageAsync());
+            moves.Add(await MoveAsync());
+            outages.Add(await OutageAsync());
+        }
+
+        results.Add("rsync -aHAXS over ssh, 1 GB in 20,000 files", "", "", copies, "s");
+        results.Add("the same until it is on disk", "", "", syncs, "s");
+        results.Add("move of the same, on disk and verified", "", "<= rsync", moves, "s");
+        results.Add("outage of the task in a restart", "", "", restarts, "s");
+        results.Add("outage in that move, with 1 % changed", "", "<= 2 s more", outages, "s");
+        results.Add("peak memory of both daemons (RSS), 1 GB", "", "", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
+        await FillAsync(101, 1000);
+        results.Add("move of 10 GB in 200,000 files", "", "", [await MoveAsync()], "s");
+        results.Add(
+            "peak memory of both daemons (RSS), 10 GB",
+            "",
+            "flat",
+            [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")],
+            "MiB"
+        );
+    }
+
+    private Task<double> FillAsync(int first, int last) =>
+        ShellAsync(
+            $"cd {Data}; for i in $(seq {first} {last}); do mkdir $i; head -c 10MB /dev/urandom | split -b 50000 - $i/; done; sync -f ."
+        );
+
+    /// <summary>The server answers one connection in the target's network namespace, and ends.</summary>
+    private async Task<double> RsyncAsync()
+    {
+        var (target, address) = ($"nsenter --net=/proc/{lab.Record.Node(_way.To).Daemon!.Pid}/ns/net", lab.Address(_way.To));
+        var server = ShellAsync(
+            $"{target} timeout 600 socat TCP-LISTEN:22,reuseaddr "
+                + $"EXEC:'/usr/sbin/sshd -i -f /dev/null -h {folder}/key -o AuthorizedKeysFile={folder}/key.pub -o StrictModes=no',nofork || [ $? = 255 ]"
+        );
+        await ShellAsync($"{target} timeout 10 sh -c 'until ss -Hltn sport 22 | grep -q .; do :; done'");
+        var seconds = await ShellAsync(
+            $"nsenter --net=/proc/{lab.Record.Node(_way.From).Daemon!.Pid}/ns/net rsync -aHAXS "
+                + $"-e 'ssh -q -F none -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=known' {Data}/ {address}:{folder}/copy"
+        );
+        await server;
+        return seconds;
+    }
+
+    private async Task<double> MoveAsync()
+    {
+        var seconds = await ShellAsync($"\"$0\" volume move data {_way.To}");
+        _way = (_way.To, _way.From);
+        await OutageAsync();
+        await ShellAsync($"\"$0\" volume discard data {_way.To}; sync -f .");
+        return seconds;
+    }
+
+    private async Task<double> OutageAsync()
+    {
+        await Bench.UntilAsync(Stopwatch.StartNew(), "the task has started", _ =>
+            Task.FromResult(new FileInfo($"{Data}/started") is { Exists: true, Length: > 0 })
+        );
+        return Read("started") - Read("stopped");
+
+        double Read(string name) => double.Parse(File.ReadAllText($"{Data}/{name}"), CultureInfo.InvariantCulture);
+    }
+
+    private Task<double> ShellAsync(string script) => Bench.ShellAsync(lab, binary, folder, "exec >/dev/null; " + script);
+}
