@@ -1,4 +1,6 @@
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
@@ -14,6 +16,9 @@ namespace Swarm.Api.Volumes;
 /// </summary>
 internal static class VolumeArchiveEndpoints
 {
+    /// <summary>Each write wakes threads here and in the client, which costs more than copying its bytes.</summary>
+    private const int WriteSize = 1 << 20;
+
     internal static void Map(IEndpointRouteBuilder routes, ContainerEngine engine)
     {
         routes.MapPost("/volumes/{name}/export", context => ExportAsync(context, engine));
@@ -43,14 +48,24 @@ internal static class VolumeArchiveEndpoints
     {
         var listsChanges = context.QueryParsedBool("changes");
         context.Response.ContentType = "application/x-tar";
-        return context.WriteBlockingAsync(output =>
+
+        // The kernel enlarges only the buffers of TCP by itself.
+        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is { AddressFamily: AddressFamily.Unix } socket)
         {
+            socket.SendBufferSize = WriteSize;
+        }
+
+        return context.WriteBlockingAsync(body =>
+        {
+            var output = new BufferedStream(body, WriteSize);
             var changed = new ChangedFiles();
             engine.VolumeArchives.Write(name, output, changed);
             if (listsChanges)
             {
                 changed.WriteTo(output);
             }
+
+            output.Flush();
         });
     }
 

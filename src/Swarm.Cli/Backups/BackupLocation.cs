@@ -5,6 +5,9 @@ internal abstract class BackupLocation : IDisposable
 {
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>Encrypted chunks do not end at page boundaries, and the kernel takes whole pages faster.</summary>
+    private const int BufferSize = 1 << 20;
+
     /// <summary>Returns the backups, oldest first.</summary>
     public async Task<IReadOnlyList<BackupName>> ListAsync(CancellationToken cancellation) =>
         [.. (await NamesAsync(cancellation)).Select(BackupName.TryParse).OfType<BackupName>().OrderBy(one => one.Time)];
@@ -49,6 +52,7 @@ internal abstract class BackupLocation : IDisposable
                 Access = FileAccess.ReadWrite,
                 Share = FileShare.None,
                 UnixCreateMode = Private,
+                BufferSize = BufferSize,
             }
         );
 }

@@ -53,6 +53,14 @@ internal sealed class SelectiveGzip(Stream output) : Stream
         _member.Write(buffer);
     }
 
+    /// <summary>The base class would hand each write to another thread, and wait for it.</summary>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Write(buffer.Span);
+        return ValueTask.CompletedTask;
+    }
+
     public override void Flush() => _member.Flush();
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
