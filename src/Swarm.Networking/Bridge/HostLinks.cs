@@ -66,6 +66,31 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
         options.Conditions.Replace(off.Topic, isOff ? [off] : []);
     }
 
+    /// <summary>Reports bridges whose subnet another bridge has too, such as one of a Docker that was stopped when we chose.</summary>
+    public void CheckSubnets(IEnumerable<LiveNetwork> bridges)
+    {
+        const string topic = "bridge subnet";
+        var links = route
+            .Addresses()
+            .Where(one => !one.Address.IsIPv6LinkLocal)
+            .ToLookup(one => Subnets.Of(one.Address, one.PrefixLength), one => one.LinkIndex);
+        options.Conditions.Replace(
+            topic,
+            from network in bridges
+            from pool in network.Record.Pools
+            where links[pool.Subnet].Contains(network.Link.Index)
+            from other in links[pool.Subnet].Where(index => index != network.Link.Index).Select(route.FindLink)
+            where other is { Kind: "bridge", IsUp: true }
+            select Model.Condition.Failure(
+                topic,
+                network.Record.Name,
+                $"the bridges {network.Link.Name} (network {network.Record.Name}) and {other.Name} both have {pool.Subnet}, "
+                    + "so the containers on one of them are cut off",
+                "remove one of them, or create its network again with another subnet"
+            )
+        );
+    }
+
     /// <summary>Returns the subnets that the host has addresses in or routes to.</summary>
     public List<IPNetwork> UsedSubnets() =>
         [

@@ -87,7 +87,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
 
         var names = new ContainerNames();
         var servers = new NameServers(names, host, time, new Random(random.Next()), logging.CreateLogger<NameServers>());
-        _names = new SandboxNames(names, servers);
+        _names = new SandboxNames(names, servers, options.Conditions);
         _services = new SandboxServices(Networks, Sandboxes, tables, _sweeper, options.Conditions, _logger);
         _endpoints = new SandboxEndpoints(_route, Networks, Sandboxes, _overlayLinks, random);
         var gateway = new OverlayGateway(Networks, Sandboxes, tables, Local, _links);
@@ -170,6 +170,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
             }
 
             _links.CheckForwarding(isNeeded: Networks.Bridges.Any());
+            _links.CheckSubnets(Networks.Bridges);
             _ingress.Check();
             _services.Retry();
             await _firewall.CheckAsync();

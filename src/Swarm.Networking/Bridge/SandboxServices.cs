@@ -229,6 +229,7 @@ internal sealed partial class SandboxServices(
         ns.Run(() =>
         {
             last.Rules.Apply(_sockets.Open(sandbox.ContainerId), "load service rules");
+            HalfClosed.KeepLonger();
             if (ingress is not null)
             {
                 var table = tables.All[ingress.NetworkId];

@@ -60,6 +60,14 @@ internal sealed record DnsQuery(ReadOnlyMemory<byte> Message, string Name, DnsTy
     /// <summary>Builds an answer without records.</summary>
     public byte[] Answer(DnsCode code = DnsCode.NoError) => Answer([], int.MaxValue, code);
 
+    /// <summary>Builds an answer that makes the client ask again over TCP.</summary>
+    public byte[] TruncatedAnswer()
+    {
+        var answer = Answer();
+        answer[2] |= Truncated;
+        return answer;
+    }
+
     /// <summary>Builds an answer with records of the question's type.</summary>
     /// <param name="records">The data of each record.</param>
     /// <param name="maxBytes">If the records do not fit, the answer is marked as truncated.</param>

@@ -87,6 +87,11 @@ internal sealed class Upstream(ResolverSettings settings, NetworkNamespace insid
             var copy = query.Message.ToArray();
             RandomNumberGenerator.Fill(copy.AsSpan(0, 2));
             var answer = stream ? await AskByStreamAsync(socket, copy, either.Token) : await AskByDatagramAsync(socket, copy, either.Token);
+            if (!stream && answer.Length > LargestDatagram)
+            {
+                return query.TruncatedAnswer();
+            }
+
             query.Message.Span[..2].CopyTo(answer);
             return answer;
         }
@@ -103,7 +108,7 @@ internal sealed class Upstream(ResolverSettings settings, NetworkNamespace insid
     private static async Task<byte[]> AskByDatagramAsync(Socket socket, byte[] query, CancellationToken cancellation)
     {
         await socket.SendAsync(query, cancellation);
-        var buffer = new byte[LargestDatagram];
+        var buffer = new byte[LargestDatagram + 1]; // the last byte reveals that the kernel cut the answer off
         while (true)
         {
             var count = await socket.ReceiveAsync(buffer, cancellation);

@@ -277,7 +277,11 @@ internal sealed partial class Ingress(
     }
 
     private void Reload(State now) =>
-        host.Run(() => _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets).Apply("write the rules of published ports"));
+        host.Run(() =>
+        {
+            _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets).Apply("write the rules of published ports");
+            HalfClosed.KeepLonger();
+        });
 
     private TableRoute RouteTo(IPAddress address, int index) =>
         new(_rules.RoutingTable, new IPNetwork(address, IpAddresses.Bits(address.AddressFamily)), null, index);

@@ -296,7 +296,7 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
     /// either.
     /// </summary>
     private bool IsGatewayBridge(ContainerSandbox sandbox, BridgeEndpoint endpoint) =>
-        networks.Records[endpoint.NetworkId].Name == NetworkRecord.Gateway
+        networks.Records[endpoint.NetworkId] is { Name: NetworkRecord.Gateway } or { IsForOverlays: true }
         && sandbox.Endpoints.Any(other => networks.Records[other.NetworkId].IsOverlay);
 
     private static ImmutableArray<PortMapping> Mappings(ImmutableArray<PublishedPort> ports) =>

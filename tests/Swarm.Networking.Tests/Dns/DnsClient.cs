@@ -20,7 +20,7 @@ internal static class DnsClient
         );
         await socket.ConnectAsync(new IPEndPoint(IPAddress.Parse("127.0.0.11"), 53), deadline.Token);
         var question = Question(name, type);
-        var buffer = new byte[4096];
+        var buffer = new byte[8192];
         if (!tcp)
         {
             await socket.SendAsync(question, deadline.Token);
@@ -64,6 +64,11 @@ internal static class DnsClient
                     _ => $"code {code}",
                 },
             ];
+        }
+
+        if ((answer[2] & 0x02) != 0)
+        {
+            return ["truncated"];
         }
 
         var at = question.Length;

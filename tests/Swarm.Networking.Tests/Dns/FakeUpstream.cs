@@ -28,6 +28,9 @@ internal sealed class FakeUpstream : IDisposable
         _ = ServeConnectionsAsync();
     }
 
+    /// <summary>Bytes that follow each answer.</summary>
+    public int Padding { get; init; }
+
     /// <summary>The received queries, each as protocol and name.</summary>
     public IReadOnlyList<string> Queries => [.. _queries];
 
@@ -86,6 +89,6 @@ internal sealed class FakeUpstream : IDisposable
         _queries.Enqueue($"{protocol} {string.Join('.', labels)}");
         byte[] answer = [.. question, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, 198, 51, 100, 7];
         (answer[2], answer[3], answer[7]) = (0x81, (byte)(0x80 | _code), 1);
-        return answer;
+        return [.. answer, .. new byte[Padding]];
     }
 }

@@ -90,6 +90,15 @@ public sealed class NameServerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Forwarded_answer_that_exceeds_a_datagram_sends_the_client_to_tcp()
+    {
+        using var upstream = new FakeUpstream(_net.Outside, Topology.OutsideAddress) { Padding = 5000 };
+        await AttachAskerAsync("one");
+        Assert.Equal(["truncated"], await AskAsync("asker", "large.test"));
+        Assert.Equal(["198.51.100.7"], await AskAsync("asker", "large.test", tcp: true));
+    }
+
+    [Fact]
     public async Task Reverse_lookups_work_for_both_families()
     {
         await _net.Bridge.AttachToAsync("web", "two");

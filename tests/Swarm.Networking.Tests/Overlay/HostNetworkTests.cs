@@ -125,6 +125,43 @@ public sealed class HostNetworkTests : IAsyncLifetime
         Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
     }
 
+    [Fact]
+    public async Task Half_closed_connection_is_translated_for_an_hour()
+    {
+        _net.Tables.AddService("slow", new PortConfig { TargetPort = 80, PublishedPort = Port });
+        await _net.RunAsync("h2", "slow", "slow");
+        using var task = _net.Open("h2", "slow");
+        using var server = task.Run(() => new TcpListener(IPAddress.Any, 80));
+        server.Start();
+        using var client = _net.Client.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+        await client.ConnectAsync(IPAddress.Parse("192.0.2.1"), Port);
+        client.Shutdown(SocketShutdown.Send);
+        foreach (var translator in new[] { _net.Hosts["h1"], task })
+        {
+            await Waiting.UntilAsync("the connection is half-closed", () =>
+                Cluster.Shell(translator, "conntrack -L").Contains("CLOSE_WAIT")
+            );
+            Assert.Matches(@" 3\d{3} CLOSE_WAIT", Cluster.Shell(translator, "conntrack -L"));
+        }
+    }
+
+    [Fact]
+    public async Task Overlay_with_the_subnet_of_the_gateway_bridge_reaches_its_members_and_other_machines()
+    {
+        await _net.Daemon("h1").CreateAsync(Ask.For("docker_gwbridge").With("10.0.1.0/24"), default);
+        await PublishAsync();
+        await _net.RunAsync("h2", "peer");
+        _net.Serve("h2", "peer", 80);
+        await _net.RestartAsync("h1");
+        await _net.AttachAsync("h1", "web");
+
+        using var web = _net.Open("h1", "web");
+        Assert.Contains(" 1 received", Cluster.Shell(web, $"ping -c1 -W5 {Cluster.ClientAddress}"));
+        Assert.StartsWith("peer", Cluster.Ask(web, _net.Tables.AddressOf("peer"), 80));
+        Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.2", Port));
+        Assert.Equal("docker_gwbridge_2", Assert.Single(_net.Daemon("h1").Records.Values, network => network.IsForOverlays).Name);
+    }
+
     private async Task PublishAsync()
     {
         _net.Tables.AddService("web", new PortConfig { TargetPort = 80, PublishedPort = Port });
