@@ -88,6 +88,19 @@ public sealed class FailureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Task_that_causes_502_is_logged_once_a_minute()
+    {
+        await _rig.StartTaskAsync("shop.1", context => Task.Run(context.Abort));
+        for (var request = 0; request < 3; request++)
+        {
+            Assert.Equal(HttpStatusCode.BadGateway, (await _rig.Client.PostAsync(Url, null)).StatusCode);
+            _time.Advance(TimeSpan.FromSeconds(30));
+        }
+
+        Assert.Equal(2, _rig.Log.Count(line => line.StartsWith("Task shop.1 of service shop did not answer", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Request_that_a_task_has_read_is_not_delivered_again_on_a_new_connection()
     {
         var deliveries = 0;

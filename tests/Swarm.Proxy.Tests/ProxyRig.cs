@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Model;
 
 namespace Swarm.Proxy.Tests;
@@ -36,9 +35,11 @@ internal sealed class ProxyRig : IAsyncDisposable
             Hooks = hooks,
             Share = new(maxConnections: 10_000, memory),
         };
-        Proxy = new RunningProxy(Host, time, NullLogger.Instance);
+        Proxy = new RunningProxy(Host, time, Log);
         Client = new HttpClient(Handler());
     }
+
+    internal LogLines Log { get; } = new();
 
     internal ProxyHost Host { get; }
 

@@ -18,6 +18,9 @@ internal sealed class Backend(string taskId, string nodeId, IPAddress address)
     /// <summary>Timestamp of the last failed request.</summary>
     internal long? FailedAt { get; set; }
 
+    /// <summary>Timestamp of the last log line about a request that the task dropped.</summary>
+    internal long? LoggedAt { get; set; }
+
     /// <summary>Completes after the last request. Set when the task no longer serves.</summary>
     internal TaskCompletionSource? Drained { get; set; }
 }

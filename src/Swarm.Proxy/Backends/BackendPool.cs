@@ -88,6 +88,21 @@ internal sealed class BackendPool(TimeProvider time)
         }
     }
 
+    /// <summary>Returns true at most once in an interval for each task, so that visitors cannot fill the log.</summary>
+    internal bool MayLog(Backend backend, TimeSpan interval)
+    {
+        lock (_lock)
+        {
+            if (backend.LoggedAt is { } last && time.GetElapsedTime(last) < interval)
+            {
+                return false;
+            }
+
+            backend.LoggedAt = time.GetTimestamp();
+            return true;
+        }
+    }
+
     /// <summary>Avoids all tasks of a node for a while, because it may be off.</summary>
     internal void AvoidNode(string nodeId)
     {

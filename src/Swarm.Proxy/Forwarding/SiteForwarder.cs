@@ -21,6 +21,7 @@ internal sealed partial class SiteForwarder(
     internal static readonly TimeSpan HoldTime = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan HoldPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>How long a request or WebSocket may be silent in both directions.</summary>
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromHours(1);
@@ -78,6 +79,14 @@ internal sealed partial class SiteForwarder(
             if (isSilent)
             {
                 pools.AvoidNode(backend.NodeId);
+            }
+            else if (isDelivered && pool.MayLog(backend, LogInterval))
+            {
+                // The message of an invalid response quotes the task's bytes.
+                var reason = failure is HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
+                    ? "its answer is not HTTP"
+                    : cause.Message;
+                LogDropped(backend.TaskId, route.Site.ServiceName, route.Site.Port, reason);
             }
 
             if (isDelivered && (!IsRepeatable(context) || ++deliveries == MaxDeliveries))
@@ -145,4 +154,7 @@ internal sealed partial class SiteForwarder(
 
     [LoggerMessage(8000, LogLevel.Warning, "The proxy cannot reach task {Task} of service {Service} on port {Port}: {Reason}")]
     private partial void LogFailed(string task, string service, int port, string reason);
+
+    [LoggerMessage(8001, LogLevel.Warning, "Task {Task} of service {Service} did not answer plain HTTP on port {Port}: {Reason}")]
+    private partial void LogDropped(string task, string service, int port, string reason);
 }
