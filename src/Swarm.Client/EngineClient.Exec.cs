@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Exec;
+using Swarm.Linux;
 
 namespace Swarm.Api.Client;
 
@@ -50,16 +51,19 @@ public sealed partial class EngineClient
     /// </summary>
     public async Task<NetworkStream> StartTaskExecAsync(string id, CancellationToken cancellation)
     {
-        var socket = Endpoint.SocketPath is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        Socket? socket = null;
         try
         {
-            await (
-                Endpoint.SocketPath is { } path
-                    ? socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation)
-                    : socket.ConnectAsync(Endpoint.Host, Endpoint.Port, cancellation)
-            );
+            if (Endpoint.SocketPath is { } path)
+            {
+                socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
+            }
+            else
+            {
+                socket = await TcpDialer.ConnectAsync(Endpoint.Host, Endpoint.Port, cancellation);
+            }
+
             var stream = new NetworkStream(socket, ownsSocket: true);
             var request =
                 $"POST {Prefix}/tasks/exec/{id}/start HTTP/1.1\r\nHost: swarm\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n"
@@ -72,12 +76,12 @@ public sealed partial class EngineClient
         }
         catch (SocketException e)
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw new EngineUnreachableException(Endpoint, e);
         }
         catch
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw;
         }
     }

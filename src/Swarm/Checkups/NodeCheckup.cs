@@ -1,6 +1,6 @@
-using System.Net;
 using System.Net.Sockets;
 using Swarm.Cli.Sessions;
+using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
@@ -54,11 +54,10 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
     /// <summary>Returns `null` if the peer accepts a connection.</summary>
     private static async Task<Finding?> ConnectAsync(CheckupPeer peer, CancellationToken limit)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
             var address = new Uri("tcp://" + peer.Address);
-            await socket.ConnectAsync(new DnsEndPoint(address.IdnHost, address.Port), limit);
+            using var socket = await TcpDialer.ConnectAsync(address.IdnHost, address.Port, limit);
             return null;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or UriFormatException)
