@@ -62,7 +62,8 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                 answer.Response is { } response
                     ?
                     [
-                        .. response.Findings,
+                        // The leader's condition would repeat the fresher finding below.
+                        .. response.Findings.Where(finding => finding.Topic != FloatingStatus.Topic),
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
                         .. Membership(answer.Node),

@@ -39,6 +39,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         board.Replace("addresses", AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
         board.Replace("overlap", Overlaps(view));
         board.Replace("mtu", DifferentMtus(view));
+        board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
         board.Replace("site certificate", view.Cluster?.Proxy?.Orders.Where(order => order.Error.Length > 0).Select(FailedOrder) ?? []);
     }
 
@@ -92,6 +93,14 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
             );
         }
     }
+
+    private static Condition PendingRole(Node node) =>
+        Condition.Warning(
+            "role",
+            node.Id,
+            $"the {(node.Role == NodeRole.Manager ? "demotion" : "promotion")} of node {node.Description.Hostname} is waiting",
+            "the remaining managers must keep a quorum: start or demote those that swarm node ls shows as unreachable"
+        );
 
     private static Condition FailedOrder(CertificateOrder order) =>
         Condition.Failure(

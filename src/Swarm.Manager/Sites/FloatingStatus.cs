@@ -9,8 +9,9 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
 {
     private const int MaxReasons = 3;
 
-    private const string Topic = "floating address",
-        Advice = "at least two nodes need an interface in its subnet, and free ports for the proxy";
+    internal const string Topic = "floating address";
+
+    private const string Advice = "at least two nodes need an interface in its subnet, and free ports for the proxy";
 
     /// <summary>Host names. There are several if the nodes do not hear each other.</summary>
     public IReadOnlyList<string> Holders => NamesOf(FloatingRole.Holder);

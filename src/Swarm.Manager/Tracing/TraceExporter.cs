@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager.Tracing;
@@ -27,6 +28,8 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
     private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(
         new BoundedChannelOptions(MaxQueued) { FullMode = BoundedChannelFullMode.DropOldest }
     );
+
+    public ConditionBoard Conditions { get; init; } = new(time);
 
     /// <summary>Derives spans from commits until cancelled.</summary>
     public async Task CollectAsync(CancellationToken cancellation)
@@ -95,7 +98,22 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
             }
 
             isFailing = failure is not null;
+            Report(failure);
         }
+    }
+
+    /// <summary>A loss is an incident, because an idle cluster or a former leader sends nothing that could clear it.</summary>
+    private void Report(Failure? failure)
+    {
+        var receiver = settings.Endpoint.Authority;
+        if (failure is null)
+        {
+            Conditions.Clear("traces", receiver);
+            return;
+        }
+
+        var message = $"traces are lost, because {receiver} does not accept them: {failure.Reason}";
+        Conditions.RaiseIncident(Condition.Warning("traces", receiver, message, "check the receiver, and the daemon's OTEL_ variables"));
     }
 
     /// <summary>Passes commits on for one <see cref="ExpiryInterval"/>.</summary>

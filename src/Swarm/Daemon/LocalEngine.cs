@@ -230,7 +230,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 Containers = containers.Networking,
                 Traffic = traffic,
                 Audit = audit,
-                Monitoring = new NodeMonitoring(options.Metrics is not null, time, loggers),
+                Monitoring = new NodeMonitoring(options.Metrics is not null, conditions, time, loggers),
             },
         };
     }

@@ -164,6 +164,8 @@ internal sealed class ManagerRole : IAsyncDisposable
 
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
         leading.Add(new("cluster conditions", new ClusterConditions(store, conditions, parts.Time).RunAsync));
+        var floating = new FloatingConditions(store, new FloatingControl(store, nodes, parts.Time), conditions, parts.Time);
+        leading.Add(new("floating addresses", floating.RunAsync));
         var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
         {
             Others = leading,
@@ -227,6 +229,7 @@ internal sealed class ManagerRole : IAsyncDisposable
                 try
                 {
                     await membership.JoinManagerAsync(new JoinManagerRequest { Address = current }, cancellation);
+                    _conditions.Clear("role", "join");
                     using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                     var waits = new[] { address.WaitForChangeAsync(current, either.Token), _joins.WaitAndResetAsync(either.Token) };
                     await Task.WhenAny(waits);
@@ -237,6 +240,8 @@ internal sealed class ManagerRole : IAsyncDisposable
                 catch (RpcFault fault)
                 {
                     ClusterMember.LogNotJoined(logger, fault.Message);
+                    var message = $"this manager cannot join the others: {fault.Message}";
+                    _conditions.Raise(Condition.Warning("role", "join", message, $"the managers need a leader that reaches {current}"));
                     await Task.Delay(JoinRetry, time, cancellation);
                 }
             }

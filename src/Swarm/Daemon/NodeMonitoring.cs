@@ -1,15 +1,16 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Monitoring;
 using Swarm.Manager.Tracing;
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Daemon;
 
 /// <summary>Starts the loops that a manager needs for metrics and traces. Without their settings, nothing runs.</summary>
 /// <param name="hasMetrics">Whether the daemon has `--metrics-addr`.</param>
-internal sealed partial class NodeMonitoring(bool hasMetrics, TimeProvider time, ILoggerFactory loggers)
+internal sealed partial class NodeMonitoring(bool hasMetrics, ConditionBoard conditions, TimeProvider time, ILoggerFactory loggers)
 {
-    private readonly OtlpSettings? _traces = ReadTraceSettings(loggers.CreateLogger<NodeMonitoring>());
+    private readonly OtlpSettings? _traces = ReadTraceSettings(conditions, loggers.CreateLogger<NodeMonitoring>());
 
     internal TaskStatistics Statistics { get; } = new();
 
@@ -22,14 +23,14 @@ internal sealed partial class NodeMonitoring(bool hasMetrics, TimeProvider time,
 
         if (_traces is not null)
         {
-            var exporter = new TraceExporter(store, _traces, time, loggers.CreateLogger<TraceExporter>());
+            var exporter = new TraceExporter(store, _traces, time, loggers.CreateLogger<TraceExporter>()) { Conditions = conditions };
             loops.Run("traces", exporter.CollectAsync);
             loops.Run("trace export", exporter.SendAsync);
         }
     }
 
     /// <summary>The variables may be set for all programs of the machine, so an unusable one does not stop the daemon.</summary>
-    private static OtlpSettings? ReadTraceSettings(ILogger logger)
+    private static OtlpSettings? ReadTraceSettings(ConditionBoard conditions, ILogger logger)
     {
         try
         {
@@ -38,6 +39,9 @@ internal sealed partial class NodeMonitoring(bool hasMetrics, TimeProvider time,
         catch (FormatException e)
         {
             LogNoTraces(logger, e.Message);
+            conditions.Raise(
+                Condition.Warning("traces", "", $"traces are off: {e.Message}", "correct the variable, and restart the daemon")
+            );
             return null;
         }
     }

@@ -48,7 +48,7 @@ internal sealed partial class RoleSwitch(
     {
         if (_refusal.Length > 0)
         {
-            _refusal = "";
+            SetRefusal("");
             Request(parts.Credentials.Identity.Role);
         }
     }
@@ -118,7 +118,7 @@ internal sealed partial class RoleSwitch(
                 if (_manager is not null)
                 {
                     LogOutdated(reason);
-                    _refusal = reason;
+                    SetRefusal(reason);
                     await StopManagerAsync();
                 }
             }
@@ -139,7 +139,11 @@ internal sealed partial class RoleSwitch(
         }
     }
 
-    public void Dispose() => _change.Dispose();
+    public void Dispose()
+    {
+        parts.Tasks.Conditions.Clear("role", "refused");
+        _change.Dispose();
+    }
 
     /// <summary>Adds the services that every node offers to those of its role.</summary>
     internal static RpcServices OnEveryNode(NodeTasks tasks, RpcServices services) =>
@@ -166,9 +170,17 @@ internal sealed partial class RoleSwitch(
         {
             await StopManagerAsync();
             LogIdentity.Discard(parts.Directory);
-            _refusal = "";
+            SetRefusal("");
             LogRole("worker");
         }
+    }
+
+    private void SetRefusal(string reason)
+    {
+        _refusal = reason;
+        const string remedy = "let it reach the current managers, or leave the cluster and join it again";
+        var refused = Condition.Warning("role", "refused", $"this node is no longer a manager: {reason}", remedy);
+        parts.Tasks.Conditions.Replace(refused.Topic, reason.Length > 0 ? [refused] : []);
     }
 
     private async Task StopManagerAsync()

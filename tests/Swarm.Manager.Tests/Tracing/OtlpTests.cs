@@ -44,13 +44,14 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    public async Task Spans_are_sent_again_after_the_receiver_was_unavailable()
+    public async Task Spans_are_sent_again_after_the_receiver_was_unavailable_and_their_loss_is_reported()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var requests = System.Threading.Channels.Channel.CreateUnbounded<(string Head, string Body)>();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         await using var receiver = builder.Build();
+        var count = 0;
         receiver.Run(async context =>
         {
             var request = context.Request;
@@ -58,12 +59,15 @@ public sealed class OtlpTests
             requests.Writer.TryWrite(
                 ($"{request.Path} {request.ContentType} {request.Headers.Authorization}", await body.ReadToEndAsync())
             );
-            context.Response.StatusCode = 503;
+            context.Response.StatusCode = ++count == 1 ? 503 : 401;
         });
         await receiver.StartAsync(stop.Token);
         var cluster = new ServiceCluster(nodes: 1);
         var settings = Read($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Urls.Single()} OTEL_EXPORTER_OTLP_HEADERS=Authorization=Basic%20eA==");
-        var exporter = new TraceExporter(cluster.Loops.Store, settings!, TimeProvider.System, NullLogger<TraceExporter>.Instance);
+        var exporter = new TraceExporter(cluster.Loops.Store, settings!, TimeProvider.System, NullLogger<TraceExporter>.Instance)
+        {
+            Conditions = new(cluster.Loops.Time),
+        };
         var running = Task.WhenAll(exporter.CollectAsync(stop.Token), exporter.SendAsync(stop.Token));
 
         cluster.Create(new ServiceSpec { Replicas = 0 });
@@ -72,6 +76,14 @@ public sealed class OtlpTests
         Assert.Equal("/v1/traces application/x-protobuf Basic eA==", first.Head);
         Assert.Contains("service create", first.Body, StringComparison.Ordinal);
         Assert.Equal(first, await requests.Reader.ReadAsync(stop.Token));
+        while (exporter.Conditions.Current.IsEmpty)
+        {
+            stop.Token.ThrowIfCancellationRequested();
+            cluster.Loops.Time.Advance(ConditionBoard.Delay);
+            await Task.Yield();
+        }
+
+        Assert.EndsWith("status 401", Assert.Single(exporter.Conditions.Current).Message, StringComparison.Ordinal);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
