@@ -47,6 +47,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         board.Replace("overlap", Overlaps(view));
         board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
         board.Replace("mtu", DifferentMtus(view));
+        board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
         board.Replace("site certificate", view.Cluster?.Proxy?.Orders.Where(order => order.Error.Length > 0).Select(FailedOrder) ?? []);
     }
 
@@ -100,6 +101,14 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
             );
         }
     }
+
+    private static Condition PendingRole(Node node) =>
+        Condition.Warning(
+            "role",
+            node.Id,
+            $"the {(node.Role == NodeRole.Manager ? "demotion" : "promotion")} of node {node.Description.Hostname} is waiting",
+            "the remaining managers must keep a quorum: start or demote those that swarm node ls shows as unreachable"
+        );
 
     private static Condition FailedOrder(CertificateOrder order) =>
         Condition.Failure(
