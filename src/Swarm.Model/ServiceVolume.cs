@@ -139,4 +139,8 @@ public sealed record OtherVolumeCopy : VersionedRecord
     /// <summary>When a manager first saw the copy set aside. <c>null</c> for a diverged copy, which containers can still mount.</summary>
     [Key(2)]
     public DateTimeOffset? SetAsideAt { get; init; }
+
+    /// <summary>Whether the copy has been seen to differ from the current one. It may have the better data, so it never expires.</summary>
+    [Key(3)]
+    public bool HasDiverged { get; init; }
 }

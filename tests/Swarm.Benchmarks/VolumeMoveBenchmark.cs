@@ -78,7 +78,8 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         var (target, address) = ($"nsenter --net=/proc/{lab.Record.Node(_way.To).Daemon!.Pid}/ns/net", lab.Address(_way.To));
         var server = ShellAsync(
             $"{target} timeout 600 socat TCP-LISTEN:22,reuseaddr "
-                + $"EXEC:'/usr/sbin/sshd -i -f /dev/null -h {folder}/key -o AuthorizedKeysFile={folder}/key.pub -o StrictModes=no',nofork || [ $? = 255 ]"
+                + $"EXEC:'/usr/sbin/sshd -i -f /dev/null -h {folder}/key -o AuthorizedKeysFile={folder}/key.pub "
+                + "-o StrictModes=no',nofork || [ $? = 255 ]"
         );
         await ShellAsync($"{target} timeout 10 sh -c 'until ss -Hltn sport 22 | grep -q .; do :; done'");
         var seconds = await ShellAsync(

@@ -35,6 +35,8 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
         await LogAsync("started on w1, stopped on w1, started on m2, stopped on m2, started on w2, stopped on w2, started on w1");
 
         await CopiesAsync("w1:current:db.1, m2:aside:, w1:aside:, w2:aside:");
+        var stopped = await lab.DockerOkAsync("w2", "ps", "-aq", "-f", $"volume={_volume}");
+        Assert.Contains("is not on this node any more", (await lab.DockerAsync("w2", "start", stopped)).Error);
         Assert.DoesNotContain(_volume, await lab.DockerOkAsync("w2", "volume", "ls"));
         Assert.Matches($@"{_volume} +w1 +current +4KiB +db\.1", await OkAsync("top"));
         await OkAsync($"volume discard {_volume} w1");
@@ -82,8 +84,9 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
     {
         await OkAsync("network create -d overlay members");
         await OkAsync(
-            "service create -d --name member --replicas 2 --network members --stop-signal KILL --restart-delay 100ms --health-interval 300ms --health-retries 10 --health-cmd",
-            "wget -T 1 -q -O /dev/null http://member/hostname",
+            "service create -d --name member --replicas 2 --network members --stop-signal KILL --restart-delay 100ms "
+                + "--health-interval 300ms --health-retries 10 --health-cmd",
+            "timeout 1 wget -q -O /dev/null http://member/hostname",
             "busybox",
             "httpd",
             "-f",

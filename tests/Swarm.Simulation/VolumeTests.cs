@@ -140,6 +140,49 @@ public sealed class VolumeTests
     }
 
     [Fact]
+    public void A_move_restarts_other_tasks_with_that_name_on_both_nodes_and_keeps_the_copy_that_it_displaces()
+    {
+        _world.Checks.Volumes.AreEnforced = false;
+        var home = Run(Db);
+        Run(Spec("web", 1, "data") with { Mode = ServiceMode.Global });
+        Until(() => View.Volumes.Single().Others.Length == 3);
+        var before = Active("web").ConvertAll(task => task.Id);
+
+        Ask(() => _world.Volumes.MoveAsync("data", "node3", default));
+        Settle();
+
+        Assert.Equal([home.Id, "node3"], Active("web").Where(task => !before.Contains(task.Id)).Select(task => task.NodeId).Order());
+        Assert.Contains(VolumeStatus.Of(View), one => one is { Node: "node3", Note: "had diverged; kept until you discard it" });
+    }
+
+    [Theory]
+    [InlineData(UpdateOrder.StartFirst)]
+    [InlineData(UpdateOrder.StopFirst)]
+    public void A_service_that_returns_to_one_replica_keeps_the_data_that_it_last_used(UpdateOrder order)
+    {
+        _world.Checks.Volumes.AreEnforced = false;
+        var first = Run(Db);
+        Run(Db with { Replicas = 2 });
+        SetAvailability(first, NodeAvailability.Drain);
+        _world.Run(TimeSpan.FromMinutes(2));
+        SetAvailability(first, NodeAvailability.Active);
+        var used = NodeOf("db");
+
+        Assert.Same(
+            used,
+            Run(
+                Db with
+                {
+                    Task = Db.Task with { ForceUpdate = 1 },
+                    Update = new() { Order = order },
+                }
+            )
+        );
+
+        Assert.Equal(used.Id, View.Volumes.Single().NodeId);
+    }
+
+    [Fact]
     public void A_changed_constraint_moves_one_replica_at_a_time()
     {
         Run(On(Ring, _world.Machines[0]));
@@ -176,6 +219,7 @@ public sealed class VolumeTests
 
         SetAvailability(home, NodeAvailability.Drain);
         Until(() => !home.Executor.Running.Any() && Active("db").Single().Status.Error.StartsWith("no suitable node"));
+        Assert.Equal("node node2 is drained, but still has the data of volume data", Assert.Single(Conditions()).Message);
 
         SetAvailability(home, NodeAvailability.Active);
         Assert.Same(home, Run(On(Db, home)));

@@ -6,7 +6,6 @@ using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Volumes;
-using Swarm.Rpc.Volumes;
 
 namespace Swarm.Api.Volumes;
 
@@ -45,8 +44,8 @@ internal static class ClusterVolumeEndpoints
             volume.Users,
             volume.Note,
             volume.Error,
-            volume.Copy?.Path,
-            volume.Copy?.Labels.ToDictionary()
+            volume.Path,
+            volume.Labels?.ToDictionary()
         );
 
     private static string NameOf(HttpContext context) => context.RouteString("name");
@@ -128,9 +127,9 @@ internal static class ClusterVolumeEndpoints
 
     private static Task ExportAsync(HttpContext context, ManagerAccess access)
     {
-        var export = new VolumeExport { Name = NameOf(context), Pause = context.QueryParsedBool("pause") };
+        var pause = context.QueryParsedBool("pause");
         context.Response.ContentType = "application/x-tar";
-        return access.Tasks.Volumes.ExportAsync(export, NodeOf(context), context.Response.Body, context.RequestAborted);
+        return access.Tasks.Volumes.ExportAsync(NameOf(context), NodeOf(context), pause, context.Response.Body, context.RequestAborted);
     }
 
     private static async Task ShowPolicyAsync(HttpContext context, ManagerAccess access)

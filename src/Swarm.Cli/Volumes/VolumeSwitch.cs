@@ -36,7 +36,7 @@ internal static class VolumeSwitch
         {
             var now = await client.ClusterVolumeAsync(change.ID, cancellation);
             hasArrived |= now.NodeID == change.NodeID;
-            if (now.State != "moving")
+            if (now.State is not ("moving" or "switching"))
             {
                 return now;
             }

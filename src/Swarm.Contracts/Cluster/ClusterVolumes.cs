@@ -6,7 +6,7 @@ public sealed record ClusterVolumeList(IReadOnlyList<ClusterVolume> Volumes, IRe
 
 /// <summary>A copy of a volume on a node.</summary>
 /// <param name="ID">Identifies the volume of a service, if this is its current copy. Otherwise empty.</param>
-/// <param name="State">current, moving, away, diverged, aside or local.</param>
+/// <param name="State">current, moving, switching, away, diverged, aside or local.</param>
 /// <param name="Size">Bytes on disk, if they are known.</param>
 /// <param name="Users">The slots, as SERVICE.SLOT.</param>
 /// <param name="Note">The progress of a move, or what is wrong. Otherwise empty.</param>

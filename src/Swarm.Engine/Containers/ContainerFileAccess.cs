@@ -42,7 +42,8 @@ public sealed partial class ContainerFileAccess
             try
             {
                 var record = container.Record;
-                _volumes.Acquire(user, record.Mounts.Where(m => m.Kind == MountKind.Volume).Select(m => m.Name));
+                _volumes.Require(RunResources.VolumesOf(record));
+                _volumes.Acquire(user, RunResources.VolumesOf(record));
                 (uint, uint)? owner = null;
                 if (!string.IsNullOrEmpty(record.Config.User))
                 {

@@ -35,6 +35,7 @@ internal sealed class RunResources(
     /// <exception cref="EngineException">400, 500: the kernel refuses a mount.</exception>
     public IReadOnlyList<MountPoint> AcquireMounts(ContainerRecord record)
     {
+        volumes.Require(VolumesOf(record));
         AcquireVolumes(record);
         return SubpathMounts.Make(SubpathFolder(record.Id), images.Mount(record));
     }
@@ -81,8 +82,10 @@ internal sealed class RunResources(
         }
     }
 
-    private void AcquireVolumes(ContainerRecord record) =>
-        volumes.Acquire(record.Id, record.Mounts.Where(m => m.Kind == MountKind.Volume).Select(m => m.Name));
+    internal static IEnumerable<string> VolumesOf(ContainerRecord record) =>
+        record.Mounts.Where(m => m.Kind == MountKind.Volume).Select(m => m.Name);
+
+    private void AcquireVolumes(ContainerRecord record) => volumes.Acquire(record.Id, VolumesOf(record));
 
     private string SubpathFolder(string id) => Path.Combine(options.SubpathsPath, id);
 

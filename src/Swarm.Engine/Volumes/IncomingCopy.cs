@@ -35,10 +35,16 @@ public sealed class IncomingCopy
     /// <summary>Makes sure that the copy has a manifest.</summary>
     /// <param name="size">Bytes of the whole volume.</param>
     /// <exception cref="IOException">The disk has no room for them.</exception>
-    public void Prepare(long size, CancellationToken cancellation)
+    public void Prepare(long size, bool isFinal, CancellationToken cancellation)
     {
         if (!File.Exists(Manifest))
         {
+            if (isFinal)
+            {
+                // Both nodes would have to read all data again, while the tasks are stopped.
+                throw new IOException("the last pass was interrupted");
+            }
+
             NewReserve().Take(size - TreeWalk.Measure(DataPath, cancellation).Size);
             WriteManifest(output => TreeSender.Scan(DataPath, output, cancellation));
         }
@@ -50,11 +56,13 @@ public sealed class IncomingCopy
     /// <summary>Applies the source's answer to the manifest, and writes it to disk.</summary>
     public void Apply(Stream changes)
     {
+        var reader = new TreeReader(changes);
+        reader.WaitForStart();
         File.Delete(Manifest);
         DurableFile.SyncDirectory(Folder);
         using var root = OpenRoot(DataPath);
         var reserve = NewReserve();
-        WriteManifest(output => new TreeReceiver(root, new TreeReader(changes), new TreeWriter(output), Advance).Run());
+        WriteManifest(output => new TreeReceiver(root, reader, new TreeWriter(output), Advance).Run());
 
         void Advance(int length, bool isWritten)
         {

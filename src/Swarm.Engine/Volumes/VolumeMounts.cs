@@ -21,11 +21,24 @@ public sealed class VolumeMounts(VolumeStore volumes)
     {
         lock (_lock)
         {
-            foreach (var volume in names.Select(volumes.Find).OfType<VolumeRecord>().Where(v => v.Options.Count > 0))
+            foreach (var volume in names.Select(volumes.Find).OfType<VolumeRecord>())
             {
-                Mount(volume);
-                _users = _users.SetItem(volume.Name, _users.GetValueOrDefault(volume.Name, []).Add(user));
+                volumes.CountUse(volume.Name);
+                if (volume.Options.Count > 0)
+                {
+                    Mount(volume);
+                    _users = _users.SetItem(volume.Name, _users.GetValueOrDefault(volume.Name, []).Add(user));
+                }
             }
+        }
+    }
+
+    /// <exception cref="EngineException">409: a volume of the container was set aside.</exception>
+    internal void Require(IEnumerable<string> names)
+    {
+        if (names.FirstOrDefault(name => volumes.Find(name) is null) is { } missing)
+        {
+            throw EngineException.Conflict($"volume {missing} is not on this node any more: `swarm volume ls --cluster` shows where it is");
         }
     }
 

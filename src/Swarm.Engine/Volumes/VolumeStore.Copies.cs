@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -29,6 +30,20 @@ public sealed partial class VolumeStore
         AsidePrefix = ".aside-";
     private const int CopyIdLength = 24;
 
+    private readonly ConcurrentDictionary<string, long> _uses = new(StringComparer.Ordinal);
+
+    /// <summary>Returns a number that grows whenever a container starts with the volume, or files are copied to or from it.</summary>
+    public long UsesOf(string name) => _uses.GetOrAdd(name, 0);
+
+    /// <summary>Only volumes that were asked for are counted, so that anonymous ones leave nothing behind.</summary>
+    internal void CountUse(string name)
+    {
+        if (_uses.ContainsKey(name))
+        {
+            _uses.AddOrUpdate(name, 1, static (_, uses) => uses + 1);
+        }
+    }
+
     /// <summary>Returns the named volumes and all other copies, at one moment.</summary>
     public IReadOnlyList<StoredCopy> Copies()
     {
@@ -59,6 +74,8 @@ public sealed partial class VolumeStore
                     SetAside(previous, ensureIdle);
                 }
 
+                // A creation or removal that failed leaves a directory that is no volume.
+                DeleteFiles(Path.Combine(_root, record.Name));
                 Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
                 _volumes = _volumes.Add(record.Name, record);
                 _events.Publish("volume", "create", record.Name, Driver);
@@ -123,7 +140,11 @@ public sealed partial class VolumeStore
         }
 
         var folder = Path.Combine(_root, IncomingPrefix + copyId);
-        CreateData(folder);
+        if (!Directory.Exists(Path.Combine(folder, DataName)))
+        {
+            CreateData(folder);
+        }
+
         var record = new VolumeRecord
         {
             Name = name,
@@ -179,15 +200,14 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Writes what the owner of a manifest lacks of a volume. Blocking.</summary>
-    /// <param name="confirmFinal">For the last pass: throws if the volume may have changed during it. Otherwise <c>null</c>.</param>
-    public void Send(string name, Stream manifest, Stream changes, Action? confirmFinal, CancellationToken cancellation)
+    /// <param name="isFinal">Whether no pass follows.</param>
+    public void Send(string name, Stream manifest, Stream changes, bool isFinal, CancellationToken cancellation)
     {
         var writer = new Transfer.TreeWriter(changes);
 
         // Files have the kernel's times, whatever clock the daemon was given.
-        DateTimeOffset? now = confirmFinal is null ? TimeProvider.System.GetUtcNow() : null;
+        DateTimeOffset? now = isFinal ? null : TimeProvider.System.GetUtcNow();
         Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, now, cancellation));
-        confirmFinal?.Invoke();
         writer.Finish();
     }
 }

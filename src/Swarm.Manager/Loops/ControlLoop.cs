@@ -84,7 +84,9 @@ internal abstract class ControlLoop
 
     protected void MarkIn(string key, TimeSpan wait) => _deadlines.Enqueue(key, _elapsed + wait);
 
-    /// <summary>Marks a key after this time or earlier, for loops whose every decision asks again. Their deadlines do not pile up.</summary>
+    /// <summary>
+    /// Marks a key after this time or earlier, for loops whose every decision asks again. Their deadlines do not pile up.
+    /// </summary>
     protected void MarkWithin(string key, TimeSpan wait)
     {
         if (!_earliest.TryGetValue(key, out var at) || _elapsed + wait < at)

@@ -29,7 +29,9 @@ internal static class StoreWaits
         }
     }
 
-    /// <summary>Returns whether the transaction is known to be committed. If it is not, the caller decides again from a newer view.</summary>
+    /// <summary>
+    /// Returns whether the transaction is known to be committed. If it is not, the caller decides again from a newer view.
+    /// </summary>
     internal static async Task<bool> TryCommitAsync(
         this IObjectStore store,
         StoreTransaction transaction,

@@ -53,11 +53,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                     MarkServicesOf(commit.View, node);
                     break;
                 case ServiceVolume volume:
-                    foreach (var user in volume.Users.Select(user => commit.View.Services.FindByName(user.ServiceName)).OfType<Service>())
-                    {
-                        Mark(user.Id);
-                    }
-
+                    MarkServicesOf(commit.View, volume);
                     break;
             }
 
@@ -132,6 +128,23 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             if (service.Spec.Mode.IsPerNode())
             {
                 Mark(service.Id);
+            }
+        }
+    }
+
+    /// <summary>A move also stops the tasks of other services that mount a volume with that name.</summary>
+    private void MarkServicesOf(StoreView view, ServiceVolume volume)
+    {
+        foreach (var user in volume.Users.Select(user => view.Services.FindByName(user.ServiceName)).OfType<Service>())
+        {
+            Mark(user.Id);
+        }
+
+        if (volume.Move is { IsStopping: true } move)
+        {
+            foreach (var task in view.TasksOnNode(volume.NodeId).Concat(view.TasksOnNode(move.TargetNodeId)))
+            {
+                Mark(task.ServiceId);
             }
         }
     }

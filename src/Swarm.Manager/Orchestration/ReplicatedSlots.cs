@@ -56,7 +56,7 @@ internal static class ReplicatedSlots
                 var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
                 return (Slot: slot, Runs: node is not null, Position: position);
             })
-            .OrderBy(one => one.Slot.Live.Any(task => pass.Volumes.Of(task).Any(volume => volume.NodeId == task.NodeId)))
+            .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
             .ThenBy(one => one.Runs)
             .ThenByDescending(one => one.Position)
             .ThenByDescending(one => one.Slot.Key)
@@ -101,6 +101,9 @@ internal static class ReplicatedSlots
             pass.Start(new SlotKey(number, ""), TaskState.Running);
         }
     }
+
+    private static bool IsWithData(VolumeMap map, SwarmTask task) =>
+        map.ClaimsOf(task).SelectMany(claim => map.Named(claim.Name)).Any(volume => volume.NodeId == task.NodeId);
 
     private static bool HasDataPerSlot(ServicePass pass) =>
         pass.Volumes.ClaimsOf(VolumeMap.Prototype(pass.Service, 1)).Any(claim => claim.IsPerSlot);

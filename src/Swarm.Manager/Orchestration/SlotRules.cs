@@ -103,10 +103,10 @@ internal static class SlotRules
         }
 
         // During a start-first update, the old task runs until the new one is running. Otherwise only one task per slot
-        // is allowed.
+        // is allowed. A new task with a volume of its own would wait for the old one for ever.
         var fresh = active.Where(task => !pass.IsStale(task)).OrderByDescending(task => task.Status.State).ToList();
         var keep = fresh.FirstOrDefault() ?? active.OrderByDescending(task => task.Status.State).First();
-        var stopsOldTasks = fresh.Count == 0 || keep.Status.State == TaskState.Running;
+        var stopsOldTasks = fresh.Count == 0 || keep.Status.State == TaskState.Running || pass.Volumes.Of(keep).Count > 0;
         foreach (var task in active.ToList())
         {
             if (task != keep && (stopsOldTasks || !pass.IsStale(task)))

@@ -107,7 +107,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         // Within a group, host ports differ only if the node chooses them, so the first task represents all.
         var first = group.Tasks.First();
         var filters = new FilterPipeline(new TaskNeeds(first));
-        if (first.NodeId.Length == 0 && NamedVolume.MayBeIn(first.Spec))
+        if (NamedVolume.MayBeIn(first.Spec))
         {
             PlaceWithVolumes(group, new VolumePlacement(view, _nodes, filters, now), batch, now);
             return;

@@ -27,7 +27,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         var volumes = _map.Of(task);
         if (volumes.Count == 0)
         {
-            return Previous(task) is { } previous ? (previous, "") : Best(task, nodes.All);
+            return Unbound(task);
         }
 
         var binding = volumes.Where(Binds).ToList();
@@ -45,6 +45,11 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         }
 
         var home = nodes.Find(binding[0].NodeId)!;
+        if (_map.SwitchingOn(home.Id, task) is { } switching)
+        {
+            return (null, VolumeTexts.Moving(_map, switching));
+        }
+
         var isSuitable = binding.TrueForAll(volume => volume.NodeId == home.Id) && free.Contains(home) && filters.Accepts(home);
         return isSuitable ? (home, "") : (null, Unsuitable(binding, home));
     }
@@ -91,10 +96,11 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     {
         if (VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is { } absence)
         {
-            return $"waiting for volume {volume.Name}: its node {_map.NameOfNode(volume.NodeId)} {absence}; {VolumeTexts.Recovery(volume)}";
+            return $"waiting for volume {volume.Name}: its node {_map.NameOfNode(volume.NodeId)} {absence}; "
+                + VolumeTexts.Recovery(_map, volume);
         }
 
-        return volume.Move is { IsStopping: true } || volume.PendingCopyId.Length > 0 ? VolumeTexts.Moving(_map, volume) : null;
+        return null;
     }
 
     private string Unsuitable(List<ServiceVolume> volumes, NodeInfo home)
@@ -116,6 +122,19 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
 
         var places = string.Join(", ", volumes.Select(volume => $"volume {volume.Name} is on node {_map.NameOfNode(volume.NodeId)}"));
         return $"{filters.Explain([home])}: {places}; `swarm volume move {volumes[0].Name} NODE` moves it";
+    }
+
+    private (NodeInfo?, string) Unbound(SwarmTask task)
+    {
+        var candidates = nodes.All.Where(node => task.NodeId.Length == 0 || node.Id == task.NodeId).ToList();
+        var switching = candidates.FindAll(node => filters.Accepts(node) && _map.SwitchingOn(node.Id, task) is not null);
+        if (task.NodeId.Length == 0 && Previous(task) is { } previous && !switching.Contains(previous))
+        {
+            return (previous, "");
+        }
+
+        var (best, reason) = Best(task, [.. candidates.Except(switching)]);
+        return (best, best is null && switching is [var first, ..] ? VolumeTexts.Moving(_map, _map.SwitchingOn(first.Id, task)!) : reason);
     }
 
     /// <summary>A task that no volume binds still prefers the node of its predecessor, unless another replica runs there.</summary>

@@ -42,7 +42,7 @@ internal static class VolumeConditions
                 Topic,
                 name,
                 $"the data of volume {name} is on node {node}, which {absence}",
-                VolumeTexts.Recovery(volume)
+                VolumeTexts.Recovery(map, volume)
             );
         }
 
@@ -54,6 +54,14 @@ internal static class VolumeConditions
                 VolumeTexts.Failed(map, volume, failure),
                 $"remove the cause; the data is still on node {node}"
             );
+        }
+
+        if (map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain)
+        {
+            var remedy = volume.Move is null
+                ? $"keep the node; `swarm volume move {name} NODE` says why another cannot take it"
+                : "keep the node until the move is done; `swarm volume ls --cluster` shows its progress";
+            return Condition.Warning(Topic, name, $"node {node} is drained, but still has the data of volume {name}", remedy);
         }
 
         var diverged = volume

@@ -75,6 +75,26 @@ internal sealed class VolumeMap(StoreView view)
         View.TasksOnNode(nodeId)
             .Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running && NamedVolume.IsMountedBy(task, name));
 
+    /// <summary>
+    /// Returns a volume of the task whose copy on this node is about to be replaced or set aside, whether it binds or not.
+    /// </summary>
+    internal ServiceVolume? SwitchingOn(string nodeId, SwarmTask task)
+    {
+        if (!NamedVolume.MayBeIn(task.Spec))
+        {
+            return null;
+        }
+
+        return NamedVolume
+            .Of(task)
+            .SelectMany(mounted => Named(mounted.Name))
+            .FirstOrDefault(volume =>
+                volume.OutdatedNodeIds.Contains(nodeId)
+                || (volume.PendingCopyId.Length > 0 && volume.NodeId == nodeId)
+                || (volume.Move is { IsStopping: true } move && (volume.NodeId == nodeId || move.TargetNodeId == nodeId))
+            );
+    }
+
     /// <summary>Returns whether the node has, or is getting, another volume with the same name.</summary>
     internal bool HasNamesake(ServiceVolume volume, string nodeId) =>
         Named(volume.Name)

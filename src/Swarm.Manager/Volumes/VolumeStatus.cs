@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Volumes;
 
 /// <summary>A copy of a volume on a node, as users see it (docs/guide/data.md).</summary>
-/// <param name="State">current, moving, away, diverged, aside or local.</param>
+/// <param name="State">current, moving, switching, away, diverged, aside or local.</param>
 /// <param name="Size">Bytes on disk, or <c>null</c> if they are not known.</param>
 /// <param name="Users">The slots, as SERVICE.SLOT.</param>
 /// <param name="Note">The progress of a move, or what is wrong. Otherwise empty.</param>
@@ -28,8 +28,11 @@ public sealed record VolumeStatus(
     /// <summary>Why the last move failed. Otherwise empty.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>What the node has said about the copy, if it was asked.</summary>
-    public VolumeCopy? Copy { get; init; }
+    /// <summary>The directory on the node, if the node was asked.</summary>
+    public string? Path { get; init; }
+
+    /// <summary>The labels, if the node was asked.</summary>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     /// <summary>Returns what the store knows, without asking the nodes.</summary>
     public static IReadOnlyList<VolumeStatus> Of(StoreView view) => Of(new VolumeMap(view), []);
@@ -53,7 +56,8 @@ public sealed record VolumeStatus(
         {
             if (other.SetAsideAt is { } since)
             {
-                Add(Other(map, name, other.NodeId, "aside", $"deleted after {since + Retention:u}"), copy => copy.Id == other.CopyId);
+                var note = other.HasDiverged ? "had diverged; kept until you discard it" : $"deleted after {since + Retention:u}";
+                Add(Other(map, name, other.NodeId, "aside", note), copy => copy.Id == other.CopyId);
             }
             else if (!map.Named(name).Any(volume => volume.NodeId == other.NodeId))
             {
@@ -85,7 +89,7 @@ public sealed record VolumeStatus(
         {
             { Move: { } move } => ("moving", $"to {map.NameOfNode(move.TargetNodeId)}: {StepOf(volume, move)}"),
             _ when absence is not null => ("away", $"its node {absence}"),
-            { PendingCopyId.Length: > 0 } => ("moving", $"to {map.NameOfNode(volume.NodeId)}: switching"),
+            { PendingCopyId.Length: > 0 } => ("switching", $"to {map.NameOfNode(volume.NodeId)}: switching"),
             _ => ("current", error),
         };
         return new VolumeStatus(
@@ -134,5 +138,11 @@ public sealed record VolumeStatus(
                 .Order(StringComparer.Ordinal),
         ];
 
-    private VolumeStatus With(VolumeCopy? copy) => this with { Copy = copy, Size = copy?.Size >= 0 ? copy.Size : Size };
+    private VolumeStatus With(VolumeCopy? copy) =>
+        this with
+        {
+            Path = copy?.Path,
+            Labels = copy?.Labels,
+            Size = copy?.Size >= 0 ? copy.Size : Size,
+        };
 }

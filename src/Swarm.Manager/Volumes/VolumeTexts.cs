@@ -15,9 +15,15 @@ internal static class VolumeTexts
             _ => null,
         };
 
-    internal static string Recovery(ServiceVolume volume) =>
-        $"bring the node back, or give up its data with `swarm restore LOCATION --volume {volume.Name} --replace` "
-        + $"or `swarm volume recover {volume.Name} --empty`";
+    /// <summary>Another copy may be as good as the lost one, for example on the same machine after it has joined again.</summary>
+    internal static string Recovery(VolumeMap map, ServiceVolume volume)
+    {
+        var newest = volume.Others.OrderByDescending(other => other.SetAsideAt ?? DateTimeOffset.MaxValue).Select(other => other.NodeId);
+        var holder = volume.OutdatedNodeIds.Concat(newest).FirstOrDefault(id => AbsenceOf(map.View.Nodes.Find(id)) is null);
+        var existing = holder is null ? "" : $" or `--existing --node {map.NameOfNode(holder)}`, which has another copy";
+        return $"bring the node back, or give up its data with `swarm restore LOCATION --volume {volume.Name} --replace`, "
+            + $"or `swarm volume recover {volume.Name}` with `--empty`{existing}";
+    }
 
     internal static string Moving(VolumeMap map, ServiceVolume volume) =>
         $"waiting for volume {volume.Name} to move to node {map.NameOfNode(volume.Move?.TargetNodeId ?? volume.NodeId)}";

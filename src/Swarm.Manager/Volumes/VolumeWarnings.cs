@@ -22,7 +22,7 @@ public static class VolumeWarnings
 
         if (before?.Replicas == 1 && spec.Replicas > 1 && former.Find(one => !one.IsPerSlot && !one.Mount.ReadOnly) is { } shared)
         {
-            return $"the replicas share the name of volume {shared.Name}, so each node has its own copy, and data no longer moves with them. "
+            return $"the replicas share the name of volume {shared.Name}, so each node has its own copy, which does not move. "
                 + "A name with {{.Task.Slot}} gives each replica its own volume";
         }
 

@@ -15,9 +15,12 @@ public sealed record VolumeOffer
     [Key(2)]
     public string TargetNodeId { get; init; } = "";
 
-    /// <summary>The services whose tasks the move stops. The node refuses if another container runs with the volume.</summary>
+    /// <summary>
+    /// Whether all tasks have stopped. The node then refuses if anything has used the volume since the first such offer. Before, it
+    /// refuses only for containers that belong to no service.
+    /// </summary>
     [Key(3)]
-    public ImmutableArray<string> Services { get; init; } = [];
+    public bool IsFinal { get; init; }
 }
 
 [MessagePackObject]
@@ -35,7 +38,9 @@ public sealed record OfferedVolume
     public ImmutableSortedDictionary<string, string> Labels { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
-    /// <summary>The node's user and group mappings, or empty without userns-remap. Owners and ACLs are copied as they are on disk.</summary>
+    /// <summary>
+    /// The node's user and group mappings, or empty without userns-remap. Owners and ACLs are copied as they are on disk.
+    /// </summary>
     [Key(3)]
     public string IdMap { get; init; } = "";
 }

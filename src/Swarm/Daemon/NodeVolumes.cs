@@ -18,7 +18,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
     /// <summary>The leader repeats an offer every second while it is needed.</summary>
     private static readonly TimeSpan OfferLifetime = TimeSpan.FromMinutes(3);
 
-    private readonly ConcurrentDictionary<string, (VolumeOffer Offer, long Size, long At)> _offers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (VolumeOffer Offer, long Size, long Uses, long At)> _offers = new(StringComparer.Ordinal);
 
     internal VolumePulls Pulls => pulls;
 
@@ -64,13 +64,18 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} mounts a device, whose data does not move");
         }
 
-        EnsureIdle(offer.Name, offer.Services);
+        var uses = engine.Volumes.UsesOf(offer.Name);
+        EnsureIdle(offer.Name, exceptTasks: !offer.IsFinal);
         if (!_offers.TryGetValue(offer.CopyId, out var known))
         {
             await RunBlockingAsync(() => known.Size = StoredCopy.Measure(engine.Volumes.DataPath(offer.Name), cancellation).Size);
         }
+        else if (known.Offer.IsFinal && (!offer.IsFinal || known.Uses != uses))
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} was used after its tasks had stopped");
+        }
 
-        _offers[offer.CopyId] = (offer, known.Size, time.GetTimestamp());
+        _offers[offer.CopyId] = (offer, known.Size, uses, time.GetTimestamp());
         ForgetExpiredOffers();
         return new OfferedVolume
         {
@@ -89,18 +94,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             throw new RpcFault(RpcStatus.PermissionDenied, $"no manager has offered this volume to node {callerNodeId}");
         }
 
-        var name = known.Offer.Name;
-        var runs = RunsOf(name);
-        return RunBlockingAsync(() => engine.Volumes.Send(name, manifest, changes, pull.IsFinal ? ConfirmUnchanged : null, cancellation));
-
-        void ConfirmUnchanged()
-        {
-            EnsureIdle(name);
-            if (!runs.IsSupersetOf(RunsOf(name)))
-            {
-                throw new RpcFault(RpcStatus.FailedPrecondition, $"a container used volume {name} during the last pass");
-            }
-        }
+        return RunBlockingAsync(() => engine.Volumes.Send(known.Offer.Name, manifest, changes, pull.IsFinal, cancellation));
     }
 
     public Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
@@ -111,12 +105,13 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         }
 
         // A volume with the same name must make way after the switch, when the move can no longer fail.
-        EnsureIdle(pull.Name);
+        EnsureIdle(pull.Name, exceptTasks: true);
         return pulls.PullAsync(pull, cancellation);
     }
 
     public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) => pulls.ReplaceAsync(import.CopyId, () =>
         {
+            EnsureIdle(import.Name, exceptTasks: true);
             if (engine.Volumes.Copies().Any(copy => copy.Id == import.CopyId && copy.Record is null))
             {
                 engine.Volumes.Discard(import.CopyId);
@@ -197,13 +192,10 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         };
     }
 
-    private HashSet<(string, DateTimeOffset?)> RunsOf(string volume) =>
-        [.. engine.VolumeUsers.Of(volume).Select(container => (container.Id, container.State.FinishedAt))];
-
-    private void EnsureIdle(string volume, params ImmutableArray<string> exceptServices)
+    private void EnsureIdle(string volume, bool exceptTasks = false)
     {
         var running = engine.VolumeUsers.Of(volume).Where(container => container.State.IsRunning);
-        if (running.FirstOrDefault(container => !exceptServices.Contains(TaskContainer.ServiceOf(container.Record))) is { } user)
+        if (running.FirstOrDefault(container => !exceptTasks || TaskContainer.TaskIdOf(container.Record) is null) is { } user)
         {
             throw new RpcFault(
                 RpcStatus.FailedPrecondition,

@@ -30,9 +30,6 @@ internal static class TaskContainer
 
     public static string? TaskIdOf(ContainerRecord record) => record.Config.Labels?.GetValueOrDefault(TaskIdLabel);
 
-    /// <summary>Returns the name of a container's service, or an empty string if it has none.</summary>
-    public static string ServiceOf(ContainerRecord record) => record.Config.Labels?.GetValueOrDefault(Prefix + "service.name") ?? "";
-
     /// <exception cref="EngineException">501 or 400: this node cannot run the task.</exception>
     /// <exception cref="TemplateException">A template in the environment, the hostname or a mount is invalid.</exception>
     public static ContainerCreateRequest Of(SwarmTask task, TaskTemplate template)
@@ -270,7 +267,9 @@ internal static class TaskContainer
                     {
                         NoCopy = mount.VolumeNoCopy,
                         Subpath = mount.VolumeSubpath,
-                        Labels = Expanded(mount.VolumeLabels, template),
+
+                        // On the volume, this label would outlive its removal from the service.
+                        Labels = Expanded(mount.VolumeLabels.Remove(VolumeLabel.Name), template),
                         DriverConfig = mount.VolumeDriver is { } driver
                             ? new VolumeDriverConfig { Name = driver.Name, Options = Expanded(driver.Options, template) }
                             : null,

@@ -6,7 +6,9 @@ using Swarm.Rpc.Volumes;
 
 namespace Swarm.Daemon;
 
-/// <summary>Runs the passes that fill this node's incoming copies, so that they outlive a leader. Each copy has one job at a time.</summary>
+/// <summary>
+/// Runs the passes that fill this node's incoming copies, so that they outlive a leader. Each copy has one job at a time.
+/// </summary>
 internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeProvider time)
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
@@ -114,7 +116,7 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
             return;
         }
 
-        await NodeVolumes.RunBlockingAsync(() => copy.Prepare(pull.Size, job.Stopping));
+        await NodeVolumes.RunBlockingAsync(() => copy.Prepare(pull.Size, pull.IsFinal, job.Stopping));
         await using (var manifest = copy.OpenManifest())
         {
             var source = new NodeVolumesClient(channels, pull.SourceAddress, pull.SourceNodeId);

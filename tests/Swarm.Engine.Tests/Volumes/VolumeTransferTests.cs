@@ -237,10 +237,10 @@ public sealed class VolumeTransferTests : IDisposable
     private long Pass(Func<byte[], byte[]>? damage = null)
     {
         var copy = Incoming();
-        copy.Prepare(size: 0, default);
+        copy.Prepare(size: 0, isFinal: false, default);
         using var changes = new MemoryStream();
         using var manifest = copy.OpenManifest();
-        _source.Send(Name, manifest, changes, confirmFinal: null, default);
+        _source.Send(Name, manifest, changes, isFinal: false, default);
         copy.Apply(new MemoryStream(damage?.Invoke(changes.ToArray()) ?? changes.ToArray()));
         return copy.Progress.Transferred;
     }
@@ -248,7 +248,8 @@ public sealed class VolumeTransferTests : IDisposable
     private long Finish()
     {
         const string describe = """
-            tar -cS --sort=name --numeric-owner --acls --xattrs --xattrs-include='*' . | tar -tvv --full-time --acls --xattrs --xattrs-include='*'
+            tar -cS --sort=name --numeric-owner --acls --xattrs --xattrs-include='*' . |
+                tar -tvv --full-time --acls --xattrs --xattrs-include='*'
             find . -type f -print0 | sort -z | xargs -0r cksum
             """;
         var transferred = Pass();

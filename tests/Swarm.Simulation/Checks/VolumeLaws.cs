@@ -57,7 +57,8 @@ public sealed class VolumeLaws(SimulatedCluster world)
             var recorded = world.Store.View.Volumes.Where(volume => volume.Name == name).Select(volume => volume.NodeId).ToList();
             if (holders is not [var only] || only.Volumes.Live(name)!.Orders != orders || !recorded.SequenceEqual([only.Id]))
             {
-                yield return $"volume {name} is on [{string.Join(' ', holders.Select(one => one.Id))}], and recorded on [{string.Join(' ', recorded)}]";
+                yield return $"volume {name} is on [{string.Join(' ', holders.Select(one => one.Id))}], "
+                    + $"and recorded on [{string.Join(' ', recorded)}]";
             }
         }
     }

@@ -4,7 +4,9 @@ using Swarm.Engine.Archives;
 
 namespace Swarm.Engine.Volumes.Transfer;
 
-/// <summary>Reads what <see cref="TreeWriter"/> wrote on another node. Throws <see cref="IOException"/> if it is cut off or malformed.</summary>
+/// <summary>
+/// Reads what <see cref="TreeWriter"/> wrote on another node. Throws <see cref="IOException"/> if it is cut off or malformed.
+/// </summary>
 internal sealed class TreeReader(Stream input)
 {
     /// <summary>Maximum size in bytes of the path, the link and the attributes of one entry.</summary>
@@ -18,6 +20,8 @@ internal sealed class TreeReader(Stream input)
     private TreeTag Next => _next ??= (TreeTag)_reader.ReadByte();
 
     internal static IOException Malformed(string what) => new($"the transfer is malformed: {what}");
+
+    internal void WaitForStart() => _ = Next;
 
     /// <summary>Skips the remaining blocks of the current entry. Returns <c>null</c> at the end.</summary>
     internal TreeEntry? ReadEntry()

@@ -47,21 +47,26 @@ internal static class TreeWalk
     /// <summary>Calls <paramref name="visit"/> with each entry, its directory and its name.</summary>
     internal static void Run(SafeFileHandle root, Action<TreeEntry, SafeFileHandle, byte[]> visit, CancellationToken cancellation)
     {
-        Dictionary<(uint, uint, ulong), byte[]> linked = [];
+        Dictionary<(uint, uint, ulong), (byte[] Path, uint Left)> linked = [];
         Visit(root, Self, [], Describe, cancellation);
 
         void Describe(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat)
         {
             var (inode, hasLinks) = ((stat.OnDeviceMajor, stat.OnDeviceMinor, stat.Inode), stat.Links > 1 && stat.Kind != S_IFDIR);
-            if (hasLinks && linked.TryGetValue(inode, out var first))
+            if (hasLinks && linked.Remove(inode, out var first))
             {
-                visit(new TreeEntry(path, 0, first), folder, name);
+                if (first.Left > 1)
+                {
+                    linked.Add(inode, (first.Path, first.Left - 1));
+                }
+
+                visit(new TreeEntry(path, 0, first.Path), folder, name);
             }
             else
             {
                 if (hasLinks)
                 {
-                    linked.Add(inode, path);
+                    linked.Add(inode, (path, stat.Links - 1));
                 }
 
                 visit(EntryOf(folder, name, path, stat), folder, name);

@@ -6,7 +6,9 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Volumes.Moves;
 
-/// <summary>Makes the nodes follow a switch, whenever they are in reach: the new one installs its copy, and the old sets its aside.</summary>
+/// <summary>
+/// Makes the nodes follow a switch, whenever they are in reach: the new one installs its copy, and the old sets its aside.
+/// </summary>
 internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, ConditionBoard conditions, TimeProvider time)
 {
     private const string Topic = "volume switch";

@@ -67,10 +67,12 @@ internal static class CopyRecords
             volume = volume with { IsUnbound = volume.IsUnbound || current.IsUnbound, Size = isResized ? current.Size : volume.Size };
         }
 
-        return volume with
-        {
-            Others = [.. survey.SelectMany(node => OthersOn(node, volume, now)).Take(MaxOthers)],
-        };
+        // A service that has given up its claim may write elsewhere, so it is located again when it claims once more.
+        var users = volume.Users.RemoveAll(user =>
+            map.View.Services.FindByName(user.ServiceName) is not null
+            && !map.UsersOf(volume).Any(task => task.ServiceName == user.ServiceName)
+        );
+        return volume with { Users = users, Others = [.. survey.SelectMany(node => OthersOn(node, volume, now)).Take(MaxOthers)] };
     }
 
     private static IEnumerable<OtherVolumeCopy> OthersOn(NodeCopies node, ServiceVolume volume, DateTimeOffset now)
@@ -87,13 +89,14 @@ internal static class CopyRecords
             where copy.Name == volume.Name
             let isAside = copy.State == CopyState.SetAside
             where isAside || (mayDiverge && copy is { State: CopyState.Live, IsEmpty: false, IsUnbound: false })
-            let since = known.Find(other => other.CopyId == copy.Id)?.SetAsideAt ?? now
+            let before = known.Find(other => other.CopyId == copy.Id)
             orderby copy.Id
             select new OtherVolumeCopy
             {
                 NodeId = node.NodeId,
                 CopyId = copy.Id,
-                SetAsideAt = isAside ? since : null,
+                SetAsideAt = isAside ? before?.SetAsideAt ?? now : null,
+                HasDiverged = !isAside || before?.HasDiverged == true,
             };
     }
 }

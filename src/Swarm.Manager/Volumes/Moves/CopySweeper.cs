@@ -6,7 +6,9 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Volumes.Moves;
 
-/// <summary>Records the sizes and the other copies of volumes, and deletes the copies of abandoned moves and those that have expired.</summary>
+/// <summary>
+/// Records the sizes and the other copies of volumes, and deletes the copies of abandoned moves and those that have expired.
+/// </summary>
 internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, ConditionBoard conditions, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -99,8 +101,9 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
         // While the current copy is out of reach, an old one may be the last.
         return copy.State == CopyState.Incoming
             || view.Volumes.Any(volume =>
-                volume.Others.Any(other => other.CopyId == copy.Id && other.SetAsideAt + VolumeStatus.Retention <= time.GetUtcNow())
-                && (volume.NodeId.Length == 0 || survey.Any(node => node.NodeId == volume.NodeId && node.Error is null))
+                volume.Others.Any(other =>
+                    other.CopyId == copy.Id && !other.HasDiverged && other.SetAsideAt + VolumeStatus.Retention <= time.GetUtcNow()
+                ) && (volume.NodeId.Length == 0 || survey.Any(node => node.NodeId == volume.NodeId && node.Live(volume.Name) is not null))
             );
     }
 }

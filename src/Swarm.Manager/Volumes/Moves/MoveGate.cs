@@ -10,7 +10,7 @@ internal static class MoveGate
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
     internal static bool Stops(ServicePass pass, SwarmTask task) =>
-        pass.Volumes.Of(task).Any(volume => volume.Move is { IsStopping: true });
+        task.Status.State >= TaskState.Assigned && pass.Volumes.SwitchingOn(task.NodeId, task) is not null;
 
     /// <summary>Returns why a task that should be replaced keeps running, or <c>null</c> if no move holds it.</summary>
     internal static string? Holds(ServicePass pass, SwarmTask task)

@@ -38,15 +38,15 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
 
     internal bool IsInReach(VolumeGroup group) => group.NodeIds.All(id => VolumeTexts.AbsenceOf(map.View.Nodes.Find(id)) is null);
 
-    /// <summary>Returns the best node for a group: one that has not failed as its target, and has some of its data.</summary>
+    /// <summary>
+    /// Returns the best node for a group: one that has not failed as its target, has some of its data, and no rival copy.
+    /// </summary>
     internal Node? TargetOf(VolumeGroup group)
     {
         var failed = group.Volumes.SelectMany(volume => volume.Failure?.TargetNodeIds ?? []).ToList();
         var best = Nodes
             .Values.Where(node => RefusalOf(group, node.Id) is null)
-            .GroupBy(node =>
-                (failed.LastIndexOf(node.Id), -group.Volumes.Where(volume => volume.NodeId == node.Id).Sum(volume => volume.Size + 1))
-            )
+            .GroupBy(node => (failed.LastIndexOf(node.Id), -SizeOn(node.Id), group.Volumes.Any(volume => Displaces(volume, node.Id))))
             .MinBy(equals => equals.Key);
         if (best is null || group.Users is not [var user, ..])
         {
@@ -56,6 +56,11 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         return new Spread(user, NodeBranches.Of([.. best], user.Spec.Placement.SpreadOver), FilterPipeline.OfPlacement(user), now)
             .Best
             ?.Node;
+
+        long SizeOn(string id) => group.Volumes.Where(volume => volume.NodeId == id).Sum(volume => volume.Size + 1);
+
+        bool Displaces(ServiceVolume volume, string id) =>
+            map.MountersOf(volume.Name, id).Any() || volume.Others.Any(other => other.NodeId == id && other.SetAsideAt is null);
     }
 
     /// <summary>Returns why a node cannot take the group, or <c>null</c> if it can.</summary>

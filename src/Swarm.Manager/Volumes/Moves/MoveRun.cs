@@ -9,7 +9,9 @@ namespace Swarm.Manager.Volumes.Moves;
 /// <summary>One move: it copies while the tasks run, has them stopped, copies the rest, and switches in one commit.</summary>
 internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string moveId, TimeProvider time)
 {
-    /// <summary>Passes are repeated while they transfer more than <see cref="SmallPass"/> bytes, but a busy writer could go on for ever.</summary>
+    /// <summary>
+    /// Passes are repeated while they transfer more than <see cref="SmallPass"/> bytes, but a busy writer could go on for ever.
+    /// </summary>
     private const int MaxPasses = 4;
     private const long SmallPass = 64 << 20;
 
@@ -46,9 +48,9 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             }
 
             await WaitUntilAsync(HaveTasksStopped, Timeout.InfiniteTimeSpan, cancellation);
-            foreach (var volume in VolumesOf(store.View).Where(_ => move.Cause != VolumeMoveCause.Replacement))
+            if (move.Cause != VolumeMoveCause.Replacement)
             {
-                await PassAsync(volume, isFinal: true, cancellation);
+                await CopyRestAsync(cancellation);
             }
 
             await UpdateAsync(MoveSteps.Switch, cancellation);
@@ -103,6 +105,39 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         }
     }
 
+    private async Task CopyRestAsync(CancellationToken cancellation)
+    {
+        foreach (var volume in VolumesOf(store.View))
+        {
+            await PassAsync(volume, isFinal: true, cancellation);
+        }
+
+        // The sources confirm that nothing has used their volumes since the first of these offers.
+        foreach (var volume in VolumesOf(store.View))
+        {
+            await OfferAsync(volume, isFinal: true, cancellation);
+        }
+    }
+
+    private Task<OfferedVolume> OfferAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
+    {
+        // A node that went down may still start a task that it was never told to stop.
+        var map = new VolumeMap(store.View);
+        if (isFinal && map.MountersOf(volume.Name, volume.NodeId).FirstOrDefault() is { } task)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"node {map.NameOfNode(volume.NodeId)} has not stopped task {task.Name}");
+        }
+
+        var offer = new VolumeOffer
+        {
+            Name = volume.Name,
+            CopyId = volume.Move!.CopyId,
+            TargetNodeId = volume.Move.TargetNodeId,
+            IsFinal = isFinal,
+        };
+        return nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
+    }
+
     /// <summary>A replicated database must not lose two members at once.</summary>
     private bool AreOtherReplicasUp(StoreView view)
     {
@@ -121,15 +156,12 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         && volumes.All(volume => volume.NodeId.Length > 0)
         && !new MovePlan(map, time.GetUtcNow()).IsMisplaced(VolumeGroup.Of(map, volumes));
 
-    /// <summary>Other tasks than these are not stopped. The source refuses the last pass if one of them runs.</summary>
     private bool HaveTasksStopped(StoreView view)
     {
         var map = new VolumeMap(view);
         return VolumesOf(view)
-            .TrueForAll(volume =>
-                map.MountersOf(volume.Name, volume.NodeId)
-                    .All(task => VolumeMap.IsActive(task) ? !map.Of(task).Contains(volume) : NodeHealth.IsStopped(view, task))
-            );
+            .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId).Concat(map.MountersOf(volume.Name, volume.Move!.TargetNodeId)))
+            .All(task => !VolumeMap.IsActive(task) && NodeHealth.IsStopped(view, task));
     }
 
     /// <summary>Brings the copy of a volume up to date. Returns the bytes that this took.</summary>
@@ -177,21 +209,7 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     {
         var (map, move) = (new VolumeMap(store.View), volume.Move!);
         var mounters = map.MountersOf(volume.Name, volume.NodeId).ToList();
-        if (isFinal && !mounters.TrueForAll(VolumeMap.IsActive))
-        {
-            // The node may still start a task that it was never told to stop.
-            throw new RpcFault(RpcStatus.FailedPrecondition, $"node {map.NameOfNode(volume.NodeId)} went down");
-        }
-
-        var stoppable = mounters.Where(task => !VolumeMap.IsActive(task)).Concat(map.UsersOf(volume));
-        var offer = new VolumeOffer
-        {
-            Name = volume.Name,
-            CopyId = move.CopyId,
-            TargetNodeId = move.TargetNodeId,
-            Services = [.. stoppable.Where(_ => !isFinal).Select(task => task.ServiceName).Distinct()],
-        };
-        var offered = await nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
+        var offered = await OfferAsync(volume, isFinal, cancellation);
         if (!offered.Exists)
         {
             if (isFinal)

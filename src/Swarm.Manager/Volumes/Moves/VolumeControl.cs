@@ -37,7 +37,9 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
         return VolumeStatus.Of(map, Find(map, volume));
     }
 
-    /// <summary>Begins to move a volume, with all that must be on its node. It replaces a move to another node. Returns the ids of both.</summary>
+    /// <summary>
+    /// Begins to move a volume, with all that must be on its node. It replaces a move to another node. Returns the ids of both.
+    /// </summary>
     public async Task<(string VolumeId, string NodeId)> MoveAsync(string volume, string node, CancellationToken cancellation)
     {
         var ids = ("", "");
@@ -68,13 +70,14 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             if (VolumeTexts.AbsenceOf(map.View.Nodes.Find(member.NodeId)) is { } absence)
             {
                 throw Conflict(
-                    $"volume {member.Name} cannot be read, because node {map.NameOfNode(member.NodeId)} {absence}: {VolumeTexts.Recovery(member)}"
+                    $"volume {member.Name} cannot be read, because node {map.NameOfNode(member.NodeId)} {absence}: "
+                        + VolumeTexts.Recovery(map, member)
                 );
             }
 
-            if (member.PendingCopyId.Length > 0 || member.Move is { IsStopping: true } or { Cause: VolumeMoveCause.Replacement })
+            if (member.PendingCopyId.Length > 0 || member.Move?.Cause == VolumeMoveCause.Replacement)
             {
-                throw Conflict($"volume {member.Name} is switching to another copy: try again when that is done");
+                throw Switching(member);
             }
         }
 
@@ -161,8 +164,8 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
     }
 
     /// <summary>Writes the volume of a node as a tar archive.</summary>
-    public Task ExportAsync(VolumeExport export, string node, Stream archive, CancellationToken cancellation) =>
-        AskAsync(store.View.Node(node).Id, one => one.ExportAsync(export, archive, cancellation));
+    public Task ExportAsync(string name, string node, bool pause, Stream archive, CancellationToken cancellation) =>
+        AskAsync(store.View.Node(node).Id, one => one.ExportAsync(new VolumeExport { Name = name, Pause = pause }, archive, cancellation));
 
     private static ServiceVolume Find(VolumeMap map, string reference)
     {
@@ -178,10 +181,14 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             [var volume] => volume,
             [] => throw ControlException.NotFound($"no task has a volume {reference} to itself: see `swarm volume ls --cluster`"),
             _ => throw Conflict(
-                $"services have separate volumes with this name: write {string.Join(" or ", found.Select(one => $"{one.Name}@{map.NameOfNode(one.NodeId)}"))}"
+                "services have separate volumes with this name: write "
+                    + string.Join(" or ", found.Select(one => $"{one.Name}@{map.NameOfNode(one.NodeId)}"))
             ),
         };
     }
+
+    private static ControlException Switching(ServiceVolume volume) =>
+        Conflict($"volume {volume.Name} is switching to another copy: try again when that is done");
 
     private static ControlException Conflict(string message) => new(409, message);
 
@@ -208,6 +215,11 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             {
                 var map = new VolumeMap(view);
                 var volume = Find(map, reference);
+                if (volume.Move is { IsStopping: true })
+                {
+                    throw Switching(volume);
+                }
+
                 if (mustBeAway && VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is null)
                 {
                     throw Conflict(

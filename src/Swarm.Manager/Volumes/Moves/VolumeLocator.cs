@@ -77,7 +77,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             && task.NodeId != volume.NodeId
             && !volume.IsUnbound
             && !task.ExclusiveVolumes.Contains(name)
-            && !volume.OutdatedNodeIds.Contains(task.NodeId)
+            && map.SwitchingOn(task.NodeId, task) is null
             && !NodeHealth.IsLost(map.View.Nodes.Find(task.NodeId));
     }
 
@@ -91,7 +91,14 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         var joined = used is null ? Shareable(map, task, known) : known.Find(volume => volume.NodeId == used || volume.IsUnbound);
         if (used is not null)
         {
-            joined ??= known.Find(volume => volume.NodeId.Length == 0);
+            // A record that no other service has follows this one. Its former copy then counts as diverged.
+            joined ??= known
+                .Where(volume =>
+                    volume.NodeId.Length == 0
+                    || (volume.PendingCopyId.Length == 0 && volume.Users.All(user => user.ServiceName == task.ServiceName))
+                )
+                .Select(volume => volume with { NodeId = "", Move = null, FirstTaskId = "" })
+                .FirstOrDefault();
         }
 
         // Two managers that create a record at once choose the same id, so that one of them fails.
@@ -131,14 +138,14 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     /// <summary>Returns the node on which the service uses the volume, or last did if the data may still be there.</summary>
     private static string? UsedNode(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, List<NodeCopies> found)
     {
-        if (task.NodeId.Length > 0)
+        if (task.NodeId.Length > 0 && map.SwitchingOn(task.NodeId, task) is null)
         {
             return task.NodeId;
         }
 
         var last = map
             .View.TasksOfService(task.ServiceId)
-            .Where(one => one.Status.Container is not null && NamedVolume.IsMountedBy(one, name))
+            .Where(one => one.Status.Container is not null && one.DesiredState != TaskState.Remove && NamedVolume.IsMountedBy(one, name))
             .MaxBy(one => one.Meta.CreatedAt)
             ?.NodeId;
         var isSilent = !map.Named(name).Any() && survey.Any(node => node.NodeId == last && node.Error is not null);

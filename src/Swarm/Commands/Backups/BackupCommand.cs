@@ -122,9 +122,9 @@ internal sealed class BackupCommand(Cli cli)
             ?? throw new CommandException(
                 $"several nodes have such a volume: write {string.Join(" or ", found.Select(one => $"{one.Name}@{one.Node}"))}"
             );
-        if (volume.State == "away")
+        if (volume.State is "away" or "switching")
         {
-            throw new CommandException($"volume {volume.Name} is on node {volume.Node}, and {volume.Note}");
+            throw new CommandException($"volume {volume.Name} on node {volume.Node} cannot be read now ({volume.Note})");
         }
 
         // Backups that --keep counts together must be of the same data.
