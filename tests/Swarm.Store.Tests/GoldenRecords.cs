@@ -12,6 +12,50 @@ internal static class GoldenRecords
 {
     internal static readonly DateTimeOffset Time = new(2026, 11, 23, 22, 0, 0, TimeSpan.Zero);
 
+    /// <summary>The content of volumes.snapshot: a volume in the middle of a move.</summary>
+    internal static readonly ImmutableArray<IStoreObject> Volumes =
+    [
+        new Cluster { Id = "cluster1", WaitsForVolumes = true },
+        new SwarmTask { Id = "task1", ExclusiveVolumes = ["data"] },
+        new ServiceVolume
+        {
+            Id = "data~1",
+            Name = "data",
+            NodeId = "node1",
+            Users = [new VolumeUser { ServiceName = "db", Slot = 1 }],
+            IsUnbound = true,
+            FirstTaskId = "task1",
+            Move = new VolumeMove
+            {
+                Id = "move1",
+                CopyId = "copy3",
+                TargetNodeId = "node2",
+                Cause = VolumeMoveCause.Request,
+                IsStopping = true,
+                Copied = 5,
+            },
+            PendingCopyId = "copy2",
+            OutdatedNodeIds = ["node3"],
+            Failure = new VolumeMoveFailure
+            {
+                Message = "full",
+                At = Time,
+                TargetNodeIds = ["node4"],
+            },
+            Size = 7,
+            Others =
+            [
+                new OtherVolumeCopy
+                {
+                    NodeId = "node5",
+                    CopyId = "copy1",
+                    SetAsideAt = Time,
+                    HasDiverged = true,
+                },
+            ],
+        },
+    ];
+
     /// <summary>The content of registry.snapshot: the records of the cluster's registry.</summary>
     internal static readonly ImmutableArray<IStoreObject> Registry =
     [

@@ -39,6 +39,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("registry.snapshot"))), GoldenRecords.Registry);
 
     [Fact]
+    public void Records_of_the_first_volumes_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("volumes.snapshot"))), GoldenRecords.Volumes);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -9,7 +9,7 @@ using Swarm.Manager.Volumes;
 
 namespace Swarm.Api.Volumes;
 
-/// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/guide/data.md#the-api).</summary>
+/// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/guide/data.md#api).</summary>
 internal static class ClusterVolumeEndpoints
 {
     private const string Wait = "wait",

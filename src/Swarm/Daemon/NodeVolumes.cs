@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Swarm.Engine;
 using Swarm.Engine.Archives;
@@ -15,10 +14,7 @@ namespace Swarm.Daemon;
 /// <param name="idMap">See <see cref="OfferedVolume.IdMap"/>.</param>
 internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, string idMap, TimeProvider time) : IVolumeHost
 {
-    /// <summary>The leader repeats an offer every second while it is needed.</summary>
-    private static readonly TimeSpan OfferLifetime = TimeSpan.FromMinutes(3);
-
-    private readonly ConcurrentDictionary<string, (VolumeOffer Offer, long Size, long Uses, long At)> _offers = new(StringComparer.Ordinal);
+    private readonly VolumeOffers _offers = new(time);
 
     internal VolumePulls Pulls => pulls;
 
@@ -38,18 +34,17 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         }
     }
 
-    public async Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation)
+    public Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation)
     {
         var names = query.Names.ToHashSet();
-        List<VolumeCopy> copies = [];
-        await RunBlockingAsync(() =>
-            copies.AddRange(
-                from copy in engine.Volumes.Copies()
-                where names.Count == 0 || StateOf(copy) == CopyState.Incoming || names.Contains(copy.Record!.Name)
-                select Describe(copy, query.Measures, cancellation)
-            )
+        return RunBlockingAsync(() =>
+            new CopyList
+            {
+                Copies = [.. engine.Volumes.Copies().Where(IsWanted).Select(copy => Describe(copy, query.Measures, cancellation))],
+            }
         );
-        return new CopyList { Copies = [.. copies] };
+
+        bool IsWanted(StoredCopy copy) => names.Count == 0 || StateOf(copy) == CopyState.Incoming || names.Contains(copy.Record!.Name);
     }
 
     public async Task<OfferedVolume> OfferAsync(VolumeOffer offer, CancellationToken cancellation)
@@ -66,21 +61,16 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
 
         var uses = engine.Volumes.UsesOf(offer.Name);
         EnsureIdle(offer.Name, exceptTasks: !offer.IsFinal);
-        if (!_offers.TryGetValue(offer.CopyId, out var known))
+        if (_offers.SizeOf(offer.CopyId) is not { } size)
         {
-            await RunBlockingAsync(() => known.Size = StoredCopy.Measure(engine.Volumes.DataPath(offer.Name), cancellation).Size);
-        }
-        else if (known.Offer.IsFinal && (!offer.IsFinal || known.Uses != uses))
-        {
-            throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} was used after its tasks had stopped");
+            size = await RunBlockingAsync(() => StoredCopy.Measure(engine.Volumes.DataPath(offer.Name), cancellation).Size);
         }
 
-        _offers[offer.CopyId] = (offer, known.Size, uses, time.GetTimestamp());
-        ForgetExpiredOffers();
+        _offers.Add(offer, size, uses);
         return new OfferedVolume
         {
             Exists = true,
-            Size = known.Size,
+            Size = size,
             Labels = Sorted(volume.Labels),
             IdMap = idMap,
         };
@@ -88,13 +78,8 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
 
     public Task SendAsync(string callerNodeId, VolumePull pull, Stream manifest, Stream changes, CancellationToken cancellation)
     {
-        ForgetExpiredOffers();
-        if (!_offers.TryGetValue(pull.CopyId, out var known) || known.Offer.TargetNodeId != callerNodeId)
-        {
-            throw new RpcFault(RpcStatus.PermissionDenied, $"no manager has offered this volume to node {callerNodeId}");
-        }
-
-        return RunBlockingAsync(() => engine.Volumes.Send(known.Offer.Name, manifest, changes, pull.IsFinal, cancellation));
+        var name = _offers.VolumeFor(callerNodeId, pull.CopyId);
+        return RunBlockingAsync(() => engine.Volumes.Send(name, manifest, changes, pull.IsFinal, cancellation));
     }
 
     public Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
@@ -151,6 +136,16 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             _ => throw new RpcFault(RpcStatus.InvalidArgument, $"this node does not know action {change.Action}"),
         };
 
+    private static async Task<T> RunBlockingAsync<T>(Func<T> work)
+    {
+        T result = default!;
+        await RunBlockingAsync(() =>
+        {
+            result = work();
+        });
+        return result;
+    }
+
     private static CopyState StateOf(StoredCopy copy) =>
         copy switch
         {
@@ -201,14 +196,6 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
                 RpcStatus.FailedPrecondition,
                 $"container {user.Record.Name.TrimStart('/')} runs with a volume called {volume}"
             );
-        }
-    }
-
-    private void ForgetExpiredOffers()
-    {
-        foreach (var expired in _offers.Where(pair => time.GetElapsedTime(pair.Value.At) > OfferLifetime))
-        {
-            _offers.TryRemove(expired);
         }
     }
 }

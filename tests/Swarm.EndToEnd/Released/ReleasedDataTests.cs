@@ -58,6 +58,7 @@ public sealed class ReleasedDataTests : IAsyncLifetime
             }
 
             Assert.Equal(expected.TrimEnd('\n'), string.Join('\n', output));
+            Assert.Equal("failover", (await _environment.InsideAsync(LabFixture.Binary, "-H", daemon.Host, "volume", "policy")).Output);
         }
         finally
         {

@@ -199,6 +199,25 @@ public sealed class VolumeTransferTests : IDisposable
         Assert.Single(_target.Copies());
     }
 
+    [Theory]
+    [InlineData(".incoming-")]
+    [InlineData(".aside-")]
+    public void A_copy_in_the_first_format_can_be_installed(string prefix)
+    {
+        var folder = _folder.Make($"target/volumes/{prefix}{CopyId}");
+        Run(folder, "mkdir _data; echo kept >_data/f");
+        File.WriteAllText(
+            Path.Combine(folder, "volume.json"),
+            $$"""{"Name":"data","Created":"2026-12-27T04:48:50+00:00","Anonymous":false,"Labels":{},"Options":{},"CopyId":"{{CopyId}}"}"""
+        );
+        _target = Open("target");
+        Assert.Empty(_target.All);
+
+        _target.Install(CopyId, _ => { });
+
+        Assert.Equal("kept\n", Run(_target.DataPath(Name), "cat f"));
+    }
+
     private static string Run(string folder, string script)
     {
         var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", "exec 2>&1\n" + script])

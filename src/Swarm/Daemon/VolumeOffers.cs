@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Daemon;
+
+/// <summary>Remembers which other node may read which volume of this one, by the id of the new copy. Thread-safe.</summary>
+internal sealed class VolumeOffers(TimeProvider time)
+{
+    /// <summary>The leader repeats an offer every second while it is needed.</summary>
+    internal static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(3);
+
+    private readonly ConcurrentDictionary<string, (VolumeOffer Offer, long Size, long Uses, long At)> _offers = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the size that an earlier offer had, so that a volume is measured once for each move.</summary>
+    internal long? SizeOf(string copyId) => _offers.TryGetValue(copyId, out var known) ? known.Size : null;
+
+    /// <param name="uses">See <see cref="Engine.Volumes.VolumeStore.UsesOf"/>.</param>
+    /// <exception cref="RpcFault">The volume was used after a final offer.</exception>
+    internal void Add(VolumeOffer offer, long size, long uses)
+    {
+        if (_offers.TryGetValue(offer.CopyId, out var known) && known.Offer.IsFinal && (!offer.IsFinal || known.Uses != uses))
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} was used after its tasks had stopped");
+        }
+
+        _offers[offer.CopyId] = (offer, size, uses, time.GetTimestamp());
+        foreach (var expired in _offers.Where(pair => time.GetElapsedTime(pair.Value.At) > Lifetime))
+        {
+            _offers.TryRemove(expired);
+        }
+    }
+
+    /// <summary>Returns the name of the volume that a node may read.</summary>
+    /// <exception cref="RpcFault">It may read none.</exception>
+    internal string VolumeFor(string nodeId, string copyId)
+    {
+        if (!_offers.TryGetValue(copyId, out var known) || known.Offer.TargetNodeId != nodeId || time.GetElapsedTime(known.At) > Lifetime)
+        {
+            throw new RpcFault(RpcStatus.PermissionDenied, $"no manager has offered this volume to node {nodeId}");
+        }
+
+        return known.Offer.Name;
+    }
+}
