@@ -28,7 +28,13 @@ best_kind() {
     if [ "${SWARM_JIT-}" != 1 ] && [ -x "$builds/native-$(source_stamp)/swarm" ]; then echo native; else echo quick; fi
 }
 
-# build_binary [quick|native]: sets $binary, and $built_now if it had to be built.
+# The processors that Swarm runs on: Debian's name, and that of the kernel and the compilers.
+declare -gA processors=([amd64]=x86_64 [arm64]=aarch64)
+
+# native_kind ARCH: prints the kind of binary for a processor. Another one than this machine's is a kind of its own.
+native_kind() { if [ "${processors[$1]}" = "$(uname -m)" ]; then echo native; else echo "$1"; fi; }
+
+# build_binary [quick|native|amd64|arm64]: sets $binary, and $built_now if it had to be built.
 # Builds of different sources live side by side, so a running lab keeps the file that it executes.
 build_binary() {
     local kind=${1:-native} folder
@@ -36,7 +42,7 @@ build_binary() {
     folder=$builds/$kind-$(source_stamp)
     binary=$folder/swarm built_now=
     [ -x "$binary" ] || build_exclusively "$kind" "$folder"
-    if [ "$kind" = native ] || [ "$(best_kind)" = quick ]; then link_latest "$folder"; fi
+    if [ "$kind" = native ] || [ "$kind $(best_kind)" = "quick quick" ]; then link_latest "$folder"; fi
 }
 
 build_exclusively() {
@@ -51,7 +57,10 @@ build_exclusively() {
     fi
     if [ ! -x "$folder/swarm" ]; then
         rm -rf "$stage"
-        "publish_$kind" "$stage"
+        case $kind in
+        quick | native) "publish_$kind" "$stage" ;;
+        *) publish_cross "$stage" "$kind" ;;
+        esac
         # A build that is told to stop says that it succeeded.
         [ -x "$stage/swarm" ] || die "the build was broken off"
         stamp_version "$stage/swarm"
@@ -76,11 +85,20 @@ publish_quick() {
     ln -s "$(dotnet_root)" "$1/runtime"
 }
 
+# publish_native FOLDER [FLAG...]
 publish_native() {
     say "building the native binary (five to ten minutes on two cores)"
-    publish Swarm "$1"
+    publish Swarm "$@"
     # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
-    publish Swarm.Shim "$1"
+    publish Swarm.Shim "$@"
+}
+
+# publish_cross FOLDER ARCH. The engine's assembly contains the init of containers, so no intermediate file is shared with other builds.
+publish_cross() {
+    local target=${processors[$2]}-linux-gnu
+    install_missing "$target-gcc:gcc-${target//_/-}" "/usr/$target/lib/libc.a:libc6-dev-$2-cross"
+    publish_native "$1" --runtime "linux-${2/amd/x}" --artifacts-path "$root/artifacts/cross/$2" \
+        "-p:InitFlags=--target=$target" "-p:ObjCopyName=$target-objcopy"
 }
 
 dotnet_root() { dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App 10\..* \[\(.*\)/shared/.*|\1|p' | tail -n 1; }

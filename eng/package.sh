@@ -1,4 +1,5 @@
-# Makes what others install: ./swarm package [deb] [rpm] [tar] [image] [nuget]. Sourced by ./swarm after eng/machine.sh.
+# Makes what others install: ./swarm package [--arch amd64|arm64] [deb] [rpm] [tar] [image] [nuget].
+# Sourced by ./swarm after eng/machine.sh.
 # SWARM_BINARY names a binary to use instead of building one, SWARM_PACKAGES the folder instead of artifacts/packages.
 # Times come from the commit, and owners, modes and the order of files are fixed, so the same binary gives the same bytes.
 
@@ -6,15 +7,28 @@ packaging=$root/eng/packaging
 . "$packaging/image/image.sh"
 
 package() {
-    local kinds=("$@") kind
-    if [ $# -eq 0 ]; then
-        kinds=(tar image nuget)
+    local kinds=() kind
+    arch=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+    while [ $# -gt 0 ]; do
+        case $1 in
+        --arch) arch=${2:?--arch needs amd64 or arm64} && shift ;;
+        --arch=?*) arch=${1#*=} ;;
+        *) kinds+=("$1") ;;
+        esac
+        shift
+    done
+    [ -n "${processors[$arch]-}" ] || die "there are no packages for $arch: choose --arch amd64 or --arch arm64"
+    build_kind=$(native_kind "$arch")
+    if [ ${#kinds[@]} -eq 0 ]; then
+        kinds=(tar nuget)
+        if [ "$build_kind" = native ]; then kinds+=(image); else say "no image: it can only be made on an $arch machine"; fi
         if is_there dpkg-deb; then kinds+=(deb); else say "no .deb: dpkg-deb is missing"; fi
         if is_there rpmbuild; then kinds+=(rpm); else say "no .rpm: rpmbuild is missing"; fi
     fi
     for kind in "${kinds[@]}"; do
         case $kind in
-        tar | image | nuget) ;;
+        tar | nuget) ;;
+        image) [ "$build_kind" = native ] || die "the image contains this machine's crun and nft: make it on an $arch machine" ;;
         deb) is_there dpkg-deb || die "a .deb needs dpkg-deb (package dpkg)" ;;
         rpm) is_there rpmbuild || die "an .rpm needs rpmbuild (Debian: package rpm)" ;;
         *) die "unknown kind of package '$kind': choose from deb, rpm, tar, image and nuget" ;;
@@ -40,11 +54,11 @@ package() {
     printf '%s\n' "$packages"
 }
 
-# Fills $work/bin and $work/notices, and sets the version and the architecture from the program.
+# Fills $work/bin and $work/notices, and sets the version from the program.
 prepare_program() {
     install_missing python3:python3
     binary=${SWARM_BINARY-}
-    [ -n "$binary" ] || { build_binary native && end_compiler; }
+    [ -n "$binary" ] || { build_binary "$build_kind" && end_compiler; }
     [ -x "$binary" ] || die "SWARM_BINARY is not a program: $binary"
     binary=$(readlink -f "$binary")
     [ ! -e "$binary.dll" ] || die "$binary needs the .NET runtime: packages need the natively compiled program"
@@ -55,10 +69,7 @@ prepare_program() {
     if [ -z "${SWARM_BINARY-}" ] || ! stamped_version "$binary" >/dev/null; then stamp_version "$work/bin/swarm"; fi
     read -r version commit commit_time < <(stamped_version "$work/bin/swarm")
     export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date -d "$commit_time" +%s)}
-    case $(uname -m) in
-    x86_64) arch=amd64 ;;
-    *) die "there are no packages for $(uname -m): Swarm is tested only on x86-64" ;;
-    esac
+    [ "$build_kind" = native ] || use_emulator
     glibc=$("$packaging/node/needed-glibc" "$work/bin/swarm")
 
     local assets=$root/src/Swarm/obj/project.assets.json
@@ -67,6 +78,12 @@ prepare_program() {
         dotnet restore "$root/src/Swarm" -v quiet >&2 || die "the restore failed (its output is above)"
     fi
     python3 "$packaging/notices.py" "$assets" >"$work/notices" || die "the licences are incomplete"
+}
+
+# The program writes its own manual pages and completions.
+use_emulator() {
+    export SWARM_EMULATOR=qemu-${processors[$arch]} QEMU_LD_PREFIX=/usr/${processors[$arch]}-linux-gnu
+    install_missing "$SWARM_EMULATOR:qemu-user" "$QEMU_LD_PREFIX/lib/libc.so.6:libc6-$arch-cross"
 }
 
 # lay_out PREFIX FOLDER
@@ -110,7 +127,7 @@ package_rpm() {
     lay_out /usr "$top/files"
     install -m 644 -t "$top/files/lib/swarm" "$packaging/node/purge"
     fix_times "$top"
-    rpmbuild -bb --quiet "$packaging/swarm-engine.spec" \
+    rpmbuild -bb --quiet --target "${processors[$arch]}-linux" "$packaging/swarm-engine.spec" \
         --define "_topdir $top" --define "_tmppath $top" --define "_dbpath $top/db" --define "_rpmdir $work/out" \
         --define "_build_name_fmt swarm-engine-$version.%%{ARCH}.rpm" \
         --define "swarm_version $(system_version)" --define "swarm_files $top/files" --define "swarm_glibc $glibc" \
