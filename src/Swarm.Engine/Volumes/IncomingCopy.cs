@@ -13,6 +13,9 @@ public sealed class IncomingCopy
 {
     internal const string ManifestName = "manifest";
 
+    /// <summary>A pass writes to disk as it goes, so that its end has little to wait for.</summary>
+    private const long SyncInterval = 32 << 20;
+
     private readonly Action _markWhole;
     private long _copied,
         _transferred;
@@ -62,7 +65,12 @@ public sealed class IncomingCopy
         DurableFile.SyncDirectory(Folder);
         using var root = OpenRoot(DataPath);
         var reserve = NewReserve();
-        WriteManifest(output => new TreeReceiver(root, reader, new TreeWriter(output), Advance).Run());
+        var (syncing, synced) = (Task.CompletedTask, 0L);
+        WriteManifest(output =>
+        {
+            new TreeReceiver(root, reader, new TreeWriter(output), Advance).Run();
+            syncing.GetAwaiter().GetResult();
+        });
 
         void Advance(int length, bool isWritten)
         {
@@ -71,6 +79,11 @@ public sealed class IncomingCopy
             {
                 reserve.Take(length);
                 Interlocked.Add(ref _transferred, length);
+            }
+
+            if (_transferred - synced >= SyncInterval && syncing.IsCompletedSuccessfully)
+            {
+                (syncing, synced) = (Task.Run(() => SyncFileSystem(root)), _transferred);
             }
         }
     }

@@ -4,14 +4,13 @@ using static Swarm.Engine.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes.Transfer;
 
-/// <summary>Holes and writeback of files: lseek(2), fallocate(2), sync_file_range(2). Names only appear in error messages.</summary>
+/// <summary>The holes of files: lseek(2), fallocate(2). Names only appear in error messages.</summary>
 internal static partial class FileRanges
 {
     private const int SEEK_DATA = 3,
         SEEK_HOLE = 4;
     private const int FALLOC_FL_KEEP_SIZE = 1,
         FALLOC_FL_PUNCH_HOLE = 2;
-    private const uint SYNC_FILE_RANGE_WRITE = 2;
 
     /// <summary>Returns the ranges below <paramref name="size"/> that are not holes.</summary>
     internal static IEnumerable<(long Start, long End)> DataOf(SafeFileHandle file, long size, byte[] name)
@@ -31,10 +30,6 @@ internal static partial class FileRanges
         }
     }
 
-    /// <summary>Begins to write a file to disk, so that a later sync has less to wait for.</summary>
-    internal static void StartWriteback(SafeFileHandle file, byte[] name) =>
-        Check(sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE), "write", name);
-
     /// <summary>Returns <c>null</c> at the end of the file.</summary>
     private static long? Seek(SafeFileHandle file, long offset, int whence, byte[] name)
     {
@@ -52,7 +47,4 @@ internal static partial class FileRanges
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
 }

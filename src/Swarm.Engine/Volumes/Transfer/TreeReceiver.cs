@@ -13,7 +13,6 @@ internal sealed class TreeReceiver(SafeFileHandle root, TreeReader changes, Tree
 {
     private const int ReadWrite = 2;
     private const int Permissions = 0b111_111_111_111;
-    private const int WritebackInterval = 8 << 20;
 
     private TreeEntry? _next;
 
@@ -168,11 +167,6 @@ internal sealed class TreeReceiver(SafeFileHandle root, TreeReader changes, Tree
             if (TreeBlock.Of(block.Offset, content[..RandomAccess.Read(file, content, block.Offset)]) != block)
             {
                 throw Differs(entry);
-            }
-
-            if (end % WritebackInterval == 0)
-            {
-                FileRanges.StartWriteback(file, name);
             }
         }
 
