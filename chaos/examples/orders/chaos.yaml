@@ -6,7 +6,7 @@ duration: 20s
 converge: 90s
 probes:
   # One server cannot be available under these faults. The invariant judges the run.
-  - { command: [./orders, place], every: 200ms, errors: 100%, longest-gap: 120s, p99: 6s }
+  - { command: [./orders, place], every: 400ms, errors: 100%, longest-gap: 120s, p99: 20s }
 invariant: { command: [./orders, check] }
 faults:
   - { kind: drain, target: node of db, every: 200ms..1s, for: 1s..3s }

@@ -115,15 +115,17 @@ internal sealed class Convergence(Session session)
             await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line);
         }
 
-        var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start));
         if (
-            verdict?.Failure is { } failure
-            && failure.EndsWith(Model.DiscoveryLabel.UnhealthyError, StringComparison.Ordinal)
+            !waited.HasHint
             && MayAwaitOthers(service, progress, awaited)
+            && tasks.Any(task => task.Status?.Err == Model.DiscoveryLabel.UnhealthyError)
         )
         {
-            return ServiceVerdict.Failed($"{failure}; {Model.DiscoveryLabel.Hint}");
+            waited.HasHint = true;
+            session.Warn($"service {waited.Name} does not become healthy: {Model.DiscoveryLabel.Hint}");
         }
+
+        var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start));
 
         return
             verdict is { IsUpdateFailure: true }
@@ -195,6 +197,8 @@ internal sealed class Convergence(Session session)
         internal string Name { get; } = name;
 
         internal bool IsJob { get; init; }
+
+        internal bool HasHint { get; set; }
 
         internal string Printed { get; set; } = "";
     }

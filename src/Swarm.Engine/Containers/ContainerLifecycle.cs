@@ -213,7 +213,7 @@ public sealed partial class ContainerLifecycle
         CancellationToken cancellation
     )
     {
-        // A frozen container cannot act on its signal, so its grace period begins anew after each freeze.
+        // A frozen container cannot act on its signal, so its grace period begins again after each freeze.
         Task? thawed = null;
         while (grace > TimeSpan.Zero && thawed != container.Thawed && !exit.IsCompleted)
         {

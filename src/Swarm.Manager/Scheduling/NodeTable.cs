@@ -117,4 +117,15 @@ internal sealed class NodeTable
             order.MarkChanged(node);
         }
     }
+
+    /// <summary>Returns the candidates for a task. Tasks of global services already have a node, so only that one is checked.</summary>
+    internal IReadOnlyList<NodeInfo> CandidatesFor(SwarmTask task)
+    {
+        if (task.NodeId.Length == 0)
+        {
+            return All;
+        }
+
+        return Find(task.NodeId) is { } node ? [node] : [];
+    }
 }

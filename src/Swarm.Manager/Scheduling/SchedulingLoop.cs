@@ -113,7 +113,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
             return;
         }
 
-        var nodes = NodesFor(first);
+        var nodes = _nodes.CandidatesFor(first);
         var unused = UnusedNodes(first, filters, Math.Min(group.Tasks.Count, batch.Room), now);
         var spread = unused.Count == 0 && group.Plan is { } plan && plan.NodesVersion == _nodes.Version ? plan.Spread : null;
         group.Plan = null;
@@ -202,18 +202,10 @@ internal sealed partial class SchedulingLoop : ControlLoop
     private static void Explain(SwarmTask task, string reason, ChangeBatch batch) =>
         batch.Update(task with { Status = task.Status with { Error = reason } });
 
-    /// <summary>
-    /// Returns the candidates for a task. Tasks of global services already have a node, so only that one is checked.
-    /// </summary>
-    private IReadOnlyList<NodeInfo> NodesFor(SwarmTask task) =>
-        task.NodeId.Length == 0 ? _nodes.All
-        : _nodes.Find(task.NodeId) is { } node ? [node]
-        : [];
-
     private NodeBranches BranchesFor(SwarmTask task) =>
         task.NodeId.Length == 0
             ? _nodes.By(task.Spec.Placement.SpreadOver)
-            : NodeBranches.Of(NodesFor(task), task.Spec.Placement.SpreadOver);
+            : NodeBranches.Of(_nodes.CandidatesFor(task), task.Spec.Placement.SpreadOver);
 
     private void Follow(SwarmTask? old, SwarmTask? now)
     {

@@ -126,7 +126,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
 
     private (NodeInfo?, string) Unbound(SwarmTask task)
     {
-        var candidates = nodes.All.Where(node => task.NodeId.Length == 0 || node.Id == task.NodeId).ToList();
+        var candidates = nodes.CandidatesFor(task).ToList();
         var switching = candidates.FindAll(node => filters.Accepts(node) && _map.SwitchingOn(node.Id, task) is not null);
         if (task.NodeId.Length == 0 && Previous(task) is { } previous && !switching.Contains(previous))
         {

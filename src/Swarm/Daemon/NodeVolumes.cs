@@ -14,6 +14,8 @@ namespace Swarm.Daemon;
 /// <param name="idMap">See <see cref="OfferedVolume.IdMap"/>.</param>
 internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, string idMap, TimeProvider time) : IVolumeHost
 {
+    private static readonly (long Size, DateTimeOffset ModifiedAt) Unmeasured = (-1, default);
+
     private readonly VolumeOffers _offers = new(time);
 
     internal VolumePulls Pulls => pulls;
@@ -146,6 +148,19 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         return result;
     }
 
+    private static (long Size, DateTimeOffset ModifiedAt) TryMeasure(StoredCopy copy, CancellationToken cancellation)
+    {
+        try
+        {
+            return StoredCopy.Measure(copy.DataPath, cancellation);
+        }
+        catch (IOException)
+        {
+            // One volume that is too deep or damaged must not hide the others. Its size is unknown, and a move reports the error.
+            return Unmeasured;
+        }
+    }
+
     private static CopyState StateOf(StoredCopy copy) =>
         copy switch
         {
@@ -171,7 +186,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
     {
         var (name, labels, isDevice) = (copy.Record?.Name ?? "", copy.Record?.Labels ?? [], copy.Record?.Options.Count > 0);
         var isReadable = !isDevice && StateOf(copy) != CopyState.Incoming;
-        var (size, modifiedAt) = measures && isReadable ? StoredCopy.Measure(copy.DataPath, cancellation) : (-1, default);
+        var (size, modifiedAt) = measures && isReadable ? TryMeasure(copy, cancellation) : Unmeasured;
         return new VolumeCopy
         {
             Name = name,
