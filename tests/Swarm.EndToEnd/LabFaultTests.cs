@@ -333,7 +333,8 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
 
     private static void Write(string path, bool sync)
     {
-        using var file = new FileStream(path, FileMode.Create, FileAccess.Write);
+        // FileMode.Create truncates, and ext4 writes a truncated file when it is closed (auto_da_alloc).
+        using var file = new FileStream(path, sync ? FileMode.Create : FileMode.CreateNew, FileAccess.Write);
         file.Write("content"u8);
         file.Flush(flushToDisk: sync);
     }

@@ -55,8 +55,8 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
         await lab.DockerOkAsync("w1", "rm", "-f", other);
         Assert.Contains($"did not move to node w2: container {_volume} runs with", refusal);
         await LogAsync("started on w1");
-Assert.Empty(await OkAsync($"volume move --detach {_volume} w2"));
-await LogAsync("started on w1, stopped on w1, started on w2");
+        Assert.Empty(await OkAsync($"volume move --detach {_volume} w2"));
+        await LogAsync("started on w1, stopped on w1, started on w2");
     }
 
     [Fact]

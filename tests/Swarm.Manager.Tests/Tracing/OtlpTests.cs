@@ -64,10 +64,7 @@ public sealed class OtlpTests
         await receiver.StartAsync(stop.Token);
         var cluster = new ServiceCluster(nodes: 1);
         var settings = Read($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Urls.Single()} OTEL_EXPORTER_OTLP_HEADERS=Authorization=Basic%20eA==");
-        var exporter = new TraceExporter(cluster.Loops.Store, settings!, TimeProvider.System, NullLogger<TraceExporter>.Instance)
-        {
-            Conditions = new(cluster.Loops.Time),
-        };
+        var exporter = new TraceExporter(cluster.Loops.Store, settings!, TimeProvider.System, NullLogger<TraceExporter>.Instance);
         var running = Task.WhenAll(exporter.CollectAsync(stop.Token), exporter.SendAsync(stop.Token));
 
         cluster.Create(new ServiceSpec { Replicas = 0 });
@@ -78,9 +75,7 @@ public sealed class OtlpTests
         Assert.Equal(first, await requests.Reader.ReadAsync(stop.Token));
         while (exporter.Conditions.Current.IsEmpty)
         {
-            stop.Token.ThrowIfCancellationRequested();
-            cluster.Loops.Time.Advance(ConditionBoard.Delay);
-            await Task.Yield();
+            await Task.Delay(ConditionBoard.Delay / 10, stop.Token);
         }
 
         Assert.EndsWith("status 401", Assert.Single(exporter.Conditions.Current).Message, StringComparison.Ordinal);

@@ -149,10 +149,10 @@ public static class Convergence
         && view.Nodes.Where(node => task.NodeId.Length == 0 || node.Id == task.NodeId)
             .All(node => Reservations.FreeMemory(view, node) < (task.Spec.Reservations?.MemoryBytes ?? 0));
 
-    /// <summary>Returns whether an update keeps its old tasks, while another task waits for an address.</summary>
+    /// <summary>Returns whether an update keeps its old tasks, because their successors would get no address.</summary>
     private static bool UpdateWaitsForAddress(StoreView view, Service service) =>
         service.UpdateStatus?.Message.Contains("waiting for a free address", StringComparison.Ordinal) == true
-        && view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task));
+        && (view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task)) || NetworkLaws.CannotJoin(view, service));
 
     /// <summary>A task that meets new constraints is not replaced. Simulated constraints name a node's id.</summary>
     private static bool IsUpToDate(SwarmTask task, TaskSpec spec) =>

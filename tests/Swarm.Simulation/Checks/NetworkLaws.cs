@@ -148,6 +148,15 @@ internal sealed class NetworkLaws(SimulatedCluster world)
             task.Status.Error.Contains($"network {network.Annotations.Name} ", StringComparison.Ordinal) && Free(view, network) == 0
         );
 
+    /// <summary>Returns whether the service's update names a full network, which one of its old tasks would have to join.</summary>
+    internal static bool CannotJoin(StoreView view, Service service) =>
+        view.Networks.Any(network =>
+            service.UpdateStatus!.Message.Contains($"network {network.Annotations.Name} ", StringComparison.Ordinal)
+            && Free(view, network) == 0
+            && view.TasksOfService(service.Id)
+                .Any(task => task.Status.State == TaskState.Running && task.Networks.All(one => one.NetworkId != network.Id))
+        );
+
     private static int Free(StoreView view, Network network) =>
         (1 << (32 - int.Parse(network.Pools[0].Subnet.Split('/')[1])))
         - 3

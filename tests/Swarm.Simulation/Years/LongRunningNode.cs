@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
+using System.Net.NetworkInformation;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Daemon;
@@ -16,6 +16,8 @@ namespace Swarm.Simulation.Years;
 /// </summary>
 internal sealed class LongRunningNode(string name, string root, Calendar calendar, Random random, ILoggerFactory loggers) : IAsyncDisposable
 {
+    private static int _lastPort = 23_000;
+
     private readonly string _address = FreeAddress();
     private Exception? _fatal;
     private SwarmMembership? _membership;
@@ -77,10 +79,16 @@ internal sealed class LongRunningNode(string name, string root, Calendar calenda
 
     public async ValueTask DisposeAsync() => await StopAsync();
 
+    /// <summary>A port that the kernel chose could go to an outgoing connection whenever the node is not listening.</summary>
     private static string FreeAddress()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return listener.LocalEndpoint.ToString()!;
+        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
+        int port;
+        do
+        {
+            port = Interlocked.Increment(ref _lastPort);
+        } while (taken.Contains(port));
+
+        return $"{IPAddress.Loopback}:{port}";
     }
 }
