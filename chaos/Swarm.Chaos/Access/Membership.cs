@@ -34,12 +34,14 @@ public sealed class Membership(ClusterAccess cluster)
     public Task<IReadOnlyList<Node>> NodesAsync(CancellationToken cancellation, params string[] except) =>
         cluster.AskAsync((client, token) => client.NodesAsync(token), StepLimit, cancellation, except);
 
-    internal Task SetAvailabilityAsync(string name, string availability, CancellationToken cancellation) =>
+    internal Task SetAvailabilityAsync(string name, string availability, CancellationToken cancellation) => ChangeAsync(name, spec => spec with { Availability = availability }, cancellation);
+
+    internal Task ChangeAsync(string name, Func<NodeSpec, NodeSpec> change, CancellationToken cancellation) =>
         cluster.AskAsync(
             async (client, token) =>
             {
                 var node = await client.NodeAsync(name, token);
-                await client.UpdateNodeAsync(node.ID, node.Version!.Index, node.Spec! with { Availability = availability }, token);
+                await client.UpdateNodeAsync(node.ID, node.Version!.Index, change(node.Spec!), token);
                 return true;
             },
             StepLimit,

@@ -2,7 +2,7 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
 
-/// <summary>Checks that a fault happened, and that it hit the application if there is one. Otherwise a run proves nothing.</summary>
+/// <summary>Checks that the faults happened, and that one hit the application if there is one. Otherwise a run proves too little.</summary>
 internal static class FaultsHappened
 {
     public const string Property = "the faults happened";
@@ -11,7 +11,7 @@ internal static class FaultsHappened
     public static Finding Check(IReadOnlyList<FaultEvent> events, bool hasStack = false)
     {
         var done = events.Where(e => !e.Skipped && e.Error is null).ToList();
-        var useful = done.Where(e => !hasStack || e.Hits.Count > 0).ToList();
+        var useful = done.Where(e => !hasStack || e.Hits.Count > 0 || e.IsOpaque).ToList();
         var rest = events
             .Except(useful)
             .Select(e =>
@@ -24,8 +24,13 @@ internal static class FaultsHappened
             )
             .Take(Finding.MaxDetails)
             .ToList();
-        return done.Count == 0 ? Finding.Unknown(Property, $"none of {events.Count} faults happened as planned", rest)
-            : useful.Count == 0 ? Finding.Unknown(Property, $"none of {events.Count} faults hit the application", rest)
-            : new Finding(Property, Verdict.Held, $"{useful.Count} of {events.Count}{(hasStack ? " hit the application" : "")}", rest);
+        var missed = events.Except(done).Count(e => !e.IsOptional);
+        return (done.Count, missed, useful.Count) switch
+        {
+            (0, _, _) => Finding.Unknown(Property, $"none of {events.Count} faults happened as planned", rest),
+            (_, > 0, _) => Finding.Unknown(Property, $"{missed} of {events.Count} faults did not happen as planned", rest),
+            (_, _, 0) => Finding.Unknown(Property, $"none of {events.Count} faults hit the application", rest),
+            _ => new Finding(Property, Verdict.Held, $"{useful.Count} of {events.Count}{(hasStack ? " hit the application" : "")}", rest),
+        };
     }
 }

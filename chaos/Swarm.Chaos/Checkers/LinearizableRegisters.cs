@@ -14,9 +14,13 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
     /// <summary>The state of a register that does not exist yet.</summary>
     private const string Absent = "";
 
-    public Finding Check(Evidence evidence)
+    public Finding Check(Evidence evidence) => Prove(evidence.Operations).Finding;
+
+    /// <summary>Also returns the few operations that prove a violation.</summary>
+    internal (Finding Finding, IReadOnlyList<Operation> Proof) Prove(IReadOnlyList<Operation> history)
     {
-        var registers = evidence.Operations.Where(IsRegister).GroupBy(o => o.Key).OrderBy(g => g.Key, StringComparer.Ordinal).ToList();
+        var proof = new List<Operation>();
+        var registers = history.Where(IsRegister).GroupBy(o => o.Key).OrderBy(g => g.Key, StringComparer.Ordinal).ToList();
         var checkedCount = 0;
         var violations = new List<string>();
         var inconclusive = new List<string>();
@@ -33,7 +37,9 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
                         + $"operations the register holds "
                         + $"'{result.State}', and no order of operations explains: {result.Stuck!.Operation}"
                 );
-                violations.AddRange(RelatedOperations(operations, result.Stuck.Operation));
+                var few = Reduce(calls, operations);
+                proof.AddRange(few);
+                violations.AddRange(few.Select(operation => "  proof: " + operation));
             }
             else if (result.Verdict == Verdict.Unknown)
             {
@@ -44,13 +50,17 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
             }
         }
 
-        return violations.Count > 0 ? Finding.Violated(Property, "no order of operations explains the responses", violations)
-            : inconclusive.Count > 0 ? Finding.Unknown(Property, "the search was inconclusive", inconclusive)
-            : checkedCount == 0 ? Finding.Unknown(Property, "no register was read or written")
-            : Finding.Held(Property, $"{checkedCount} operations on {registers.Count} registers");
+        var finding = (violations.Count, inconclusive.Count, checkedCount) switch
+        {
+            (> 0, _, _) => Finding.Violated(Property, "no order of operations explains the responses", violations),
+            (_, > 0, _) => Finding.Unknown(Property, "the search was inconclusive", inconclusive),
+            (_, _, 0) => Finding.Unknown(Property, "no register was read or written"),
+            _ => Finding.Held(Property, $"{checkedCount} operations on {registers.Count} registers"),
+        };
+        return (finding, proof);
     }
 
-    private static bool IsRegister(Operation operation) => operation.Kind is OperationKind.Read or OperationKind.CompareAndSet;
+    private static bool IsRegister(Operation operation) => operation.Kind is OperationKind.Read or OperationKind.CompareAndSet or OperationKind.Write;
 
     /// <summary>
     /// Returns the calls that the search needs. Omits refused operations, and writes with an unknown outcome whose
@@ -84,13 +94,13 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
             .. operations
                 .Where(o =>
                     o.Outcome == Outcome.Ok
-                    || (o is { Kind: OperationKind.CompareAndSet, Outcome: Outcome.Unknown } && seen.Contains(o.Value))
+                    || (o is { IsWrite: true, Outcome: Outcome.Unknown } && seen.Contains(o.Value))
                 )
                 .Select(o => new Call<Operation>(o, o.Invoked, o.Outcome == Outcome.Ok ? o.Completed : null)),
         ];
     }
 
-    /// <summary>Applies an operation to a register. A write without an expected value creates the register.</summary>
+    /// <summary>Applies an operation to a register. A compare-and-set without an expected value creates the register.</summary>
     internal static bool Step(string state, Operation operation, out string next)
     {
         next = state;
@@ -100,16 +110,15 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
         }
 
         next = operation.Value!;
-        return state == (operation.Expected ?? Absent);
+        return operation.Kind == OperationKind.Write || state == (operation.Expected ?? Absent);
     }
 
-    private static IEnumerable<string> RelatedOperations(IReadOnlyList<Operation> operations, Operation stuck) =>
-        operations
-            .Where(o =>
-                o != stuck
-                && o.Outcome != Outcome.Failed
-                && (o.Value == stuck.Value || (o.Invoked <= stuck.Completed && o.Completed >= stuck.Invoked))
-            )
-            .Take(Finding.MaxDetails / 2)
-            .Select(o => "  related: " + o);
+    /// <summary>Returns the proof, with the refused writes whose values it contains.</summary>
+    private List<Operation> Reduce(List<Call<Operation>> calls, List<Operation> operations)
+    {
+        var (search, start) = (new Linearizability<string, Operation>(Step, bound, time), time.GetTimestamp());
+        var few = RegisterProof.Of(calls, part => time.GetElapsedTime(start) < bound.Time && search.Check(Absent, part).Verdict == Verdict.Violated);
+        var seen = few.SelectMany(operation => new[] { operation.Value, operation.Expected }).ToHashSet();
+        return [.. operations.Where(o => o is { IsWrite: true, Outcome: Outcome.Failed } && seen.Contains(o.Value)), .. few];
+    }
 }

@@ -17,7 +17,7 @@ internal static class OutageCause
     /// <summary>A shorter fault, such as the kill of a container, has effects only after its end.</summary>
     private static readonly TimeSpan Instant = TimeSpan.FromSeconds(1);
 
-    /// <summary>The kinds that take no tasks away, but let them run under worse conditions. Other replicas do not help.</summary>
+    /// <summary>The kinds that do not simply take tasks away, so that nothing is known to help.</summary>
     private static readonly string[] Worsening =
     [
         "slow",
@@ -31,7 +31,7 @@ internal static class OutageCause
         "halves",
         "ring",
         "bridge",
-        "data-path",
+        "data-path", "update", "command",
     ];
 
     /// <param name="service">The service that the probe addresses. <c>null</c> if it is none of the stack.</param>
@@ -78,16 +78,32 @@ internal static class OutageCause
         }
 
         var depends = probed is null || probed == hit.Service ? "" : $" {probed} did not work without it.";
-        return Worsening.Contains(fault.Kind) ? $"{fault.What}; {back}.{depends}"
-            : !hit.IsWhole
-                ? $"{service.Name} lost {hit.Tasks} of {hit.Of} tasks ({fault.What}); {back}.{depends} "
-                    + (
-                        service.HasHealthCheck
-                            ? "Its other tasks did not take over at once: shorten the interval of its health check, or let "
-                                + "clients try again."
-                            : "Add a health check, so that only tasks that answer get requests."
-                    )
-            : $"{Loss(service, hit, fault, faults)}; {back}.{depends}{OutageRemedy.Of(service, hit, fault, outage)}";
+        if (Worsening.Contains(fault.Kind))
+        {
+            return $"{fault.What}; {back}.{depends}";
+        }
+
+        if (service is { Peers.Count: > 0, Data.Count: > 0 })
+        {
+            return $"{Members(service, outage, faults)}; {back}.";
+        }
+
+        if (!hit.IsWhole)
+        {
+            return $"{service.Name} lost {hit.Tasks} of {hit.Of} tasks ({fault.What}); {back}.{depends}{OutageRemedy.OfPart(service, fault)}";
+        }
+
+        return $"{Loss(service, hit, fault, faults)}; {back}.{depends}{OutageRemedy.Of(service, hit, fault, outage)}";
+    }
+
+    /// <summary>Names all members of a store that were away or restarting, because it may have lost its majority.</summary>
+    private static string Members(StackService service, Outage outage, IReadOnlyList<FaultEvent> faults)
+    {
+        var group = service.Peers.Append(service.Name).Order(StringComparer.Ordinal).ToList();
+        var restart = AtOnce + (service.RestartDelay ?? TimeSpan.Zero) + service.FirstCheck;
+        var recent = faults.Where(f => f.Start <= outage.Noticed && f.End + restart >= outage.From);
+        var hit = group.Where(member => member == service.Name || recent.Any(f => Hit(f, member) is not null));
+        return $"of the members {string.Join(", ", group)}, faults had hit {string.Join(" and ", hit)}";
     }
 
     /// <summary>Says how a service lost all the tasks that it had.</summary>

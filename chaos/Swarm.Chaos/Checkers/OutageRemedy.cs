@@ -2,7 +2,7 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
 
-/// <summary>Says what would have shortened or prevented the outage of a service that lost all its tasks.</summary>
+/// <summary>Says what would have shortened or prevented the outage of a service that lost tasks. Advice that can be wrong is left out.</summary>
 internal static class OutageRemedy
 {
     /// <summary>A shorter wait is not worth a change of the compose file.</summary>
@@ -15,6 +15,17 @@ internal static class OutageRemedy
                 .Where(part => part is not null)
                 .Select(part => " " + part)
         );
+
+    /// <summary>For a service with other tasks. A health check notices only a container that runs on, since it dies with its node.</summary>
+    public static string OfPart(StackService service, FaultEvent fault) =>
+        fault switch
+        {
+            _ when service.Data.Count > 0 => "",
+            { IsOnTasks: false, Kind: "kill" or "pause" or "power-cut" } => " Its tasks get requests until the cluster notices the lost node: let clients try again.",
+            { IsOnTasks: true, Kind: "pause" or "refuse" } when service.HasHealthCheck => " A task gets requests until its health check fails: shorten its interval, or let clients try again.",
+            { IsOnTasks: true, Kind: "pause" or "refuse" } => " Add a health check, so that only tasks that answer get requests.",
+            _ => "",
+        };
 
     /// <summary>A restart that takes less time is over before the next fault.</summary>
     private static string? Overlap(StackService service, ServiceHit hit) =>
@@ -53,21 +64,15 @@ internal static class OutageRemedy
         };
     }
 
-    private static string? Replicas(StackService service, ServiceHit hit, FaultEvent fault)
-    {
-        var check = service.HasHealthCheck ? null : "Add a health check.";
-        if (service.Replicas == 1 && service.Data.Count > 0)
+    private static string? Replicas(StackService service, ServiceHit hit, FaultEvent fault) =>
+        service switch
         {
-            return $"More replicas would not share its data in {string.Join(" and ", service.Data)}, and a local volume stays on its node: "
-                + "let the application copy the data to other nodes, or keep it on shared storage."
-                + (check is null ? "" : " " + check);
-        }
-
-        return service.Replicas == 1 ? (check is null ? "Run 2 replicas." : "Run 2 replicas and add a health check.")
-            : service.Replicas is null || service.Replicas > hit.Of || fault.IsOnTasks ? check
-            : check is null ? "Spread its replicas over more nodes."
-            : "Spread its replicas over more nodes, and add a health check.";
-    }
+            { Replicas: 1, Data: [_, ..] data } => $"More replicas would not share its data in {string.Join(" and ", data)}.",
+            { Replicas: 1, HasHealthCheck: true } => "If it keeps no state, run 2 replicas.",
+            { Replicas: 1 } => "If it keeps no state, run 2 replicas and add a health check.",
+            _ when service.Replicas == hit.Of && !fault.IsOnTasks && hit.IsOnOneNode => "Spread its replicas over more nodes.",
+            _ => null,
+        };
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 

@@ -13,6 +13,12 @@ public sealed record StackEvidence(IReadOnlyList<StackService> Services, IReadOn
     /// <summary>The time for which this machine had no free processor. No measured time is more precise.</summary>
     public TimeSpan Late { get; init; }
 
+    /// <summary>Its containers, in the order of their starts.</summary>
+    public IReadOnlyList<TaskRun> Tasks { get; init; } = [];
+
+    /// <summary>The services that workloads use.</summary>
+    internal IReadOnlyList<string> Used { get; init; } = [];
+
     /// <summary>Returns the service that a probe asks, by any of its names or by a published port, or <c>null</c>.</summary>
     public string? ServiceOf(ProbeSpec probe)
     {

@@ -31,7 +31,7 @@ public static class FaultCatalog
         new WipeFault(),
         new ClockFault(),
         new ClockLostFault(),
-        new DelayFault(),
+        new DelayFault(), new CommandFault(),
     ];
 
     /// <summary>The kinds for containers of a stack. Some have the same name as one for nodes.</summary>
@@ -47,15 +47,18 @@ public static class FaultCatalog
         new TaskDnsFault(),
         new TaskRefuseFault(),
         new TaskSlowFault(),
-        new TaskRateFault(),
-    ];
+        new TaskRateFault(), new TaskCommandFault(), ];
+
+    /// <summary>All kinds whose target names tasks.</summary>
+    internal static readonly IReadOnlyList<IFault> OnTasks =
+    [.. ForTasks, new UpdateFault(), new FileFault("bitflip", FileDamage.FlipBit), new FileFault("truncate", FileDamage.Truncate)];
 
     /// <summary>The names of all kinds.</summary>
-    public static IEnumerable<string> Kinds => All.Select(f => f.Kind).Union(ForTasks.Select(f => f.Kind));
+    public static IEnumerable<string> Kinds => All.Select(f => f.Kind).Union(OnTasks.Select(f => f.Kind));
 
     /// <summary>Returns the fault of a scenario's line, or <c>null</c> if there is none of this kind for this target.</summary>
     public static IFault? Find(string kind, string? target) =>
-        TaskTarget.Parse(target) is null ? All.FirstOrDefault(f => f.Kind == kind) : ForTasks.FirstOrDefault(f => f.Kind == kind);
+        TaskTarget.Parse(target) is null ? All.FirstOrDefault(f => f.Kind == kind) : OnTasks.FirstOrDefault(f => f.Kind == kind);
 
     public static IFault Of(FaultSpec spec) =>
         Find(spec.Kind, spec.Target) ?? throw new InvalidOperationException($"unknown fault '{spec.Kind}' for '{spec.Target}'");

@@ -13,6 +13,10 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
 {
     /// <summary>The time to wait for a leader. An undisturbed election takes less than half of it.</summary>
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(2);
+    
+    /// <summary>The time that a fault waits for a task that is being replaced, or that another fault holds.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly List<string> _claimed = [];
@@ -27,6 +31,7 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
     public SeededRandom Dice => dice;
 
     public StackWatch? Stack => stack;
+    internal StackShell? Shell { get; init; }
 
     /// <summary>The names that this fault has claimed.</summary>
     public IReadOnlyList<string> Claimed => _claimed;
@@ -53,31 +58,52 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
             Target.Managers => managers,
             Target.Worker => Free(UsedFirst(dice.Shuffled(cluster.Workers), tasks)).Take(1),
             Target.Node => Free(UsedFirst(dice.Shuffled(cluster.Nodes), tasks)).Take(1),
-            var word when TaskTarget.ServiceOfNode(word) is { } service => Free(NodesOf(service)).Take(1),
-            var word => throw new InvalidOperationException($"unknown target '{word}'"),
+            Target.Nodes => cluster.Nodes,
+            var word when TaskTarget.ParseNodes(word) is { } target => NodesOf(target),
+            var list => Target.Names(list),
         };
-        var names = chosen.Where(n => cluster.Lab.Condition(n) == NodeCondition.Running).Order(StringComparer.Ordinal).ToList();
-        return names.Count > 0 && TryClaim(names) ? names : null;
+        var wanted = chosen.Distinct().Order(StringComparer.Ordinal).ToList();
+        var names = wanted.FindAll(n => cluster.Lab.Condition(n) == NodeCondition.Running);
+
+        // An application that survives a part of a fault has not survived the fault.
+        var isEnough = names.Count > 0 && (stack is null || names.Count == wanted.Count);
+        return isEnough && TryClaim(names) ? names : null;
     }
 
     /// <summary>
     /// Chooses running tasks for the scenario's target and claims them. Returns <c>null</c> if there are none, or if another
-    /// fault holds them or their nodes.
+    /// fault of the same kind holds them and the two cannot add up.
     /// </summary>
     public IReadOnlyList<StackTask>? ChooseTasks()
     {
         var target = TaskTarget.Parse(spec.Target) ?? throw new InvalidOperationException($"'{spec.Target}' names no tasks");
         var all = stack?.Tasks ?? [];
-        var tasks = all.Where(t => t.IsRunning && (target.Service is null || t.Service == target.Service))
-            .Where(t => claims.IsFree(t.Id) && claims.IsFree(t.Node))
-            .ToList();
-        var chosen = target.IsAll ? tasks : [.. dice.Shuffled(tasks).Take(1)];
-        if (chosen.Count == 0 || !TryClaim([.. chosen.Select(t => t.Id)]))
+        var addsUp = FaultCatalog.Of(spec) is TaskFault { AddsUp: true };
+        var running = all.Where(t => t.IsRunning && target.Includes(t) && cluster.Lab.Condition(t.Node) == NodeCondition.Running).ToList();
+        var one = dice.Shuffled(running).Where(t => claims.IsFree(ClaimOf(t))).OrderByDescending(t => claims.IsFree(t.Node)).Take(1);
+        var chosen = target.IsAll ? running : [.. one];
+        if (chosen.Count == 0 || (target.IsAll && !target.IsCoveredBy(chosen)) || !TryClaim(addsUp ? [] : chosen.ConvertAll(ClaimOf)))
         {
             return null;
         }
 
         TasksBefore = all;
+        return chosen;
+
+        string ClaimOf(StackTask task) => $"{spec.Kind} {task.Id}";
+    }
+
+    /// <summary>Like <see cref="ChooseTasks"/>, but waits a little for a task.</summary>
+    internal async Task<IReadOnlyList<StackTask>?> WaitTasksAsync(CancellationToken cancellation)
+    {
+        var start = cluster.Time.GetTimestamp();
+        var chosen = ChooseTasks();
+        while (chosen is null && cluster.Time.GetElapsedTime(start) < StartLimit)
+        {
+            await Task.Delay(PollInterval, cluster.Time, cancellation);
+            chosen = ChooseTasks();
+        }
+
         return chosen;
     }
 
@@ -138,8 +164,17 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
     internal static List<string> UsedFirst(IEnumerable<string> nodes, IReadOnlyList<StackTask> tasks) =>
         [.. nodes.OrderByDescending(node => tasks.Any(t => t.IsRunning && t.Node == node))];
 
-    private List<string> NodesOf(string service) =>
-        dice.Shuffled((stack?.Tasks ?? []).Where(t => t.IsRunning && t.Service == service).Select(t => t.Node).Distinct());
+    private IEnumerable<string> NodesOf(TaskTarget target)
+    {
+        var tasks = (stack?.Tasks ?? []).Where(t => t.IsRunning && target.Includes(t)).ToList();
+        var nodes = dice.Shuffled(tasks.Select(t => t.Node).Distinct());
+        if (target.IsAll)
+        {
+            return target.IsCoveredBy(tasks) ? nodes : [];
+        }
+
+        return Free(nodes).Take(1);
+    }
 
     private IEnumerable<string> Free(IEnumerable<string> names) => names.Where(claims.IsFree);
 

@@ -32,4 +32,10 @@ public enum FaultOptions
 
     /// <summary><c>iops</c>: the reads, and the writes, that remain per second.</summary>
     Operations = 256,
+
+    /// <summary><c>file</c>: the file of a volume that is damaged.</summary>
+    File = 512,
+
+    /// <summary><c>command</c> and <c>undo</c>.</summary>
+    Command = 1024,
 }

@@ -1,3 +1,5 @@
+using Swarm.Chaos.Probes;
+
 namespace Swarm.Chaos.Faults;
 
 /// <summary>A source of faults of one kind. Each fault starts after the previous one has ended.</summary>
@@ -33,7 +35,7 @@ public sealed record FaultSpec
     /// <summary>The clock offset or packet delay. Only for kinds that take one.</summary>
     public Span By { get; init; }
 
-    /// <summary>The service to which affected packets go. <c>null</c> for all.</summary>
+    /// <summary>The services to which affected packets go, separated by commas. <c>null</c> for all.</summary>
     public string? To { get; init; }
 
     /// <summary>The name that does not resolve.</summary>
@@ -44,6 +46,18 @@ public sealed record FaultSpec
     /// default of the kind.
     /// </summary>
     public long Amount { get; init; }
+
+    /// <summary>The end of the path of a file that is damaged. <c>null</c> for any.</summary>
+    public string? File { get; init; }
+
+    /// <summary>A command that prints which task of the target is hit.</summary>
+    public CommandSpec? Which { get; init; }
+
+    /// <summary>The command that is the fault.</summary>
+    public CommandSpec? Command { get; init; }
+
+    /// <summary>The command that ends it.</summary>
+    public CommandSpec? Undo { get; init; }
 }
 
 public readonly record struct Span(TimeSpan Low, TimeSpan High)

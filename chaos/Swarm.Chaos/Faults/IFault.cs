@@ -55,5 +55,8 @@ public sealed record Injection(string What, Func<CancellationToken, Task>? Undo)
     /// <summary>The tasks that were hit, if the fault is one for tasks.</summary>
     public IReadOnlyList<StackTask> Tasks { get; init; } = [];
 
+    /// <summary>Why a part of the target was not hit, or <c>null</c>.</summary>
+    internal string? Problem { get; init; }
+
     public static Injection Skip(string reason) => new(reason, null) { Skipped = true };
 }

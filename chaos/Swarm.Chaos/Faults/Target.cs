@@ -23,7 +23,13 @@ public static class Target
     /// <summary>A manager or a worker.</summary>
     public const string Node = "node";
 
-    public static readonly IReadOnlyList<string> All = [Manager, Leader, Follower, Minority, Majority, Managers, Worker, Node];
+    /// <summary>All managers and workers.</summary>
+    public const string Nodes = "nodes";
+
+    public static readonly IReadOnlyList<string> All = [Manager, Leader, Follower, Minority, Majority, Managers, Worker, Node, Nodes];
 
     public static readonly IReadOnlyList<string> OneManager = [Manager, Leader, Follower];
+
+    /// <summary>Splits a list of nodes, services or tasks.</summary>
+    internal static string[] Names(string? list) => list?.Split(',', StringSplitOptions.TrimEntries) ?? [];
 }

@@ -9,11 +9,9 @@ namespace Swarm.Chaos.Faults;
 public abstract class TaskFault : IFault
 {
     /// <summary>The time limit for a request about one container. A stopping container may take its grace period.</summary>
-    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
+    private protected static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
 
-    /// <summary>The time that a fault waits for a task that is being replaced, or that another fault holds.</summary>
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    
 
     public abstract string Kind { get; }
 
@@ -23,29 +21,24 @@ public abstract class TaskFault : IFault
 
     public virtual FaultOptions Options => FaultOptions.None;
 
+    /// <summary>Whether a container can have this kind several times at once. Different kinds always add up.</summary>
+    internal virtual bool AddsUp => false;
+
     /// <exception cref="MissingSupportException">This machine cannot do what the fault needs.</exception>
     public virtual void RequireSupport() { }
 
     public async Task<Injection> InjectAsync(FaultContext context, CancellationToken cancellation)
     {
-        var start = context.Cluster.Time.GetTimestamp();
-        var chosen = context.ChooseTasks();
-        while (chosen is null && context.Cluster.Time.GetElapsedTime(start) < StartLimit)
+        if (await context.WaitTasksAsync(cancellation) is not { } tasks)
         {
-            await Task.Delay(PollInterval, context.Cluster.Time, cancellation);
-            chosen = context.ChooseTasks();
-        }
-
-        if (chosen is not { } tasks)
-        {
-            return Injection.Skip($"no running {context.Spec.Target} that is free of other faults");
+            return Injection.Skip($"no running {context.Spec.Target} that is free of another {Kind}");
         }
 
         var changes = await Task.WhenAll(tasks.Select(task => ChangeAsync(task, context, cancellation)));
         var done = tasks.Zip(changes).Where(pair => pair.Second.Error is null).ToList();
         if (done.Count == 0)
         {
-            throw new LabException(changes[0].Error!);
+            return Injection.Skip(changes[0].Error!);
         }
 
         return new Injection(
@@ -55,6 +48,7 @@ public abstract class TaskFault : IFault
         {
             Tasks = [.. done.Select(pair => pair.First)],
             OutOfTouch = [],
+Problem = changes.Select(change => change.Error).FirstOrDefault(error => error is not null),
         };
     }
 

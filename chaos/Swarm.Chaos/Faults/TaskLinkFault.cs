@@ -8,7 +8,9 @@ namespace Swarm.Chaos.Faults;
 /// <summary>Degrades the packets that the container sends, to one service or to everyone.</summary>
 internal abstract class TaskLinkFault : TaskFault
 {
-    public override void RequireSupport() => ContainerLink.RequireSupport();
+    internal sealed override bool AddsUp => true;
+
+public override void RequireSupport() => ContainerLink.RequireSupport();
 
     protected abstract LinkQuality Quality(FaultSpec spec);
 
@@ -20,10 +22,11 @@ internal abstract class TaskLinkFault : TaskFault
         CancellationToken cancellation
     )
     {
-        var link = ContainerLink.Open(
+        var peers = Target.Names(spec.To).SelectMany(container.AddressesOf).Select(IPAddress.Parse).ToList();
+var link = ContainerLink.Open(
             await container.ProcessAsync(cancellation),
             Quality(spec),
-            spec.To is { } service ? [.. container.AddressesOf(service).Select(IPAddress.Parse)] : null,
+            spec.To is null ? null : peers,
             container.Time
         );
         return _ =>

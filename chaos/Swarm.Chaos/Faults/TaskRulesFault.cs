@@ -6,7 +6,9 @@ namespace Swarm.Chaos.Faults;
 /// <summary>Adds firewall rules to the container's own network.</summary>
 internal abstract class TaskRulesFault : TaskFault
 {
-    protected abstract string Rules(FaultSpec spec, ContainerAccess container);
+    internal sealed override bool AddsUp => true;
+
+protected abstract string Rules(FaultSpec spec, ContainerAccess container);
 
     protected sealed override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,
@@ -14,7 +16,7 @@ internal abstract class TaskRulesFault : TaskFault
         CancellationToken cancellation
     )
     {
-        var firewall = ContainerFirewall.Open(await container.ProcessAsync(cancellation));
+        var firewall = ContainerFirewall.Open(await container.ProcessAsync(cancellation), $"chaos_{Guid.NewGuid():N}");
         try
         {
             await firewall.SetAsync(Rules(spec, container), cancellation);
@@ -44,7 +46,7 @@ internal sealed class TaskCutFault : TaskRulesFault
 
     protected override string Describe(FaultSpec spec) => $"cut off from {spec.To}";
 
-    protected override string Rules(FaultSpec spec, ContainerAccess container) => ContainerFirewall.Cut(container.AddressesOf(spec.To!));
+    protected override string Rules(FaultSpec spec, ContainerAccess container) => ContainerFirewall.Cut([.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
 }
 
 /// <summary>Makes the container's lookups of one name fail.</summary>

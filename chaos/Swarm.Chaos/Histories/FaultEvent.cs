@@ -28,4 +28,16 @@ public sealed record FaultEvent(
 
     /// <summary>Indicates that the fault hit containers, not nodes or their network.</summary>
     public bool IsOnTasks { get; init; }
+
+    /// <summary>A target for a scenario that hits the same, such as "node of db.1".</summary>
+    public string? Target { get; init; }
+
+    /// <summary>The services at the other end of the links that it hit.</summary>
+    internal IReadOnlyList<string> Peers { get; init; } = [];
+
+    /// <summary>Indicates that only the scenario's author knows what it hit.</summary>
+    internal bool IsOpaque { get; init; }
+
+    /// <summary>Indicates that the run proves as much without it.</summary>
+    internal bool IsOptional { get; init; }
 }

@@ -28,6 +28,12 @@ public enum OperationKind
     Start,
     Scale,
     Remove,
+
+    /// <summary>Adds a value to a set of the application.</summary>
+    Add,
+
+    /// <summary>Sets a register, whatever value it has.</summary>
+    Write,
 }
 
 /// <summary>
@@ -36,13 +42,16 @@ public enum OperationKind
 /// </summary>
 public sealed record Operation
 {
+    /// <summary>The workload for a store of the application. <c>null</c> for a call to the cluster.</summary>
+    public string? Workload { get; init; }
+
     public required int Client { get; init; }
     public required OperationKind Kind { get; init; }
 
     /// <summary>The name of the register or service. Empty for a list.</summary>
     public required string Key { get; init; }
 
-    /// <summary>The manager that received the request.</summary>
+    /// <summary>The manager that received the request, or the member to which the client is bound.</summary>
     public string Node { get; init; } = "";
     public required TimeSpan Invoked { get; init; }
 
@@ -68,6 +77,12 @@ public sealed record Operation
     /// <summary>The objects returned by a list, in response order.</summary>
     public IReadOnlyList<ListedObject>? Listed { get; init; }
 
+    /// <summary>The values returned by the list of a set.</summary>
+    public IReadOnlyList<string>? Values { get; init; }
+
+    /// <summary>What a checker found wrong with the operation, such as "lost" or "stale".</summary>
+    public string? Anomaly { get; init; }
+
     /// <summary>The reason why the operation was not acknowledged.</summary>
     public string? Error { get; init; }
 
@@ -81,7 +96,7 @@ public sealed record Operation
     {
         var end = Outcome == Outcome.Unknown ? "?" : $"{Completed.TotalSeconds:0.000}";
         return $"client {Client} {Kind} {Key}{(Expected is null ? "" : $" {Expected} ->")}{(Value is null ? "" : " " + Value)}"
-            + $" through {Node} {Invoked.TotalSeconds:0.000}..{end} s {Outcome}";
+            + $"{(Node.Length == 0 ? "" : " through " + Node)} {Invoked.TotalSeconds:0.000}..{end} s {Outcome}";
     }
 }
 

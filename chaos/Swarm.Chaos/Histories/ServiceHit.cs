@@ -12,4 +12,6 @@ public sealed record ServiceHit(string Service, int Tasks, int Of)
     public IReadOnlyList<string> Away { get; init; } = [];
 
     public bool IsWhole => Tasks >= Of;
+
+    internal bool IsOnOneNode { get; init; } = true;
 }

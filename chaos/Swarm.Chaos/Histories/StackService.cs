@@ -23,4 +23,10 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
 
     /// <summary>The ports that it publishes.</summary>
     public IReadOnlyList<int> PublishedPorts { get; init; } = [];
+
+    /// <summary>The folders whose content a replacement must find: those of <see cref="Data"/> that are not disposable.</summary>
+    internal IReadOnlyList<string> KeptData { get; init; } = [];
+
+    /// <summary>The other members of its store.</summary>
+    internal IReadOnlyList<string> Peers { get; init; } = [];
 }

@@ -100,7 +100,7 @@ internal sealed class LiveFaults(
     {
         var running = await containers.FindAsync(cancellation);
         var target = TaskTarget.Parse(planned.Spec.Target)!;
-        var group = running.Where(c => target.Service is null || c.Group == target.Service).ToList();
+        var group = running.Where(c => target.Service is null || Target.Names(target.Service).Contains(c.Group)).ToList();
         var chosen = target.IsAll ? group : [.. new SeededRandom((ulong)planned.Seed).Shuffled(group).Take(1)];
         var missing = Missing(running).Values.Sum();
         if (chosen.Count == 0 || missing + chosen.Count > atOnce)

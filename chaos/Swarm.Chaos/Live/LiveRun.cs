@@ -42,7 +42,7 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             );
         }
 
-        List<ProbeRun> probes = [.. scenario.Running!.Probes.Select(spec => new ProbeRun(spec, Question(spec), time))];
+        List<ProbeRun> probes = [.. scenario.Running!.Probes.Select(spec => new ProbeRun(spec, IQuestion.Of(spec, ConnectAsync, CommandAsync), time))];
         try
         {
             foreach (var probe in probes)
@@ -135,14 +135,6 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
         };
     }
 
-    private IQuestion Question(ProbeSpec spec) =>
-        spec switch
-        {
-            { Http: { } address } => new HttpQuestion(ConnectAsync, address),
-            { Tcp: var (host, port) } => new TcpQuestion(ConnectAsync, host, port),
-            _ => new CommandQuestion(token => CommandAsync(spec.Command!, token)),
-        };
-
     private static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -162,7 +154,8 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
     {
         if (command.In is null)
         {
-            return await LocalCommand.RunAsync(null, command.Arguments, command.Folder, options.Engines[0].Endpoint.Text, cancellation);
+            var variables = new Dictionary<string, string> { ["DOCKER_HOST"] = options.Engines[0].Endpoint.Text };
+return await LocalCommand.RunAsync(null, command, variables, cancellation);
         }
 
         var running = (await _containers.FindAsync(cancellation)).Where(c => c.Group == command.In).ToList();

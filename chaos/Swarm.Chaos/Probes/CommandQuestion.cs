@@ -3,15 +3,16 @@ using Swarm.Api.Client;
 namespace Swarm.Chaos.Probes;
 
 /// <summary>Runs a command, whose exit status is the answer.</summary>
-/// <param name="run">Returns the exit status and the output.</param>
-internal sealed class CommandQuestion(Func<CancellationToken, Task<(int Status, string Output)>> run) : IQuestion
+internal sealed class CommandQuestion(RunCommand run, ProbeSpec spec) : IQuestion
 {
+    public static string Failure(int status, string output) => $"exit status {status}{LastLine(output)}";
+
     public async Task<string?> AskAsync(CancellationToken cancellation)
     {
         try
         {
-            var (status, output) = await run(cancellation);
-            return status == 0 ? null : $"exit status {status}{LastLine(output)}";
+            var (status, output) = await run(spec.Command!, cancellation);
+return status == 0 ? spec.Lack(output) : Failure(status, output);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or IOException)
         {

@@ -5,9 +5,21 @@ namespace Swarm.Chaos.Probes;
 /// <summary>Connects to a host as a client of the application does.</summary>
 internal delegate Task<Socket> Connect(string host, int port, CancellationToken cancellation);
 
+/// <summary>Returns the exit status and the output of a command.</summary>
+internal delegate Task<(int Status, string Output)> RunCommand(CommandSpec command, CancellationToken cancellation);
+
 /// <summary>Puts one question to the application.</summary>
 internal interface IQuestion
 {
     /// <summary>Returns the reason why there was no good answer, or <c>null</c> if there was one.</summary>
     Task<string?> AskAsync(CancellationToken cancellation);
+
+    static IQuestion Of(ProbeSpec spec, Connect connect, RunCommand run) =>
+        spec switch
+        {
+            { AnyOf: [_, ..] members } => new AnyQuestion([.. members.Select(member => Of(member, connect, run))]),
+            { Http: not null } => new HttpQuestion(connect, spec),
+            { Tcp: var (host, port) } => new TcpQuestion(connect, host, port),
+            _ => new CommandQuestion(run, spec),
+        };
 }

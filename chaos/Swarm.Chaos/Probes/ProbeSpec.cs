@@ -32,6 +32,17 @@ public sealed record ProbeSpec
 
     /// <summary>The host that the probe addresses, which is normally the name of a service.</summary>
     public string? Host => Http?.Host ?? Tcp?.Host ?? Command?.In;
+
+    internal HttpOptions Request { get; init; } = HttpOptions.Get;
+
+    /// <summary>A text that a good answer contains.</summary>
+    internal string? Expect { get; init; }
+
+    /// <summary>The probes of several addresses, of which one must answer. Empty for a single address.</summary>
+    internal IReadOnlyList<ProbeSpec> AnyOf { get; init; } = [];
+
+    /// <summary>Returns what is wrong with the text of an answer, or <c>null</c>.</summary>
+    internal string? Lack(string answer) => answer.Contains(Expect ?? "", StringComparison.Ordinal) ? null : $"the answer lacks '{Expect}'";
 }
 
 /// <summary>A command that questions or judges the application.</summary>

@@ -8,13 +8,18 @@ namespace Swarm.Chaos.Reports;
 /// <summary>Writes the report as a self-contained HTML page with the verdicts, the timeline and the evidence.</summary>
 public static class HtmlReport
 {
+    /// <summary>More verdicts would push the timeline off the first screen.</summary>
+    private const int Headlines = 3;
+
+    private const int MaxLogLines = 600;
+
     private const string Style = """
         body { font: 14px/1.5 system-ui, sans-serif; margin: 2rem auto; max-width: 1180px; padding: 0 1rem; color: #1d2330; background: #fff; }
         h1 { font-size: 1.5rem; margin: 0; } h2 { font-size: 1.1rem; margin: 2rem 0 .5rem; } p { margin: .3rem 0; }
         table { border-collapse: collapse; width: 100%; } td, th { text-align: left; padding: .25rem .6rem; border-bottom: 1px solid #e3e6ec; vertical-align: top; }
         code, pre { font: 12px/1.5 ui-monospace, monospace; background: #f3f5f8; padding: .1rem .3rem; border-radius: 3px; }
         pre { padding: .6rem; overflow-x: auto; white-space: pre-wrap; } .Held { color: #1a7f4b; } .Violated { color: #c0262d; } .Unknown { color: #9a6700; }
-        .word { font-weight: 600; } .wide { overflow-x: auto; } svg { width: 100%; min-width: 760px; height: auto; } svg text { font: 11px system-ui, sans-serif; fill: #1d2330; } .muted { color: #667; }
+        .word { font-weight: 600; } .wide { overflow-x: auto; } svg { width: 100%; min-width: 760px; height: auto; } svg text { font: 11px system-ui, sans-serif; fill: #1d2330; } .muted { color: #667; } .log { white-space: pre; max-height: 80vh; } .log b { background: #fde3da; }
         @media (max-width: 600px) { body { margin: 1rem auto; } table, tbody { display: block; } tr { display: block; border-bottom: 1px solid #e3e6ec; padding: .4rem 0; }
           td, th { display: inline-block; border: 0; padding: 0 .6rem 0 0; max-width: 100%; } td:last-child { display: block; } pre { overflow-wrap: anywhere; } }
         """;
@@ -33,6 +38,11 @@ public static class HtmlReport
         var verdict = $"<span class=\"{report.Verdict}\">{TextReport.Word(report.Verdict)}</span>";
         var startedAt = Text(report.StartedAt.ToString("u", CultureInfo.InvariantCulture));
         page.Append($"<h1>{Text(report.Scenario)}, seed {report.Seed}: {verdict}</h1>\n");
+        foreach (var finding in report.Findings.Where(f => f.Verdict != Verdict.Held).OrderByDescending(f => f.Verdict).Take(Headlines))
+        {
+            page.Append($"<p class=\"word {finding.Verdict}\">{Text(finding.Property)}: {Text(finding.Summary)}</p>\n");
+        }
+
         if (report.Gaps is { } gaps)
         {
             page.Append($"<p class=\"word\">{Text(gaps)}</p>\n");
@@ -40,15 +50,17 @@ public static class HtmlReport
 
         page.Append($"<p>{Text(report.Story)}</p>\n");
         page.Append($"<p class=\"muted\">{startedAt} · repeat with <code>{Text(report.Command)}</code></p>\n");
-        Findings(page, report);
         page.Append("<h2>Timeline</h2>\n");
-        TimelineDrawing.Write(page, report);
+TimelineDrawing.Write(page, report);
+Findings(page, report);
         if (report.Operations.Count > 0)
         {
             Figures(page, report);
         }
 
         Faults(page, report);
+if (report.Tasks.Count > 0) { Logs(page, report); }
+
         return page.Append("</body>\n</html>\n").ToString();
     }
 
@@ -99,7 +111,7 @@ public static class HtmlReport
 
     private static void Faults(StringBuilder page, RunReport report)
     {
-        page.Append("<h2>Faults</h2>\n<table><tr><th></th><th>from</th><th>to</th><th>fault</th><th></th></tr>\n");
+        page.Append("<h2>Faults</h2>\n<table><tr><th>fault</th><th>from</th><th>to</th><th>kind</th><th>what happened</th></tr>\n");
         foreach (var fault in report.Faults)
         {
             page.Append(
@@ -111,5 +123,15 @@ public static class HtmlReport
         }
 
         page.Append("</table>\n");
+    }
+
+    private static void Logs(StringBuilder page, RunReport report)
+    {
+        var all = Chronicle.Of(report);
+        var shown = Chronicle.Shortened([.. all.Where(line => line.At >= report.FaultsFrom)], MaxLogLines).ToList();
+        page.Append($"<h2>Logs of the application</h2>\n<p class=\"muted\">These are the {shown.Count} lines that are closest to the faults. ")
+            .Append($"<code>{ReportFiles.ApplicationLog}</code> has all {all.Count}.</p>\n<pre class=\"log\">")
+            .AppendJoin('\n', shown.Select(line => line.IsLog ? Text($"{line}") : $"<b>{Text($"{line}")}</b>"))
+            .Append("</pre>\n");
     }
 }

@@ -21,11 +21,11 @@ internal static class ProbeDrawing
     {
         var text = $"{probe.Name}: {probe.Asked} questions, {probe.Failed} failed, p99 {probe.P99.TotalMilliseconds:0} ms";
         TimelineDrawing.Label(page, top + 10, HtmlReport.Text(text));
-        foreach (var column in probe.Samples.Where(s => s.IsGood).GroupBy(s => Math.Floor(axis.X(s.Invoked) / Column) * Column))
+        foreach (var column in probe.Samples.Where(s => s.IsGood).GroupBy(s => axis.Column(s.Invoked, Column)))
         {
             var slowest = Math.Clamp(column.Max(s => s.Latency).TotalMilliseconds, Fastest, Slowest);
             var height = 3 + ((Strip - 3) * Math.Log(slowest / Fastest) / Math.Log(Slowest / Fastest));
-            Rectangle(page, column.Key, top + Title + Strip - height, Column, height, "fill=\"#5aa97b\"", "");
+            TimelineDrawing.Rectangle(page, column.Key, top + Title + Strip - height, Column, height, "fill=\"#5aa97b\"", "");
         }
 
         foreach (var outage in probe.Outages)
@@ -33,11 +33,7 @@ internal static class ProbeDrawing
             var x = axis.X(outage.From);
             var title = TimelineDrawing.Invariant($"{outage.Length.TotalSeconds:0.00} s: {outage.Error}");
             var width = Math.Max(Column, axis.X(outage.To) - x);
-            Rectangle(page, x, top + Title, width, Strip, "fill=\"#c0262d\" fill-opacity=\"0.75\"", title);
+            TimelineDrawing.Rectangle(page, x, top + Title, width, Strip, "fill=\"#c0262d\" fill-opacity=\"0.75\"", title);
         }
     }
-
-    private static void Rectangle(StringBuilder page, double x, double y, double width, double height, string fill, string title) =>
-        page.Append(TimelineDrawing.Invariant($"<rect x=\"{x:0.0}\" y=\"{y:0.0}\" width=\"{width:0.0}\" height=\"{height:0.0}\" {fill}>"))
-            .Append($"<title>{HtmlReport.Text(title)}</title></rect>\n");
 }

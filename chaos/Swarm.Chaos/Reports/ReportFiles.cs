@@ -2,10 +2,12 @@ using System.Text.Json;
 
 namespace Swarm.Chaos.Reports;
 
-/// <summary>Writes the files of a report: report.json, report.html, junit.xml, and history.jsonl with every operation.</summary>
+/// <summary>Writes the files of a report: the verdicts in three formats, every operation, and the application's logs.</summary>
 public static class ReportFiles
 {
-    public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
+    internal const string ApplicationLog = "logs/application.log";
+
+public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
 
     public static string Json(RunReport report) => JsonSerializer.Serialize(report, ReportJson.Default.RunReport);
 
@@ -19,5 +21,11 @@ public static class ReportFiles
             Path.Combine(folder, "history.jsonl"),
             report.Operations.Select(o => JsonSerializer.Serialize(o, HistoryJson.Default.Operation))
         );
+        if (report.Tasks.Count > 0)
+        {
+            var log = new FileInfo(Path.Combine(folder, ApplicationLog));
+            log.Directory!.Create();
+            File.WriteAllLines(log.FullName, Chronicle.Of(report).Select(line => ReportText.Printable($"{line}")));
+        }
     }
 }

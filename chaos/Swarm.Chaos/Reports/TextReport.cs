@@ -18,6 +18,11 @@ public static class TextReport
         }
 
         output.WriteLine();
+        foreach (var move in Chronicle.Moves(report).Take(Finding.MaxDetails))
+        {
+            output.WriteLine($"  moved     {move}");
+        }
+
         if (report.Operations.Count > 0)
         {
             output.WriteLine($"  writes    {Figures(report.Writes)}; longest gap {report.LongestWriteGap.TotalSeconds:0.00} s");

@@ -4,13 +4,14 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Reports;
 
-/// <summary>Draws the faults, leaders and calls on a common time axis as SVG.</summary>
+/// <summary>Draws the faults, and what the cluster or the application did, on a common time axis as SVG.</summary>
 internal static class TimelineDrawing
 {
     private const double Width = 1140;
     private const double Left = 90;
     private const double LetterWidth = 5.6;
     private const int MaxLabel = 48;
+private const int MaxName = 14;
 
     /// <summary>The time that is drawn before the faults.</summary>
     private static readonly TimeSpan Before = TimeSpan.FromSeconds(1);
@@ -36,10 +37,8 @@ internal static class TimelineDrawing
     {
         var axis = new Axis(report.FaultsFrom - Before, report.End);
         var lanes = Lanes(report, axis);
-        var leadersTop = (Math.Max(1, lanes.Count == 0 ? 1 : lanes.Max(l => l.Lane) + 1) * Lane) + 16;
-        var probesTop = leadersTop + Lane + 16;
-        var callsTop = probesTop + (report.Probes.Count * ProbeDrawing.Height);
-        var bottom = callsTop + (report.Operations.Count > 0 ? Plot : 0);
+        var rows = new StringBuilder();
+var bottom = Rows(rows, report, axis, ((lanes.Select(l => l.Lane).DefaultIfEmpty().Max() + 1) * Lane) + 12);
         page.Append(Invariant($"<div class=\"wide\"><svg viewBox=\"0 0 {Width} {bottom + 24}\" role=\"img\" aria-label=\"timeline\">\n"));
         Phases(page, report, axis, bottom);
         Label(page, 14, "faults");
@@ -51,27 +50,41 @@ internal static class TimelineDrawing
             page.Append(Invariant($"<text x=\"{x + 3:0.0}\" y=\"{(lane * Lane) + 14}\">{HtmlReport.Text(LabelOf(fault))}</text>\n"));
         }
 
-        Leaders(page, report, axis, leadersTop);
-        for (var i = 0; i < report.Probes.Count; i++)
+        page.Append(rows).Append("</svg></div>\n<p class=\"muted\">").AppendJoin(' ', Legend(report)).Append("</p>\n");
+    }
+
+    /// <summary>Draws everything below the faults, and returns where it ends. The cluster appears if a workload used it.</summary>
+    private static double Rows(StringBuilder page, RunReport report, Axis axis, double top)
+    {
+        top = TaskDrawing.Write(page, report.Tasks, axis, top);
+        top = StoreDrawing.Write(page, report.Operations, axis, top) + 6;
+        foreach (var probe in report.Probes)
         {
-            ProbeDrawing.Write(page, report.Probes[i], axis, probesTop + (i * ProbeDrawing.Height));
+            ProbeDrawing.Write(page, probe, axis, top);
+            top += ProbeDrawing.Height;
         }
 
-        if (report.Operations.Count > 0)
+        if (report.Operations.Where(o => o.Workload is null).ToList() is [_, ..] calls)
         {
-            Calls(page, report, axis, callsTop);
+            Leaders(page, report, axis, top);
+            Calls(page, report with { Operations = calls }, axis, top + (2 * Lane));
+            top += (2 * Lane) + Plot;
         }
 
-        page.Append("</svg></div>\n<p class=\"muted\">Seconds count from the moment at which the first fault could happen.");
-        page.Append(
-            report.Probes.Count == 0 ? "" : " A probe's line is green while it is answered: the higher, the slower. Red is an outage."
-        );
-        page.Append(
-            report.Operations.Count == 0
-                ? "</p>\n"
-                : " Each dot is a call to the cluster: acknowledged writes blue, reads grey, refused orange, unknown red. "
-                    + "The position shows when it was sent and how long it took.</p>\n"
-        );
+        return top;
+    }
+
+    private static IEnumerable<string> Legend(RunReport report)
+    {
+        (bool IsShown, string Text)[] parts =
+        [
+            (true, "Seconds count from the moment at which the first fault could happen."),
+            (report.Tasks.Count > 0, "Each container is a bar with its node. Point at a tick below it for what it logged."),
+            (report.Operations.Any(o => o.Workload is not null), "Operations are green if acknowledged, grey if refused and yellow if unknown. Tall red ones prove a violation."),
+            (report.Probes.Count > 0, "A probe's line is green while it is answered: the higher, the slower. Red is an outage."),
+            (report.Operations.Any(o => o.Workload is null), "Each dot is a call to the cluster: acknowledged writes blue, reads grey, refused orange, unknown red. " + "The position shows when it was sent and how long it took."),
+        ];
+        return parts.Where(part => part.IsShown).Select(part => part.Text);
     }
 
     /// <summary>The number and as much of the description as a bar may need, such as "2 kill: db.1 on w1 killed".</summary>
@@ -87,7 +100,7 @@ internal static class TimelineDrawing
         page.Append(Invariant($"<rect x=\"{from}\" y=\"0\" width=\"{to - from}\" height=\"{bottom}\" fill=\"#fdf1ec\"/>\n"));
         page.Append(Invariant($"<rect x=\"{to}\" y=\"0\" width=\"{whole - to}\" height=\"{bottom}\" fill=\"#fbf7e3\">"));
         page.Append("<title>recovery</title></rect>\n");
-        for (var second = 0; second <= report.End.TotalSeconds; second += report.End.TotalSeconds > 40 ? 5 : 1)
+        for (var second = 0; second <= report.End.TotalSeconds; second += Math.Max(1, 5 * (int)((report.End.TotalSeconds + 95) / 120)))
         {
             var x = axis.X(TimeSpan.FromSeconds(second));
             page.Append(Invariant($"<line x1=\"{x}\" y1=\"0\" x2=\"{x}\" y2=\"{bottom}\" stroke=\"#e3e6ec\"/>"));
@@ -194,6 +207,15 @@ internal static class TimelineDrawing
         page.Append(Invariant($"<rect x=\"{x:0.0}\" y=\"{y}\" width=\"{width:0.0}\" height=\"{Lane - 4}\" rx=\"2\" fill=\"{color}\">"))
             .Append($"<title>{HtmlReport.Text(title)}</title></rect>\n");
 
+        internal static void Rectangle(StringBuilder page, double x, double y, double width, double height, string fill, string title) =>
+        page.Append(Invariant($"<rect x=\"{x:0.0}\" y=\"{y:0.0}\" width=\"{width:0.0}\" height=\"{height:0.0}\" {fill}>"))
+            .Append($"<title>{HtmlReport.Text(title)}</title></rect>\n");
+
+    /// <summary>Writes the name of a line left of it. A long one keeps its end, which tells members apart.</summary>
+    internal static void RowLabel(StringBuilder page, double y, string name) =>
+        page.Append(Invariant($"<text x=\"{Left - 6}\" y=\"{y}\" text-anchor=\"end\">"))
+            .Append(HtmlReport.Text(name.Length > MaxName ? "…" + name[^(MaxName - 1)..] : name)).Append("</text>\n");
+
     private static double Y(double milliseconds) =>
         Plot * (1 - (Math.Log(Math.Clamp(milliseconds, Fastest, Slowest) / Fastest) / Math.Log(Slowest / Fastest)));
 
@@ -202,5 +224,7 @@ internal static class TimelineDrawing
     internal readonly record struct Axis(TimeSpan From, TimeSpan To)
     {
         public double X(TimeSpan at) => Left + ((Width - Left) * Math.Clamp((at - From) / (To - From), 0, 1));
+
+        public double Column(TimeSpan at, double width) => Math.Floor(X(at) / width) * width;
     }
 }

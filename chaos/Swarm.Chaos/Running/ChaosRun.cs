@@ -1,13 +1,10 @@
+using Swarm.Chaos.Stores;
 using Swarm.Chaos.Access;
-using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Faults;
-using Swarm.Chaos.Histories;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Timeline;
-using Swarm.Chaos.Workloads;
-using Swarm.Chaos.Workloads.Networks;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
 using Task = System.Threading.Tasks.Task;
@@ -20,11 +17,7 @@ namespace Swarm.Chaos.Running;
 /// </summary>
 public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, TimeProvider time)
 {
-    /// <summary>The time limit for the first write after convergence.</summary>
-    private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(15);
-
-    /// <summary>The time for which clients run undisturbed before the first fault and after the last, as a baseline.</summary>
-    private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(1);
+    
 
     /// <exception cref="RunException">The run could not be completed, so there is no verdict.</exception>
     /// <exception cref="MissingSupportException">
@@ -41,6 +34,11 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         foreach (var fault in scenario.Faults.Select(FaultCatalog.Of).OfType<TaskFault>())
         {
             fault.RequireSupport();
+        }
+
+        foreach (var store in scenario.Stack?.Stores ?? [])
+        {
+            ReadyMadeClients.RequireSupport(store);
         }
 
         var images = scenario.Stack is { } stack
@@ -85,7 +83,8 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
                         await lab.ThrottleDiskAsync(cluster.Managers[0], null, token); // refused if the kernel cannot do it
                     }
 
-                    return await RunOnLabAsync(cluster, plan, token);
+                    using var application = await DeployAsync(cluster, token);
+                    return await new LabRun(scenario, seed, options, cluster, application).RunAsync(plan, token);
                 },
                 cancellation
             );
@@ -99,151 +98,32 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         }
     }
 
-    private async Task<RunReport> RunOnLabAsync(ClusterAccess cluster, IReadOnlyList<PlannedFault> plan, CancellationToken cancellation)
+    /// <summary>Deploys the application, if there is one. Does not wait for its tasks.</summary>
+    private async Task<StackTest?> DeployAsync(ClusterAccess cluster, CancellationToken cancellation)
     {
-        using var stack = scenario.Stack is { } spec
-            ? await StackTest.StartAsync(spec, cluster, ClientNode!, options.Say, cancellation)
-            : null;
-        var history = new HistoryRecorder(time, lead: QuietPeriod);
-        IReadOnlyList<IWorkload> workloads = [.. scenario.Workloads.Select(w => CreateWorkload(w, cluster, history))];
-        var setUp = 0;
-        foreach (var workload in workloads)
+        if (scenario.Stack is not { } spec)
         {
-            await workload.SetUpAsync(Session(cluster, history, setUp--), cancellation);
+            return null;
         }
 
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var watch = new LeaderWatch(cluster, history);
-        var watching = watch.RunAsync(stop.Token);
-        var number = 1;
-        var clients = workloads
-            .SelectMany(w => Enumerable.Range(0, w.Clients).Select(_ => ClientAsync(w, Session(cluster, history, number++), stop.Token)))
-            .ToList();
-        var machine = new MachineWatch(time);
-        var probing = stack is null ? Task.CompletedTask : Task.WhenAll(stack.RunAsync(history, stop.Token), machine.RunAsync(stop.Token));
-        var injector = new Injector(cluster, history, stack?.Watch, options.Say);
-        var findings = new List<Finding>();
-        TimeSpan faultsFrom,
-            faultsTo,
-            recoveredAt;
-        try
+        if (scenario.Cluster.DiskBytes is { } free)
         {
-            var quiet = workloads.Count > 0 ? QuietPeriod : -history.Now;
-            await Task.Delay(quiet > TimeSpan.Zero ? quiet : TimeSpan.Zero, time, cancellation);
-
-            faultsFrom = history.Now;
-            await injector.RunAsync(plan, scenario.Duration, cancellation);
-            await ClusterRepair.MendAsync(cluster, options.Say, cancellation);
-            faultsTo = history.Now;
-            var convergence = new Convergence(cluster, history);
-            findings.Add(await convergence.WaitAsync(scenario.Converge, cancellation));
-            recoveredAt = history.Now;
-            options.Say($"{recoveredAt.TotalSeconds, 7:0.00} s  {findings[0].Property}: {findings[0].Verdict}, {findings[0].Summary}");
-            if (workloads.Count > 0)
-            {
-                findings.Add(await convergence.WaitWritesAsync(recoveredAt, WriteLimit, cancellation));
-            }
-
-            if (stack is not null)
-            {
-                findings.Add(await stack.WaitRecoveredAsync(scenario.Converge, cancellation));
-            }
-
-            await Task.Delay(QuietPeriod, time, cancellation);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await Task.WhenAll([watching, probing, .. clients]);
+            StackDisks.Leave(cluster, free);
         }
 
-        var evidence = new Evidence();
-        foreach (var workload in workloads)
+        var folder = new DirectoryInfo(options.Folder ?? Path.Combine(options.Host.LabData(options.Lab), ".run"));
+        if (folder.Exists)
         {
-            evidence = await workload.FinishAsync(evidence, cancellation);
+            folder.Delete(recursive: true);
         }
 
-        if (stack is not null)
-        {
-            evidence = evidence with { Stack = stack.Evidence(history.Now) with { Late = machine.Late } };
-            findings.AddRange(await stack.CheckInvariantAsync(cancellation) is { } invariant ? [invariant] : []);
-        }
-
-        var logs = cluster.Managers.SelectMany(m => LeaderLog.Claims(m, ReadLines(cluster.Lab.Paths(m).Log), history.StartedAt));
-        evidence = evidence with
-        {
-            Operations = history.Operations(),
-            Faults = injector.Events,
-            LeaderClaims = [.. logs.Concat(watch.Claims).OrderBy(c => c.At)],
-            Replicas = await ReplicaComparison.LookAsync(cluster, cancellation),
-        };
-        IReadOnlyList<IChecker> checkers =
-        [
-            .. stack?.Checkers ?? [],
-            .. workloads.SelectMany(w => w.Checkers),
-            new OneLeaderPerTerm(),
-            new ReplicasEqual(cluster.Managers.Count),
-        ];
-        findings.AddRange(checkers.Select(c => c.Check(evidence)));
-        if (stack is not null)
-        {
-            findings.Add(machine.Judge(isAllWell: findings.All(f => f.Verdict == Verdict.Held)));
-        }
-
-        findings.Add(FaultsHappened.Check(injector.Events, hasStack: stack is not null));
-        return new RunReport
-        {
-            Scenario = scenario.Name,
-            Story = scenario.Story,
-            Seed = seed,
-            Command = RepeatCommand.Of(options.ScenarioPath, seed, options.Internet ? ["--internet"] : []),
-            StartedAt = history.StartedAt,
-            FaultsFrom = faultsFrom,
-            FaultsTo = faultsTo,
-            WholeAt = recoveredAt,
-            End = history.Now,
-            Findings = findings,
-            Faults = injector.Events,
-            Untested = evidence.Stack is { } tested ? Coverage.Untested(tested, injector.Events) : [],
-            // Skip claims from logs of nodes whose clock was off.
-            Leaders =
-            [
-                .. evidence
-                    .LeaderClaims.Where(claim => claim.At >= -QuietPeriod && claim.At <= history.Now)
-                    .Select(claim => claim with { Until = watch.LastSeen(claim) }),
-            ],
-            Probes = [.. (evidence.Stack?.Probes ?? []).Select(probe => ProbeFigures.Of(probe, evidence.Stack!.End))],
-            Writes = CallFigures.Of(evidence.Operations.Where(o => o.IsWrite)),
-            Reads = CallFigures.Of(evidence.Operations.Where(o => !o.IsWrite)),
-            LongestWriteGap = CallFigures.LongestGap(evidence.Operations, recoveredAt),
-            Operations = evidence.Operations,
-        };
+        folder.Create();
+        spec.Content.Warnings.ToList().ForEach(options.Say);
+        var described = cluster.Nodes.Select(node => new PlacedNode(node, cluster.Managers.Contains(node), scenario.Cluster.Labels?.GetValueOrDefault(node) ?? []));
+        var (content, nodes) = SeededPlacement.Apply(spec.Content, [.. described], seed);
+        var (watch, network) = await new StackSetup(cluster, content, ClientNode!, options.Say) { Nodes = nodes }.DeployAsync(cancellation);
+        return new StackTest(spec, new StackShell(cluster, watch, network, folder.FullName, seed));
     }
-
-    private static async Task ClientAsync(IWorkload workload, ClientSession session, CancellationToken stop)
-    {
-        try
-        {
-            await workload.RunAsync(session, stop);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Stopped as requested.
-        }
-    }
-
-    private ClientSession Session(ClusterAccess cluster, HistoryRecorder history, int number) =>
-        new(cluster, history, number, SeededRandom.For(seed, $"client {number}"));
-
-    private static IWorkload CreateWorkload(WorkloadSpec spec, ClusterAccess cluster, HistoryRecorder history) =>
-        spec.Kind switch
-        {
-            WorkloadKind.Register => new RegisterWorkload(spec, cluster),
-            WorkloadKind.Set => new SetWorkload(spec, cluster),
-            WorkloadKind.Services => new ServicesWorkload(spec, cluster),
-            WorkloadKind.Networks => new NetworksWorkload(spec, cluster, history),
-            _ => throw new InvalidOperationException($"unknown workload '{spec.Kind}'"),
-        };
 
     /// <summary>The last worker of a lab with an application. It runs only the client that probes the application.</summary>
     private string? ClientNode => scenario.Stack is null ? null : $"w{scenario.Cluster.Workers + 1}";
@@ -256,7 +136,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Workers = scenario.Cluster.Workers + (ClientNode is null ? 0 : 1),
             Binary = options.Binary,
             Busybox = Membership.Busybox,
-            DiskBytes = scenario.Cluster.DiskBytes,
+            DiskBytes = StackDisks.Size(scenario),
             Clocks = Needs(fault => fault.NeedsClocks),
             // A lab without pulls needs no image process, which an older binary cannot start.
             Offline = options.Offline || !(images?.HasWork == true || options.Internet || options.Keep),
@@ -272,7 +152,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Directory.CreateDirectory(folder);
             foreach (var node in lab.Record.Nodes.Where(n => File.Exists(lab.Paths(n.Name).Log)))
             {
-                await File.WriteAllLinesAsync(Path.Combine(folder, node.Name + ".log"), ReadLines(lab.Paths(node.Name).Log));
+                await File.WriteAllLinesAsync(Path.Combine(folder, node.Name + ".log"), LeaderLog.ReadLines(lab.Paths(node.Name).Log));
             }
         }
 
@@ -289,18 +169,5 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
                 options.Say($"cannot remove lab {lab.Name}: {e.Message}");
             }
         }
-    }
-
-    /// <summary>Reads a log file that the daemon may still be writing to.</summary>
-    private static List<string> ReadLines(string path)
-    {
-        using var file = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-        var lines = new List<string>();
-        while (file.ReadLine() is { } line)
-        {
-            lines.Add(line);
-        }
-
-        return lines;
     }
 }

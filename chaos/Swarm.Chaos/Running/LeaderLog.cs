@@ -36,4 +36,17 @@ internal static partial class LeaderLog
 
     [GeneratedRegex(@"(?<at>\d{4}-\d\d-\d\dT[\d:.]+Z) .*\] (?<id>\w+) is the leader in term (?<term>\d+) \(ready: (?<ready>\w+)\)")]
     private static partial Regex Leads();
+
+    /// <summary>Reads a log file that the daemon may still be writing to.</summary>
+    public static List<string> ReadLines(string path)
+    {
+        using var file = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        var lines = new List<string>();
+        while (file.ReadLine() is { } line)
+        {
+            lines.Add(line);
+        }
+
+        return lines;
+    }
 }

@@ -36,4 +36,7 @@ public sealed record RunOptions
     /// The folder to which the daemons' logs are copied before the lab is removed. <c>null</c> discards them.
     /// </summary>
     public string? Logs { get; init; }
+
+    /// <summary>The directory that commands find in CHAOS_DIR. It is emptied first. <c>null</c> for one that ends with the lab.</summary>
+    public string? Folder { get; init; }
 }

@@ -4,101 +4,121 @@ using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
+using Swarm.Chaos.Stores;
 using Task = System.Threading.Tasks.Task;
 
 namespace Swarm.Chaos.Running;
 
-/// <summary>The application under test in a lab: deployed, probed during the faults, and judged in the end.</summary>
+/// <summary>The application under test in a lab: deployed, used during the faults, and judged in the end.</summary>
 internal sealed class StackTest : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The time limit for the invariant command.</summary>
-    private static readonly TimeSpan InvariantLimit = TimeSpan.FromMinutes(2);
+    /// <summary>The time limit for a command of the setup, or for an invariant.</summary>
+    private static readonly TimeSpan CommandLimit = TimeSpan.FromMinutes(2);
 
     private readonly StackSpec _spec;
-    private readonly ClusterAccess _cluster;
-    private readonly ClientNetwork _network;
+    private readonly TimeProvider _time;
+    private readonly TaskJournal _journal;
+    private readonly Queue<CommandSpec> _setup;
     private readonly List<ProbeRun> _probes;
+    private readonly List<StoreWorkload> _stores = [];
 
-    private StackTest(StackSpec spec, ClusterAccess cluster, StackWatch watch, ClientNetwork network)
+    public StackTest(StackSpec spec, StackShell shell)
     {
-        (_spec, _cluster, Watch, _network) = (spec, cluster, watch, network);
-        _probes = [.. spec.Probes.Select(probe => new ProbeRun(probe, Question(probe), cluster.Time))];
+        (_spec, Shell, _time, _setup) = (spec, shell, shell.Cluster.Time, new Queue<CommandSpec>(spec.Setup));
+        _journal = new TaskJournal(shell.Cluster, shell.Stack);
+        _probes = [.. spec.Probes.Select(probe => new ProbeRun(probe, IQuestion.Of(probe, shell.Network.ConnectAsync, shell.RunAsync), _time))];
     }
 
-    public StackWatch Watch { get; }
+    public StackShell Shell { get; }
+    public StackWatch Watch => Shell.Stack;
 
-    public IEnumerable<IChecker> Checkers => _probes.Select((_, i) => new ProbeAnswered(i));
-
-    /// <summary>Deploys the stack, and waits until all its tasks run and every probe has had a good answer.</summary>
+    /// <summary>Waits until all tasks run, the setup is done, and every probe and workload has had a good answer.</summary>
     /// <exception cref="RunException">The stack does not become healthy.</exception>
-    public static async Task<StackTest> StartAsync(
-        StackSpec spec,
-        ClusterAccess cluster,
-        string client,
-        Action<string> say,
-        CancellationToken cancellation
-    )
+    public async Task StartAsync(CancellationToken cancellation)
     {
-        spec.Content.Warnings.ToList().ForEach(say);
-        var (watch, network) = await new StackSetup(cluster, spec.Content, client, say).DeployAsync(cancellation);
-        var test = new StackTest(spec, cluster, watch, network);
-        try
+        var failures = new StartFailures(Shell.Cluster, Watch);
+        var start = _time.GetTimestamp();
+        if (await WaitAsync(_spec.Start, TryAsync, cancellation, failures.AreFinalAsync) is { Count: > 0 } problems)
         {
-            var failures = new StartFailures(cluster, watch);
-            var start = cluster.Time.GetTimestamp();
-            if (await test.WaitAsync(spec.Start, test.AskOnceAsync, cancellation, failures.AreFinalAsync) is { Count: > 0 } problems)
-            {
-                throw new RunException(
-                    $"the stack is not healthy after {cluster.Time.GetElapsedTime(start).TotalSeconds:0} s, before any fault:\n  "
-                        + string.Join("\n  ", problems.Concat(await failures.DescribeAsync(cancellation)))
-                );
-            }
+            throw new RunException(
+                $"the stack is not healthy after {_time.GetElapsedTime(start).TotalSeconds:0} s, before any fault:\n  "
+                    + string.Join("\n  ", problems.Concat(await failures.DescribeAsync(cancellation)))
+            );
+        }
 
-            await watch.ReadAddressesAsync(cancellation);
-            return test;
-        }
-        catch
-        {
-            test.Dispose();
-            throw;
-        }
+        await Watch.ReadAddressesAsync(cancellation);
+        await _journal.LookAsync(cancellation);
     }
 
-    /// <summary>Follows the tasks and asks all probes until cancelled.</summary>
-    public Task RunAsync(HistoryRecorder history, CancellationToken stop) =>
-        Task.WhenAll([Watch.RunAsync(stop), .. _probes.Select(p => p.RunAsync(history, stop))]);
+    /// <summary>Follows the tasks, and runs all probes and workloads until cancelled.</summary>
+    public Task RunAsync(HistoryRecorder history, long seed, CancellationToken stop) =>
+        Task.WhenAll([Watch.RunAsync(stop), _journal.RunAsync(stop), .. _probes.Select(probe => probe.RunAsync(history, stop)), .. _stores.Select(store => store.RunAsync(seed, stop))]);
 
-    /// <summary>Waits after the faults until everything that should run does run, and every probe is answered.</summary>
-    public async Task<Finding> WaitRecoveredAsync(TimeSpan limit, CancellationToken cancellation)
+    /// <summary>Waits until all tasks run, every probe is answered and every store takes writes. Returns what is missing at the limit.</summary>
+    public Task<IReadOnlyList<string>> RecoverAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        const string property = "everything that should run does run";
-        var start = _cluster.Time.GetTimestamp();
-        var problems = await WaitAsync(limit, _ => Task.FromResult(Unanswered()), cancellation);
-        return problems.Count == 0
-            ? Finding.Held(property, $"{_cluster.Time.GetElapsedTime(start).TotalSeconds:0.0} s after the cluster had recovered")
-            : Finding.Violated(property, $"not within {limit.TotalSeconds:0} s", problems);
+        var since = _time.GetUtcNow();
+        return WaitAsync(limit, async token =>
+            [
+                .. await EndedAsync(token),
+                .. _probes.Where(probe => probe.Problem is not null).Select(probe => $"{probe.Spec.Name}: {probe.Problem}"),
+                .. _stores.Select(store => store.Unwritten(since)).OfType<string>(),
+            ], cancellation);
     }
 
-    /// <summary>Runs the invariant command. Returns <c>null</c> if there is none.</summary>
-    public async Task<Finding?> CheckInvariantAsync(CancellationToken cancellation)
+    /// <summary>Judges the application once its clients have stopped.</summary>
+    /// <param name="end">When they stopped.</param>
+    /// <param name="late">The time for which this machine had no free processor.</param>
+    /// <param name="limit">The time for which the members of a store may still catch up.</param>
+    public async Task<StackResult> FinishAsync(HistoryRecorder history, IReadOnlyList<FaultEvent> faults, TimeSpan end, TimeSpan late, TimeSpan limit, CancellationToken cancellation)
     {
-        if (_spec.Invariant is not { } command)
+        var stores = await Task.WhenAll(_stores.Select(store => store.FinishAsync(history.StartedAt, limit, cancellation)));
+        List<Finding> findings = [.. stores.Select(store => store.Finding)];
+        foreach (var invariant in _spec.Invariants)
         {
-            return null;
+            findings.Add(await CheckAsync(invariant, cancellation));
         }
 
-        var property = $"invariant {command}";
-        using var limit = new CancellationTokenSource(InvariantLimit, _cluster.Time);
+        var tasks = await _journal.FinishAsync(history.StartedAt, cancellation);
+        
+        // An image can declare volumes that the compose file does not show.
+        var volumes = tasks.SelectMany(task => task.Data, (task, data) => (task.Service, data.Path)).ToLookup(v => v.Service, v => v.Path);
+        var services = Watch.Services.Select(service => service with { Data = [.. service.Data.Union(volumes[service.Name])] });
+        var seen = new StackEvidence([.. services], [.. _probes.Select(p => new ProbeHistory(p.Spec, p.Samples))], end)
+        {
+            Late = late,
+            Tasks = tasks,
+            Used = [.. _spec.Stores.SelectMany(store => store.Hosts)],
+        };
+        var evidence = new Evidence { Stack = seen, Faults = faults };
+        findings.AddRange(_probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)));
+        if (seen.Services.Any(service => service.Data.Count > 0))
+        {
+            findings.Add(new VolumesKept().Check(evidence));
+        }
+
+        return new StackResult(seen, findings, [.. stores.SelectMany(store => store.Operations)]);
+    }
+
+    public void Dispose()
+    {
+        _probes.ForEach(probe => probe.Dispose());
+        _stores.ForEach(store => store.Dispose());
+        Shell.Network.Dispose();
+    }
+
+    private async Task<Finding> CheckAsync(CommandSpec invariant, CancellationToken cancellation)
+    {
+        var property = $"invariant {invariant}";
+        using var limit = new CancellationTokenSource(CommandLimit, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            var (status, output) = await Command(command).RunAsync(both.Token);
-            var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            return status == 0
-                ? new Finding(property, Verdict.Held, "exit status 0", [.. lines.TakeLast(Finding.MaxDetails)])
-                : Finding.Violated(property, $"exit status {status}", lines.TakeLast(Finding.MaxDetails));
+            var (status, output) = await Shell.RunAsync(invariant, both.Token);
+            var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(Finding.MaxDetails);
+            return new Finding(property, status == 0 ? Verdict.Held : Verdict.Violated, $"exit status {status}", [.. lines]);
         }
         catch (Exception e) when (e is IOException || (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested))
         {
@@ -106,34 +126,42 @@ internal sealed class StackTest : IDisposable
         }
     }
 
-    public StackEvidence Evidence(TimeSpan end) =>
-        new([.. Watch.Services], [.. _probes.Select(p => new ProbeHistory(p.Spec, p.Samples))], end);
-
-    public void Dispose()
+    /// <summary>A task without a health check runs before its program listens, so a step that fails is tried again in the next call.</summary>
+    private async Task<IReadOnlyList<string>> TryAsync(CancellationToken cancellation)
     {
-        _probes.ForEach(probe => probe.Dispose());
-        _network.Dispose();
-    }
-
-    private IQuestion Question(ProbeSpec spec) =>
-        spec switch
+        for (; _setup.TryPeek(out var command); _setup.Dequeue())
         {
-            { Http: { } address } => new HttpQuestion(_network.ConnectAsync, address),
-            { Tcp: var (host, port) } => new TcpQuestion(_network.ConnectAsync, host, port),
-            _ => new CommandQuestion(Command(spec.Command!).RunAsync),
-        };
+            try
+            {
+                await Shell.OutputAsync(command, CommandLimit, cancellation);
+            }
+            catch (IOException e)
+            {
+                return [$"setup {command}: {e.Message}"];
+            }
+        }
 
-    private StackCommand Command(CommandSpec command) => new(command.Arguments, command.In, command.Folder, _cluster, Watch, _network);
-
-    private async Task<IReadOnlyList<string>> AskOnceAsync(CancellationToken cancellation)
-    {
+        _stores.AddRange(_spec.Stores.Skip(_stores.Count).Select(store => new StoreWorkload(store, ClientPlace.All(store, Shell), _time)));
+        var trials = await Task.WhenAll(_stores.Select(store => store.TryAsync(cancellation)));
         var answers = await Task.WhenAll(_probes.Select(async p => (p.Spec, Problem: await p.TryAsync(cancellation))));
-        return [.. answers.Where(a => a.Problem is not null).Select(a => $"{a.Spec.Name}: {a.Problem}")];
+        return [.. trials.SelectMany(problems => problems), .. answers.Where(a => a.Problem is not null).Select(a => $"{a.Spec.Name}: {a.Problem}")];
     }
 
-    private IReadOnlyList<string> Unanswered() => [.. _probes.Where(p => p.Problem is not null).Select(p => $"{p.Spec.Name}: {p.Problem}")];
+    /// <summary>Names the containers that a fault has ended, but that the managers still take for running.</summary>
+    private async Task<IReadOnlyList<string>> EndedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var containers = await Task.WhenAll(Watch.Tasks.Where(task => task.IsRunning).Select(task => TaskContainer.InspectAsync(Shell.Cluster, task, cancellation)));
+            return [.. containers.Where(container => !container.IsAlive).Select(container => $"{container.Task} has ended")];
+        }
+        catch (IOException e)
+        {
+            return [e.Message];
+        }
+    }
 
-    /// <summary>Waits until the stack is complete and its probes are answered. Returns what is missing at the time limit.</summary>
+    /// <summary>Waits until the stack is complete and <paramref name="ask"/> finds no problem. Returns those at the time limit.</summary>
     /// <param name="isFinal">Whether an incomplete stack is not worth to wait any longer.</param>
     private async Task<IReadOnlyList<string>> WaitAsync(
         TimeSpan limit,
@@ -142,10 +170,11 @@ internal sealed class StackTest : IDisposable
         Func<CancellationToken, Task<bool>>? isFinal = null
     )
     {
-        var start = _cluster.Time.GetTimestamp();
+        var start = _time.GetTimestamp();
         while (true)
         {
-            IReadOnlyList<string> problems = await Watch.LookAsync(cancellation) ? Watch.Missing() : ["no manager responds"];
+            var isAnswered = await Watch.LookAsync(cancellation);
+            var problems = isAnswered ? Watch.Missing() : ["no manager responds"];
             if (problems.Count == 0)
             {
                 problems = await ask(cancellation);
@@ -155,12 +184,15 @@ internal sealed class StackTest : IDisposable
                 return problems;
             }
 
-            if (problems.Count == 0 || _cluster.Time.GetElapsedTime(start) > limit)
+            if (problems.Count == 0 || _time.GetElapsedTime(start) > limit)
             {
                 return problems;
             }
 
-            await Task.Delay(PollInterval, _cluster.Time, cancellation);
+            await Task.Delay(PollInterval, _time, cancellation);
         }
     }
 }
+
+/// <param name="Operations">Those of the workloads for stores.</param>
+internal sealed record StackResult(StackEvidence Evidence, IReadOnlyList<Finding> Findings, IReadOnlyList<Operation> Operations);

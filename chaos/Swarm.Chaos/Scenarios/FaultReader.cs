@@ -5,8 +5,8 @@ using Swarm.Lab.Network;
 namespace Swarm.Chaos.Scenarios;
 
 /// <summary>Reads a line of <c>faults</c>.</summary>
-/// <param name="services">The services of the stack. <c>null</c> if the scenario has none, and thus no targets in it.</param>
-internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IReadOnlyList<string>? services)
+/// <param name="stack">Knows the services. <c>null</c> if the scenario has no stack, and thus no targets in it.</param>
+internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallReader? stack)
 {
     private const int MaxPercent = 10_000;
     private const int MaxPort = 65_535;
@@ -18,7 +18,7 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
     public FaultSpec Read(YamlMap map)
     {
         var kind = map.Text("kind");
-        var target = map.TextOrNull("target");
+        var target = TargetOf(map, kind);
         var fault = Find(map, kind, target);
         var at = map.Has("at") ? map.Read("at", Units.Duration, Units.ADuration) : (TimeSpan?)null;
         if (at >= duration)
@@ -33,11 +33,11 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
             At = at,
             Every =
                 at is not null ? default
-                : services is null ? map.Read("every", Units.Span, Units.ASpan)
+                : stack is null ? map.Read("every", Units.Span, Units.ASpan)
                 : map.Read("every", Units.Span, Units.ASpan, DefaultPause),
             For =
-                !fault.Lasts ? default
-                : services is null ? map.Read("for", Units.Span, Units.ASpan)
+                !fault.Lasts || (Takes(FaultOptions.Command) && !map.Has("undo")) ? default
+                : stack is null ? map.Read("for", Units.Span, Units.ASpan)
                 : map.Read("for", Units.Span, Units.ASpan, DefaultLength),
             From = at is null ? map.Read("from", Units.Duration, Units.ADuration, TimeSpan.Zero) : default,
             Until =
@@ -52,7 +52,9 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
                 fault.HasAmount ? map.Read("by", Units.Span, Units.ASpan)
                 : Takes(FaultOptions.Delay) ? map.Read("delay", Units.Span, Units.ASpan)
                 : default,
-            To = Takes(FaultOptions.To) ? Service(map, "to") : null,
+            To = Takes(FaultOptions.To) && stack!.Services(map, "to") is [_, ..] peers ? string.Join(", ", peers) : null,
+File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
+Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(stack.Command(which)) : null,
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort)
@@ -62,7 +64,23 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
                 : Takes(FaultOptions.Rate) ? map.Read("rate", Rate, "a rate such as 500kbit or 20mbit")
                 : 0,
         };
-        if (fault.NeedsDisks && cluster.DiskBytes is null)
+        if (Takes(FaultOptions.Command))
+        {
+            var calls = stack ?? throw map.Wrong("kind", $"'{kind}' needs an application: add 'stack' with a compose file");
+            spec = spec with { Command = calls.Line(map, "command") ?? throw map.Missing("command"), Undo = calls.Line(map, "undo") };
+        }
+
+        if (spec.Which is not null && target != Target.Node && (TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target)) is null)
+        {
+            throw map.Wrong("which", "'which' names a task: set 'target' to 'task' for its container, or to 'node' for its node");
+        }
+
+        if (fault is UpdateFault && (spec.Which is not null || TaskTarget.Parse(target) is not { IsAll: true } all || Target.Names(all.Service).Except(stack!.Names).Any()))
+        {
+            throw map.Wrong("target", $"'{kind}' replaces whole services: set 'target' to 'service SERVICE', without 'which'");
+        }
+
+        if (fault.NeedsDisks && cluster.DiskBytes is null && stack is null)
         {
             throw map.Wrong("kind", $"'{kind}' needs nodes with separate disks: set 'disk' in 'cluster', such as 128MiB");
         }
@@ -83,6 +101,17 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
         bool Takes(FaultOptions option) => fault.Options.HasFlag(option);
     }
 
+    /// <summary>A command names its service with <c>in</c>, as the other commands of a scenario do.</summary>
+    private static string? TargetOf(YamlMap map, string kind)
+    {
+        if (map.TextsOrNull("target") is { } parts)
+        {
+            return string.Join(", ", parts);
+        }
+
+        return kind == CommandFault.Name && map.TextOrNull("in") is { } service ? $"task of {service}" : null;
+    }
+
     private IFault Find(YamlMap map, string kind, string? target)
     {
         if (!FaultCatalog.Kinds.Contains(kind))
@@ -96,17 +125,19 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
             return FaultCatalog.Find(kind, target)
                 ?? throw map.Wrong(
                     "target",
-                    $"'{kind}' cannot hit '{target}': tasks support {string.Join(", ", FaultCatalog.ForTasks.Select(f => f.Kind))}"
+                    $"'{kind}' cannot hit '{target}': tasks support {string.Join(", ", FaultCatalog.OnTasks.Select(f => f.Kind))}"
                 );
         }
 
         var fault = FaultCatalog.Find(kind, target)
             ?? throw map.Wrong("kind", $"'{kind}' hits containers of a stack: set 'target' to {TaskTarget.Examples}");
-        if (TaskTarget.ServiceOfNode(target) is { } service && fault.Targets.Contains(Target.Node))
+        var names = Target.Names(target);
+        var namesNodes = !names.Except(cluster.Nodes).Any() && fault.Targets.Contains(names.Length > 1 ? Target.Nodes : Target.Node);
+        if (TaskTarget.ParseNodes(target) is { } hosts && fault.Targets.Contains(hosts.IsAll ? Target.Nodes : Target.Node))
         {
-            Require(map, service);
+            Require(map, hosts.Service);
         }
-        else if (target is not null && !fault.Targets.Contains(target))
+        else if (target is not null && !namesNodes && !fault.Targets.Contains(target))
         {
             throw map.Wrong(
                 "target",
@@ -119,26 +150,17 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, IRead
         return fault;
     }
 
-    private string? Service(YamlMap map, string key)
+    /// <param name="list">The services and tasks that the target names. <c>null</c> for any.</param>
+    private void Require(YamlMap map, string? list)
     {
-        var name = map.TextOrNull(key);
-        return name is null || services!.Contains(name)
-            ? name
-            : throw map.Wrong(key, $"the stack has no service '{name}': use one of {string.Join(", ", services!)}");
-    }
-
-    /// <param name="service">The service that the target names. <c>null</c> for any.</param>
-    private void Require(YamlMap map, string? service)
-    {
-        if (services is null)
+        if (stack is null)
         {
             throw map.Wrong("target", "this target needs an application: add 'stack' with a compose file");
         }
 
-        if (service is not null && !services.Contains(service))
-        {
-            throw map.Wrong("target", $"the stack has no service '{service}': use one of {string.Join(", ", services)}");
-        }
+        stack.Require(map, "target", Target.Names(list).Except(stack.Names).Select(WithoutSlot));
+
+        static string WithoutSlot(string task) => task.LastIndexOf('.') is > 0 and var dot && ushort.TryParse(task.AsSpan(dot + 1), out _) ? task[..dot] : task;
     }
 
     private static long? Rate(string text)

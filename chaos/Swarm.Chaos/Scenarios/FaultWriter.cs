@@ -1,3 +1,4 @@
+using Swarm.Chaos.Probes;
 using System.Globalization;
 using Swarm.Chaos.Faults;
 using YamlDotNet.Core.Events;
@@ -9,13 +10,23 @@ namespace Swarm.Chaos.Scenarios;
 public static class FaultWriter
 {
     /// <summary>Returns a copy of a scenario file that has other faults. Its comments are lost.</summary>
-    public static string Replace(TextReader scenario, string name, IEnumerable<FaultSpec> faults)
+    public static string Replace(TextReader scenario, string name, IEnumerable<FaultSpec> faults) => Replace(scenario, faults, [("name", name)]);
+
+    /// <summary>Returns a copy of a scenario file that has the name, the seed, the timing and the faults of a variation.</summary>
+    public static string Replace(TextReader scenario, Scenario varied) =>
+        Replace(scenario, varied.Faults, [("name", varied.Name), ("seed", $"{varied.Seed}"), ("duration", Time(varied.Duration)), ("at-once", $"{varied.AtOnce}")]);
+
+    private static string Replace(TextReader scenario, IEnumerable<FaultSpec> faults, IEnumerable<(string Key, string Value)> settings)
     {
         var stream = new YamlStream();
         stream.Load(scenario);
         var document = stream.Documents.First(document => document.RootNode is YamlMappingNode);
         var root = (YamlMappingNode)document.RootNode;
-        root.Children[new YamlScalarNode("name")] = new YamlScalarNode(name);
+        foreach (var (key, value) in settings.Where(setting => setting.Value.Length > 0))
+        {
+            root.Children[new YamlScalarNode(key)] = new YamlScalarNode(value);
+        }
+
         root.Children[new YamlScalarNode("faults")] = new YamlSequenceNode(faults.Select(Write));
         using var text = new StringWriter();
         new YamlStream(document).Save(text, assignAnchors: false);
@@ -46,6 +57,16 @@ public static class FaultWriter
         Add("iops", options.HasFlag(FaultOptions.Operations) && fault.Amount > 0 ? Number(fault.Amount) : null);
         Add("limit", options.HasFlag(FaultOptions.Limit) ? Number(fault.Amount) + "B" : null);
         Add("rate", options.HasFlag(FaultOptions.Rate) ? Number(fault.Amount / 1000.0) + "kbit" : null);
+        Add("file", fault.File);
+        AddCommand(map, "command", fault.Command);
+        AddCommand(map, "undo", fault.Undo);
+        if (fault.Which is not null)
+        {
+            var which = new YamlMappingNode();
+            AddCommand(which, "command", fault.Which);
+            map.Add("which", which);
+        }
+
         return map;
 
         void Add(string key, string? value)
@@ -54,6 +75,19 @@ public static class FaultWriter
             {
                 map.Add(key, value);
             }
+        }
+    }
+
+    private static void AddCommand(YamlMappingNode map, string key, CommandSpec? command)
+    {
+        if (command is not null)
+        {
+            map.Add(key, new YamlSequenceNode(command.Arguments.Select(word => new YamlScalarNode(word) { Style = YamlDotNet.Core.ScalarStyle.DoubleQuoted })));
+        }
+
+        if (command?.In is { } service)
+        {
+            map.Add("in", service);
         }
     }
 

@@ -23,10 +23,22 @@ public sealed record Scenario
     public RunningSpec? Running { get; init; }
     public required IReadOnlyList<WorkloadSpec> Workloads { get; init; }
     public required IReadOnlyList<FaultSpec> Faults { get; init; }
+
+    /// <summary>How many faults may overlap. Any other waits until the stack has recovered. <c>null</c> if none waits.</summary>
+    public int? AtOnce { get; init; }
+
+    /// <summary>The seed of a run for which none is chosen.</summary>
+    public long Seed { get; init; } = 1;
 }
 
 /// <param name="DiskBytes">The size of each node's disk. <c>null</c> if the nodes share the disk of this machine.</param>
-public sealed record ClusterShape(int Managers, int Workers, long? DiskBytes);
+public sealed record ClusterShape(int Managers, int Workers, long? DiskBytes)
+{
+    /// <summary>The labels of each node. <c>null</c> if there are none.</summary>
+    internal IReadOnlyDictionary<string, Dictionary<string, string>>? Labels { get; init; }
+
+    internal IEnumerable<string> Nodes => Enumerable.Range(1, Managers).Select(n => $"m{n}").Concat(Enumerable.Range(1, Workers).Select(n => $"w{n}"));
+}
 
 public enum WorkloadKind
 {

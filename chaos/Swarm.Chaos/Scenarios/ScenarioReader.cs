@@ -8,7 +8,8 @@ public static class ScenarioReader
 {
     private const int MaxManagers = 9;
     private const int MaxWorkers = 20;
-    private const int MaxClients = 64;
+private const int MaxAtOnce = 1000;
+    internal const int MaxClients = 64;
     private static readonly TimeSpan DefaultConverge = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(30);
     private static readonly ClusterShape DefaultCluster = new(3, 2, null);
@@ -54,13 +55,14 @@ public static class ScenarioReader
         }
 
         var story = stack is null ? map.Text("story") : map.TextOrNull("story");
-        var cluster = stack is null || map.Has("cluster") ? Cluster(map.Map("cluster")) : DefaultCluster;
+        var cluster = stack is null || map.Has("cluster") ? Cluster(map.Map("cluster"), hasStack: stack is not null) : DefaultCluster;
         var duration = stack is null
             ? map.Read("duration", Units.Duration, Units.ADuration)
             : map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
-        var reader = new FaultReader(cluster, duration, stack?.Content.Services.Select(s => s.Key).ToList());
+        var reader = new FaultReader(cluster, duration, stack is null ? null : StackReader.Calls(stack.Content, folder));
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
-        IReadOnlyList<WorkloadSpec> workloads = stack is null || map.Has("workloads") ? [.. map.Maps("workloads").Select(Workload)] : [];
+        var lines = stack is null ? map.Maps("workloads") : map.AnyMaps("workloads");
+        IReadOnlyList<WorkloadSpec> workloads = [.. lines.Where(line => stack is null || !StoreReader.IsForStore(line)).Select(Workload)];
         IReadOnlyList<FaultSpec> faults = [.. map.Maps("faults").Select(reader.Read)];
         var scenario = new Scenario
         {
@@ -72,6 +74,8 @@ public static class ScenarioReader
             Stack = stack,
             Workloads = workloads,
             Faults = faults,
+            AtOnce = stack is not null && map.Number("at-once", 1, MaxAtOnce, 0) is > 0 and var limit ? limit : null,
+            Seed = map.Number("seed", 0, int.MaxValue, 1),
         };
         map.End();
         return scenario;
@@ -84,15 +88,16 @@ public static class ScenarioReader
         var story = map.TextOrNull("story");
         var duration = map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
-        var running = new RunningSpec(names, StackReader.Probes(map, names, folder));
-        var reader = new FaultReader(DefaultCluster, duration, names);
+        var calls = new CallReader(names, folder);
+var running = new RunningSpec(names, StackReader.Probes(map, calls));
+var reader = new FaultReader(DefaultCluster, duration, calls);
         var faults = map.Maps("faults")
             .Select(fault =>
-                reader.Read(fault) is var spec && RunningSpec.Kinds.Contains(spec.Kind) && TaskTarget.Parse(spec.Target) is not null
+                reader.Read(fault) is { Which: null } spec && RunningSpec.Kinds.Contains(spec.Kind) && TaskTarget.Parse(spec.Target) is not null
                     ? spec
                     : throw fault.Wrong(
                         "kind",
-                        $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}"
+                        $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}" + " and without 'which'"
                     )
             )
             .ToList();
@@ -110,15 +115,20 @@ public static class ScenarioReader
         };
     }
 
-    private static ClusterShape Cluster(YamlMap map)
+    private static ClusterShape Cluster(YamlMap map, bool hasStack)
     {
+        var isDefault = hasStack && !map.Has("managers");
         var shape = new ClusterShape(
-            map.Number("managers", 1, MaxManagers),
-            map.Number("workers", 0, MaxWorkers, 0),
+            isDefault ? map.Number("managers", 1, MaxManagers, DefaultCluster.Managers) : map.Number("managers", 1, MaxManagers),
+            map.Number("workers", 0, MaxWorkers, isDefault ? DefaultCluster.Workers : 0),
             map.Read("disk", Units.Size, Units.ASize, -1) is >= 0 and var bytes ? bytes : null
         );
-        map.End();
-        return shape;
+        if (hasStack && map.MapOrNull("labels") is { } labels)
+        {
+            shape = shape with { Labels = labels.Ended(shape.Nodes.ToDictionary(node => node, labels.Pairs)) };
+        }
+
+        return map.Ended(shape);
     }
 
     private static WorkloadSpec Workload(YamlMap map)

@@ -8,10 +8,10 @@ using Swarm.Compose.Tree;
 
 namespace Swarm.Chaos.Scenarios;
 
-/// <summary>Reads the keys of a scenario that tests an application: its compose file, its probes and its invariant.</summary>
+/// <summary>Reads the keys of a scenario that tests an application: its compose files, and what uses and judges it.</summary>
 public static class StackReader
 {
-    private const int MaxPort = 65_535;
+    
     private const double DefaultErrors = 0.01;
     private static readonly TimeSpan DefaultStart = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(10);
@@ -36,53 +36,58 @@ public static class StackReader
     /// <param name="folder">The folder of the scenario's file. Other paths are relative to it.</param>
     internal static StackSpec? Read(YamlMap map, string folder)
     {
-        if (map.TextOrNull("stack") is not { } file)
+        if (map.TextsOrNull("stack") is not { } files)
         {
             return null;
         }
 
-        var content = Compose(map, Path.GetFullPath(file, folder));
-        var services = content.Services.Select(s => s.Key).ToList();
-        var spec = new StackSpec
-        {
-            File = file,
+        var content = Compose(map, [.. files.Select(file => Path.GetFullPath(file, folder))]);
+var calls = Calls(content, folder);
+var spec = new StackSpec { File = string.Join(", ", files),
             Content = content,
             Images = [.. (map.TextsOrNull("images") ?? []).Select(image => Path.GetFullPath(image, folder))],
-            Probes = map.Has("probes") ? Probes(map, services, folder) : [],
-            Invariant = map.MapOrNull("invariant") is { } invariant ? Ended(invariant, Command(invariant, services, folder)) : null,
+            Setup = calls.Commands(map, "setup"),
+Probes = map.Has("probes") ? Probes(map, calls) : [],
+Stores = [.. map.AnyMaps("workloads").Where(StoreReader.IsForStore).Select(new StoreReader(calls).Read)],
+Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invariants")],
             Start = map.Read("start", Units.Duration, Units.ADuration, DefaultStart),
         };
-        return spec.Probes.Count > 0 || spec.Invariant is not null
-            ? spec
-            : throw map.Wrong(
-                "stack",
-                "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], or an 'invariant'"
-            );
+        if (spec.Probes.Count + spec.Stores.Count + spec.Invariants.Count == 0)
+        {
+            throw map.Wrong("stack", "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], 'workloads' or an 'invariant'");
+        }
+
+        return spec;
     }
 
-    internal static IReadOnlyList<ProbeSpec> Probes(YamlMap map, IReadOnlyList<string> services, string folder) =>
-        [.. map.Maps("probes").Select(probe => Probe(probe, services, folder))];
+    internal static CallReader Calls(Stack content, string folder) => new([.. content.Services.Select(service => service.Key)], folder);
+
+    internal static IReadOnlyList<ProbeSpec> Probes(YamlMap map, CallReader calls) => [.. map.Maps("probes").Select(probe => Probe(probe, calls))];
 
     /// <summary>Loads a compose file as a lab can run it.</summary>
     /// <exception cref="ComposeException">The file is invalid or does not exist.</exception>
-    public static ComposeProject Compose(string file) =>
+    public static ComposeProject Compose(string file) => Merge([file]);
+
+    /// <summary>Loads compose files, of which each overrides those before it.</summary>
+    /// <exception cref="ComposeException">A file is invalid or does not exist.</exception>
+    public static ComposeProject Merge(IReadOnlyList<string> files) =>
         LabContent.Adapt(
             ComposeLoader.Load(
                 new ComposeOptions
                 {
-                    Files = [file],
+                    Files = files,
                     StackName = "app",
                     Variables = Environment.GetEnvironmentVariable,
-                    WorkingFolder = Path.GetDirectoryName(file)!,
+                    WorkingFolder = Path.GetDirectoryName(files[0])!,
                 }
             )
         );
 
-    private static Stack Compose(YamlMap map, string file)
+    private static Stack Compose(YamlMap map, IReadOnlyList<string> files)
     {
         try
         {
-            return StackConversion.ConvertWithBuilds(Compose(file));
+            return StackConversion.ConvertWithBuilds(Merge(files));
         }
         catch (Exception e) when (e is ComposeException or IOException or UnauthorizedAccessException)
         {
@@ -90,7 +95,7 @@ public static class StackReader
         }
     }
 
-    private static ProbeSpec Probe(YamlMap map, IReadOnlyList<string> services, string folder)
+    private static ProbeSpec Probe(YamlMap map, CallReader calls)
     {
         var kinds = new[] { "http", "tcp", "command" }.Where(map.Has).ToList();
         if (kinds.Count != 1)
@@ -98,56 +103,51 @@ public static class StackReader
             throw map.Wrong(null, "a probe has exactly one of 'http', 'tcp' and 'command'");
         }
 
-        var http = kinds[0] == "http" ? Address(map) : null;
-        var tcp = kinds[0] == "tcp" ? Endpoint(map) : ((string, int)?)null;
-        var command = kinds[0] == "command" ? Command(map, services, folder) : null;
+        var addresses = kinds[0] == "command" ? [] : map.TextsOrNull(kinds[0])!;
+var command = kinds[0] == "command" ? calls.Command(map) : null;
         var defaults = command is null ? Request : Process;
         var p99 = map.Read("p99", Units.Duration, Units.ADuration, defaults.P99);
         var spec = new ProbeSpec
         {
-            Name =
-                http is not null ? $"http {http.Authority}{http.PathAndQuery.TrimEnd('/')}"
-                : tcp is var (host, port) ? string.Create(CultureInfo.InvariantCulture, $"tcp {host}:{port}")
-                : $"{command}{(command!.In is null ? "" : " in " + command.In)}",
-            Http = http,
-            Tcp = tcp,
-            Command = command,
+            Name = command?.In is { } service ? $"{command} in {service}" : $"{command}",
+Command = command,
+Request = kinds[0] == "http" ? CallReader.Request(map) : HttpOptions.Get,
+Expect = kinds[0] == "tcp" ? null : map.TextOrNull("expect"),
             Every = map.Read("every", Units.Duration, Units.ADuration, defaults.Every),
             Errors = map.Read("errors", Units.Share, Units.AShare, DefaultErrors),
             LongestGap = map.Read("longest-gap", Units.Duration, Units.ADuration, DefaultGap),
             P99 = p99,
             Timeout = p99 * 2 > defaults.Timeout ? p99 * 2 : defaults.Timeout,
         };
-        return spec.Every < ShortestInterval ? throw map.Wrong("every", "'every' must be at least 10ms") : Ended(map, spec);
-    }
-
-    private static Uri Address(YamlMap map) =>
-        Uri.TryCreate(map.Text("http"), UriKind.Absolute, out var address) && address.Scheme == Uri.UriSchemeHttp
-            ? address
-            : throw map.Wrong("http", "'http' must be an address such as http://web/health (https is not supported)");
-
-    private static (string Host, int Port) Endpoint(YamlMap map) =>
-        map.Text("tcp").Split(':') is [{ Length: > 0 } host, var text]
-        && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
-        && port is > 0 and <= MaxPort
-            ? (host, port)
-            : throw map.Wrong("tcp", "'tcp' must be a host and a port, such as cache:6379");
-
-    private static CommandSpec Command(YamlMap map, IReadOnlyList<string> services, string folder)
-    {
-        var arguments = map.TextsOrNull("command") ?? throw map.Wrong(null, "'command' is missing");
-        var service = map.TextOrNull("in");
-        if (service is not null && !services.Contains(service))
+        if (spec.Every < ShortestInterval)
         {
-            throw map.Wrong("in", $"the stack has no service '{service}': use one of {string.Join(", ", services)}");
+            throw map.Wrong("every", "'every' must be at least 10ms");
         }
 
-        return CommandSpec.Parse(arguments, service, folder);
+        var each = addresses.Select(address => kinds[0] == "http" ? WithHttp(map, spec, address) : WithTcp(map, spec, address)).ToList();
+        map.End();
+        return each switch
+        {
+            [] => spec,
+            [var single] => single,
+            _ => each[0] with { Name = string.Join(" or ", each.Select(one => one.Name)), AnyOf = each },
+        };
     }
 
-    private static T Ended<T>(YamlMap map, T value)
+    private static ProbeSpec WithHttp(YamlMap map, ProbeSpec spec, string text)
     {
-        map.End();
-        return value;
+        var address = CallReader.Address(map, text);
+        var method = spec.Request.Method == HttpOptions.Get.Method ? "" : spec.Request.Method + " ";
+        return spec with { Name = $"http {method}{address.Authority}{address.PathAndQuery.TrimEnd('/')}", Http = address };
+    }
+
+    private static ProbeSpec WithTcp(YamlMap map, ProbeSpec spec, string text)
+    {
+        if (text.Split(':') is not [{ Length: > 0 } host, var number] || !ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
+        {
+            throw map.Wrong("tcp", "'tcp' must be a host and a port, such as cache:6379");
+        }
+
+        return spec with { Name = $"tcp {host}:{port}", Tcp = (host, port) };
     }
 }

@@ -1,3 +1,4 @@
+using Swarm.Chaos.Stores;
 using Swarm.Chaos.Probes;
 using Swarm.Compose.Conversion;
 
@@ -6,7 +7,7 @@ namespace Swarm.Chaos.Scenarios;
 /// <summary>The application that a run tests.</summary>
 public sealed record StackSpec
 {
-    /// <summary>The compose file as the scenario names it.</summary>
+    /// <summary>The compose files as the scenario names them.</summary>
     public required string File { get; init; }
 
     /// <summary>The content of the compose file.</summary>
@@ -16,8 +17,20 @@ public sealed record StackSpec
     public IReadOnlyList<string> Images { get; init; } = [];
     public required IReadOnlyList<ProbeSpec> Probes { get; init; }
 
-    /// <summary>A command that judges the application in the end. <c>null</c> for none.</summary>
-    public CommandSpec? Invariant { get; init; }
+    /// <summary>Commands that judge the application in the end.</summary>
+    public IReadOnlyList<CommandSpec> Invariants { get; init; } = [];
+
+    /// <summary>The first of <see cref="Invariants"/>. <c>null</c> for none.</summary>
+    public CommandSpec? Invariant
+    {
+        get => Invariants.FirstOrDefault();
+        init => Invariants = value is null ? [] : [value];
+    }
+
+    /// <summary>Commands that prepare the application once its tasks run.</summary>
+    public IReadOnlyList<CommandSpec> Setup { get; init; } = [];
+
+    internal IReadOnlyList<StoreSpec> Stores { get; init; } = [];
 
     /// <summary>The time that the application may take to become healthy before the first fault.</summary>
     public required TimeSpan Start { get; init; }

@@ -45,6 +45,8 @@ internal sealed class YamlMap(ComposeMap map)
 
     public bool Has(string key) => map[key] is not null;
 
+    public bool HasMap(string key) => map[key] is ComposeMap;
+
     /// <summary>Reads a list of strings. A single string is a list of one.</summary>
     public IReadOnlyList<string>? TextsOrNull(string key) =>
         Take(key) switch
@@ -84,6 +86,27 @@ internal sealed class YamlMap(ComposeMap map)
             var other => throw Wrong(other.At, $"'{key}' must be a non-empty list"),
         };
 
+    /// <summary>Reads a list of mappings, a single one or none.</summary>
+    public IReadOnlyList<YamlMap> AnyMaps(string key)
+    {
+        if (map[key] is ComposeList)
+        {
+            return Maps(key);
+        }
+
+        return MapOrNull(key) is { } single ? [single] : [];
+    }
+
+    /// <summary>Reads a mapping of names to strings, which may be absent.</summary>
+    public Dictionary<string, string> Pairs(string key) => MapOrNull(key)?.Pairs() ?? [];
+
+    /// <summary>Returns what was read from the mapping, after <see cref="End"/>.</summary>
+    public T Ended<T>(T value)
+    {
+        End();
+        return value;
+    }
+
     /// <summary>Reads a value with <paramref name="read"/>, which returns <c>null</c> for invalid input.</summary>
     public T Read<T>(string key, Func<string, T?> read, string expected)
         where T : struct
@@ -107,21 +130,23 @@ internal sealed class YamlMap(ComposeMap map)
     {
         if (map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && !Section.IsExtension(name)) is { } unknown)
         {
-            throw Wrong(unknown, $"unknown key '{unknown}': expected {string.Join(", ", _read)}");
+            throw Wrong(unknown, $"unknown key '{unknown}': expected {string.Join(", ", _read.Distinct())}");
         }
     }
 
     /// <param name="key">The key whose line is reported. <c>null</c> for the start of the mapping.</param>
     public ScenarioException Wrong(string? key, string message) => Wrong((key is null ? null : map[key]?.KeyAt) ?? map.At, message);
 
-    private ScenarioException Missing(string key) =>
+    public ScenarioException Missing(string key) =>
         map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && Spelling.IsNear(name, key)) is { } misspelled
             ? Wrong(misspelled, $"unknown key '{misspelled}': did you mean '{key}'?")
             : Wrong(map.At, $"'{key}' is missing");
 
     private static ScenarioException Wrong(Origin at, string message) => new($"{at}: {message}");
 
-    private ComposeValue? Take(string key)
+    private Dictionary<string, string> Pairs() => map.Entries.Keys.ToDictionary(name => name, Text);
+
+private ComposeValue? Take(string key)
     {
         _read.Add(key);
         return map[key];

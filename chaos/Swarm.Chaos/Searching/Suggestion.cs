@@ -1,49 +1,18 @@
-using System.Globalization;
-using System.Text;
 using System.Text.RegularExpressions;
+
+using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Tree;
 
 namespace Swarm.Chaos.Searching;
 
-/// <summary>Writes the scenario that is worth trying first for a stack.</summary>
+/// <summary>Writes the scenario that is worth trying first for a stack. A correct stack should pass it.</summary>
 public static partial class Suggestion
 {
-    /// <summary>The service that is slowed down is one that keeps data, because others wait for it.</summary>
-    private static readonly string[] Stores =
-    [
-        "postgres",
-        "mysql",
-        "mariadb",
-        "mongo",
-        "redis",
-        "valkey",
-        "memcached",
-        "rabbitmq",
-        "nats",
-        "elasticsearch",
-        "minio",
-    ];
+    private const int Managers = 3, Workers = 2;
 
-    /// <summary>The ports of images that compose files rarely name, because only other services use them.</summary>
-    private static readonly (string Image, int Port)[] KnownPorts =
-    [
-        ("postgres", 5432),
-        ("mysql", 3306),
-        ("mariadb", 3306),
-        ("mongo", 27017),
-        ("redis", 6379),
-        ("valkey", 6379),
-        ("memcached", 11211),
-        ("rabbitmq", 5672),
-        ("nats", 4222),
-        ("elasticsearch", 9200),
-        ("minio", 9000),
-        ("nginx", 80),
-        ("httpd", 80),
-        ("caddy", 80),
-        ("traefik", 80),
-    ];
+    /// <summary>The seconds in which a node returns and a program starts.</summary>
+    private const int Start = 20;
 
     /// <summary>
     /// The ports that rarely speak anything but HTTP. A connection is enough for others, because a service that does not speak
@@ -52,89 +21,134 @@ public static partial class Suggestion
     private static readonly int[] WebPorts = [80, 3000, 8000, 8080, 8081, 8888];
 
     /// <param name="file">The compose file, as the scenario names it.</param>
-    /// <exception cref="Swarm.Compose.ComposeException">The project is invalid.</exception>
-    public static string Write(ComposeProject project, string file, string name)
+    /// <exception cref="ComposeException">The project is invalid.</exception>
+    public static string Write(ComposeProject project, string file, string name) => Write(project, [file], name, new Dictionary<string, ImageFacts>(), canCutPower: true);
+
+    /// <param name="files">The compose files, as the scenario names them.</param>
+    /// <param name="images">What is known about the images, by their names.</param>
+    /// <param name="canCutPower">Whether the scenario may need root.</param>
+    /// <exception cref="ComposeException">The project is invalid.</exception>
+    public static string Write(ComposeProject project, IReadOnlyList<string> files, string name, IReadOnlyDictionary<string, ImageFacts> images, bool canCutPower)
     {
         var stack = StackConversion.ConvertWithBuilds(project);
-        var probes = stack.Services.Select(s => (Service: s, Probe: Probe(s, ExposedPort(project, s.Key)))).ToList();
-        var asked = probes.Where(p => p.Probe is not null).Select(p => p.Service.Key).ToList();
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"name: {name}\nstack: {Quoted(file)}\nduration: 30s\n");
-        text.Append("probes:                     # what must keep answering; limits: errors, longest-gap, p99\n");
-        foreach (var (service, probe) in probes)
+        var parts = StackPart.Of(project, stack, images);
+        var faults = new SuggestedFaults(parts, canCutPower);
+        if (faults.Lines.Count == 0)
         {
-            text.Append(
-                probe is null ? $"  # {service.Key}: no port and no health check is known, so nothing asks it\n" : $"  - {probe}\n"
-            );
+            throw new ComposeException("the stack has no service that keeps running, so there is nothing to break");
         }
 
-        if (asked.Count == 0)
-        {
-            text.Append("  - { command: \"true\", in: ")
-                .Append(stack.Services[0].Key)
-                .Append(" }   # replace by a command that checks something\n");
-        }
-
-        text.Append("faults:\n");
-        foreach (var service in asked.DefaultIfEmpty(stack.Services[0].Key).Take(3))
-        {
-            text.Append($"  - {{ kind: kill, target: \"task of {service}\", every: 8s..15s }}\n");
-        }
-
-        text.Append("  - { kind: kill, target: worker, every: 10s..15s, for: 5s }\n");
-        var store = stack.Services.FirstOrDefault(s => Stores.Contains(ImageOf(s)));
-        if (store is not null && stack.Services.Count > 1)
-        {
-            text.Append($"  - {{ kind: slow, target: \"service {store.Key}\", delay: 200ms, every: 8s..12s, for: 3s }}\n");
-        }
-
-        return text.ToString();
+        var restart = parts.SelectMany(part => part.Members).Max(member => (member.Service.RestartDelay ?? TimeSpan.Zero) + member.Service.FirstCheck);
+        var outage = faults.Longest + Start + (int)restart.TotalSeconds;
+        string[] lines =
+        [
+            $"name: {Quoted(name)}",
+            $"stack: {OneOrList(files)}",
+            .. Cluster(stack, parts),
+            $"duration: {faults.End}s",
+            $"converge: {outage + Start}s",
+            "at-once: 1   # each fault waits until the stack has recovered from the one before",
+            .. Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads)),
+            .. Probes(parts, outage),
+            .. Section("faults", faults.Lines),
+        ];
+        return string.Join('\n', lines) + '\n';
     }
 
-    /// <summary>Returns the first TCP port under <c>expose</c>, or zero. It has no effect in a cluster, so the services lack it.</summary>
-    private static int ExposedPort(ComposeProject project, string service)
+    /// <summary>Gives each member a node of its own, and the nodes the labels that constraints ask for.</summary>
+    private static IEnumerable<string> Cluster(Stack stack, IReadOnlyList<StackPart> parts)
     {
-        var exposed = ((project.Root["services"] as ComposeMap)?[service] as ComposeMap)?["expose"] as ComposeList;
-        return (exposed?.Items ?? [])
-            .OfType<ComposeScalar>()
-            .Select(port => port.Text.Split('/'))
-            .Where(parts => parts is [_] or [_, "tcp"])
-            .Select(parts =>
-                ushort.TryParse(parts[0].Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 0
-            )
-            .FirstOrDefault(port => port > 0);
-    }
-
-    /// <param name="exposed">A port that only other services use, or zero.</param>
-    private static string? Probe(StackService service, int exposed)
-    {
-        var test = string.Join(' ', service.Spec.TaskTemplate?.ContainerSpec?.Healthcheck?.Test?.Skip(1) ?? []);
-        if (LocalAddress().Match(test) is { Success: true } address)
+        var workers = parts.Where(part => part.HasData).Select(part => part.Members.Sum(member => member.Service.Replicas ?? 0) - Managers).Append(Workers).Max();
+        var nodes = SuggestedNodes.For(stack, Managers, workers);
+        var labels = nodes.Where(node => node.Labels.Count > 0).Select(node => $"    {node.Name}: {{ {string.Join(", ", node.Labels.Select(label => $"{Quoted(label.Key)}: {Quoted(label.Value)}"))} }}").ToList();
+        var (managers, others) = (nodes.Count(node => node.IsManager), nodes.Count(node => !node.IsManager));
+        if (labels.Count > 0)
         {
-            return $"{{ http: {Quoted($"http://{service.Key}{address.Groups["rest"].Value}")} }}";
+            return ["cluster:", $"  managers: {managers}", $"  workers: {others}", "  labels:", .. labels];
         }
 
-        var known = KnownPorts.FirstOrDefault(k => k.Image == ImageOf(service)).Port;
-        var published = (int)(service.Spec.EndpointSpec?.Ports?.FirstOrDefault(p => p.Protocol is null or "tcp")?.TargetPort ?? 0);
-        var port =
-            published > 0 ? published
-            : exposed > 0 ? exposed
-            : known;
-        return port > 0
-            ? WebPorts.Contains(port)
-                ? $"{{ http: \"http://{service.Key}{(port == 80 ? "" : $":{port}")}/\" }}"
-                : $"{{ tcp: \"{service.Key}:{port}\" }}"
-            : test.Length > 0
-                ? $"{{ command: {Quoted(test)}, in: {service.Key} }}"
-                : null;
+        return [$"cluster: {{ managers: {managers}, workers: {others} }}"];
     }
 
-    /// <summary>Returns the last part of an image's name, without its tag.</summary>
-    private static string ImageOf(StackService service) =>
-        (service.Spec.TaskTemplate?.ContainerSpec?.Image ?? "").Split('@')[0].Split('/')[^1].Split(':')[0];
+    private static IEnumerable<string> Workloads(StackPart part)
+    {
+        var members = part.Members.Count == 1 ? part.Names : $"[{part.Names}]";
+        if (part.Client is not { } client)
+        {
+            yield return $"# Nothing checks the data of {part.Names} yet. Name a command that stores a number, and one that prints all:";
+            yield return $"# - {{ kind: set, in: {members}, add: \"COMMAND {{value}}\", list: \"COMMAND\" }}";
+            yield break;
+        }
+
+        var port = part.Members[0].Port == part.Program!.Port ? "" : $", env: {{ PORT: {part.Members[0].Port} }}";
+        yield return $"- {{ kind: set, store: {client}, in: {members}{port} }}";
+
+        // The others do not promise current reads from every member.
+        if (client == "etcd")
+        {
+            yield return $"- {{ kind: register, store: etcd, in: {members}, env: {{ ETCD_READS: linearizable }} }}";
+        }
+    }
+
+    /// <param name="outage">The seconds for which a service without a second task may be away.</param>
+    private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts, int outage)
+    {
+        var questions = parts.Where(part => part.Client is null || part.IsSingle).Select(part => (part.Names, Text: Question(part))).ToList();
+        var lines = questions.ConvertAll(question => question.Text is null ? $"# {question.Names}: no port and no health check is known, so nothing asks it" : $"- {{ {question.Text}, <<: *limits }}");
+        if (questions.TrueForAll(question => question.Text is null) && parts.All(part => part.Client is null))
+        {
+            lines.Add($"- {{ command: \"true\", in: {parts[0].Members[0].Name}, <<: *limits }}   # replace by a command that checks something");
+        }
+
+        if (!lines.Exists(IsItem))
+        {
+            return Section("probes", lines);
+        }
+
+        var fragile = parts.Where(part => part.IsSingle || part.HasData).Select(part => part.Names).ToList();
+        string[] limits = fragile.Count == 0
+            ? ["# Requests to a lost node fail until the cluster notices it.", "x-limits: &limits { longest-gap: 6s, errors: 20%, p99: 3s }"]
+            : [$"# These limits allow an outage for each restart or failover of {string.Join(", ", fragile)}. Lower them to what you promise.", $"x-limits: &limits {{ longest-gap: {outage}s, errors: 100%, p99: {outage}s }}"];
+        return [.. limits, .. Section("probes", lines)];
+    }
+
+    /// <summary>Returns the keys of a probe that any member may answer, or <c>null</c>.</summary>
+    private static string? Question(StackPart part)
+    {
+        var members = part.Members;
+        if (members.All(member => LocalAddress().IsMatch(member.HealthCheck)))
+        {
+            return Any("http", member => $"http://{member.Name}{LocalAddress().Match(member.HealthCheck).Groups["rest"].Value}");
+        }
+
+        if (members.All(member => WebPorts.Contains(member.Port)))
+        {
+            return Any("http", member => $"http://{member.Name}{(member.Port == 80 ? "" : $":{member.Port}")}/");
+        }
+
+        if (members.All(member => member.Port > 0))
+        {
+            return Any("tcp", member => $"{member.Name}:{member.Port}");
+        }
+
+        return members[0].HealthCheck.Length > 0 ? $"command: {Quoted(members[0].HealthCheck)}, in: {members[0].Name}" : null;
+
+        string Any(string key, Func<PartMember, string> address) => $"{key}: {OneOrList([.. members.Select(address)])}";
+    }
+
+    /// <summary>A section with only comments is a comment itself.</summary>
+    private static IEnumerable<string> Section(string key, IEnumerable<string> lines)
+    {
+        var all = lines.ToList();
+        return all.Count == 0 ? [] : [(all.Exists(IsItem) ? "" : "# ") + key + ":", .. all.Select(line => "  " + line)];
+    }
+
+    private static bool IsItem(string line) => line.StartsWith('-');
+
+    private static string OneOrList(IReadOnlyList<string> texts) => texts is [var one] ? Quoted(one) : $"[{string.Join(", ", texts.Select(Quoted))}]";
 
     private static string Quoted(string text) =>
-        '"' + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal) + '"';
+        '"' + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n") + '"';
 
     /// <summary>An address of the container itself, as health checks use it. Clients for HTTP need no scheme.</summary>
     [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]

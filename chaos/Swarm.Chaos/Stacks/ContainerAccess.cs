@@ -34,4 +34,7 @@ public sealed class ContainerAccess(ClusterAccess cluster, StackWatch stack, Sta
             .. stack.VirtualAddresses.GetValueOrDefault(service) ?? [],
             .. stack.Tasks.Where(t => t.Service == service).SelectMany(t => t.Addresses).Distinct(),
         ];
+
+    internal Task<(int Status, string Output)> ExecAsync(IReadOnlyList<string> command, CancellationToken cancellation) =>
+        Engine.ExecAsync(task.Container, command, cancellation);
 }

@@ -9,15 +9,15 @@ namespace Swarm.Chaos.Stacks;
 internal static class ContainerCalls
 {
     /// <summary>The output that is kept. More would not fit a report.</summary>
-    private const int MaxOutput = 16 * 1024;
+    public const int MaxOutput = 16 * 1024;
 
     /// <summary>Runs a command in a container.</summary>
-    /// <returns>The exit status and the output.</returns>
+    /// <returns>The exit status, and the standard output followed by the standard error.</returns>
     public static async Task<(int Status, string Output)> ExecAsync(
         this EngineClient engine,
         string container,
         IReadOnlyList<string> command,
-        CancellationToken cancellation
+        CancellationToken cancellation, int maxOutput = MaxOutput
     )
     {
         var request = new JsonObject
@@ -28,22 +28,26 @@ internal static class ContainerCalls
         };
         var created = await engine.PostAsync($"/containers/{container}/exec", request, cancellation);
         var id = created.GetProperty("Id").GetString();
-        var output = new StringBuilder();
+        var (output, error) = (new StringBuilder(), new StringBuilder());
         await using (
             var connection = await engine.UpgradeAsync($"/exec/{id}/start", """{"Detach":false,"Tty":false}"""u8.ToArray(), cancellation)
         )
         {
             await foreach (var frame in LogFrames.ReadAsync(connection.Stream, cancellation))
             {
-                if (output.Length < MaxOutput)
-                {
-                    output.Append(Encoding.UTF8.GetString(frame.Payload.Span));
+                var text = frame.IsError ? error : output;
+if (text.Length < maxOutput) { text.Append(Encoding.UTF8.GetString(frame.Payload.Span));
                 }
             }
         }
 
         var ended = await engine.JsonAsync(HttpMethod.Get, $"/exec/{id}/json", cancellation);
-        return (ended.GetProperty("ExitCode").GetInt32(), output.ToString());
+        if (ended.GetProperty("ExitCode") is not { ValueKind: JsonValueKind.Number } status)
+        {
+            throw new IOException("the connection ended before the command");
+        }
+
+        return (status.GetInt32(), output.Append(error).ToString());
     }
 
     public static async Task<JsonElement> PostAsync(this EngineClient engine, string path, JsonObject body, CancellationToken cancellation)

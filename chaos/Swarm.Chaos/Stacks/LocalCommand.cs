@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text;
+using Swarm.Chaos.Probes;
 using Swarm.Linux;
 
 namespace Swarm.Chaos.Stacks;
@@ -11,63 +13,83 @@ internal static class LocalCommand
 {
     private const string ResolverFile = "/etc/resolv.conf";
 
-    /// <summary>The output that is kept. More would not fit a report.</summary>
-    private const int MaxOutput = 16 * 1024;
-
     /// <param name="network"><c>null</c> for this machine's own network.</param>
-    /// <param name="dockerHost">The value of DOCKER_HOST, so that the program can use docker and swarm.</param>
-    /// <returns>The exit status and the output.</returns>
+    /// <returns>The exit status, and the standard output followed by the standard error.</returns>
     /// <exception cref="IOException">The program does not start.</exception>
     public static async Task<(int Status, string Output)> RunAsync(
         ClientNetwork? network,
-        IReadOnlyList<string> command,
-        string folder,
-        string dockerHost,
-        CancellationToken cancellation
+        CommandSpec command,
+        IReadOnlyDictionary<string, string> variables,
+        CancellationToken cancellation,
+        int maxOutput = ContainerCalls.MaxOutput
     )
+    {
+        using var process = Start(network, command, variables);
+        process.StandardInput.Close();
+        try
+        {
+            var texts = await Task.WhenAll(ReadAsync(process.StandardOutput, maxOutput, cancellation), ReadAsync(process.StandardError, maxOutput, cancellation));
+            await process.WaitForExitAsync(cancellation);
+            return (process.ExitCode, string.Concat(texts));
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
+    }
+
+    /// <summary>Starts a program whose three standard streams are pipes.</summary>
+    /// <exception cref="IOException">The program does not start.</exception>
+    public static Process Start(ClientNetwork? network, CommandSpec command, IReadOnlyDictionary<string, string> variables)
+    {
+        var info = new ProcessStartInfo(ProgramOf(command.Arguments[0], command.Folder), command.Arguments.Skip(1))
+        {
+            WorkingDirectory = command.Folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+        };
+        foreach (var (name, value) in variables)
+        {
+            info.Environment[name] = value;
+        }
+
+        return network is null ? Start(info) : StartInside(network, info);
+    }
+
+    /// <summary>Reads a stream to its end, and keeps its beginning.</summary>
+    public static async Task<string> ReadAsync(StreamReader stream, int maxLength, CancellationToken cancellation)
+    {
+        var (text, buffer) = (new StringBuilder(), new char[4096]);
+        while (await stream.ReadAsync(buffer, cancellation) is > 0 and var count)
+        {
+            text.Append(buffer, 0, Math.Min(count, maxLength - text.Length));
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>A child process inherits the namespaces of the thread that starts it. The thread ends afterwards.</summary>
+    private static Process StartInside(ClientNetwork network, ProcessStartInfo info)
     {
         var resolver = Path.GetTempFileName();
         try
         {
-            await File.WriteAllTextAsync(resolver, "nameserver 127.0.0.11\noptions ndots:0\n", cancellation);
-            var info = new ProcessStartInfo(ProgramOf(command[0], folder), command.Skip(1))
+            File.WriteAllText(resolver, "nameserver 127.0.0.11\noptions ndots:0\n");
+            return network.Namespace.Run(() =>
             {
-                WorkingDirectory = folder,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                RedirectStandardInput = true,
-            };
-            info.Environment["DOCKER_HOST"] = dockerHost;
-            using var process = network is null ? Start(info) : Start(network, resolver, info);
-            process.StandardInput.Close();
-            try
-            {
-                var output = process.StandardOutput.ReadToEndAsync(cancellation);
-                var error = process.StandardError.ReadToEndAsync(cancellation);
-                await process.WaitForExitAsync(cancellation);
-                var text = await output + await error;
-                return (process.ExitCode, text.Length > MaxOutput ? text[..MaxOutput] : text);
-            }
-            catch (OperationCanceledException)
-            {
-                process.Kill(entireProcessTree: true);
-                throw;
-            }
+                // Unmounts must still arrive, or the program would keep the disk of a node busy after a power cut.
+                MountNamespace.Enter();
+                MountNamespace.BindFile(resolver, ResolverFile);
+                return Start(info);
+            });
         }
         finally
         {
-            File.Delete(resolver);
+            File.Delete(resolver); // the mount keeps its content
         }
     }
-
-    /// <summary>A child process inherits the namespaces of the thread that starts it. The thread ends afterwards.</summary>
-    private static Process Start(ClientNetwork network, string resolver, ProcessStartInfo info) =>
-        network.Namespace.Run(() =>
-        {
-            MountNamespace.EnterIsolated();
-            MountNamespace.BindFile(resolver, ResolverFile);
-            return Start(info);
-        });
 
     private static Process Start(ProcessStartInfo info)
     {

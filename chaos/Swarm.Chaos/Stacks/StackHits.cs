@@ -18,7 +18,8 @@ internal static class StackHits
                 .Select(running => new ServiceHit(running.Key, running.Count(isHit), running.Count())
                 {
                     Names = [.. running.Where(isHit).Select(t => t.Name)],
-                    Away = Away(services.FirstOrDefault(s => s.Name == running.Key)?.Replicas ?? 0, [.. running]),
+                    IsOnOneNode = running.DistinctBy(t => t.Node).Count() == 1,
+Away = Away(services.FirstOrDefault(s => s.Name == running.Key)?.Replicas ?? 0, [.. running]),
                 })
                 .Where(hit => hit.Tasks > 0),
         ];

@@ -17,6 +17,9 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     private static readonly TimeSpan ClientLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The labels that the nodes get first.</summary>
+    internal IReadOnlyList<PlacedNode> Nodes { get; init; } = [];
+
     /// <summary>Creates the networks, the client and the services, in this order. Does not wait for the services.</summary>
     /// <exception cref="RunException">The cluster refuses the stack, or the client does not start.</exception>
     public async Task<(StackWatch Watch, ClientNetwork Network)> DeployAsync(CancellationToken cancellation)
@@ -24,13 +27,23 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
         var manager = cluster.Client(cluster.Managers[0]);
         try
         {
+            foreach (var node in Nodes)
+            {
+                var labels = node.Labels.ToDictionary(label => label.Key, string? (label) => label.Value);
+                await new Membership(cluster).ChangeAsync(node.Name, spec => spec with { Labels = labels }, cancellation);
+            }
+
             await DeployAsync(manager, stack with { Services = [] }, cancellation);
             var network = await PlaceClientAsync(manager, cancellation);
             var ids = await DeployAsync(manager, stack, cancellation);
-            var services = stack.Services.Zip(ids).ToDictionary(pair => pair.Second, pair => ServiceDescription.Of(pair.First));
+            var groups = MemberGroups.Of(stack);
+            var services = ids.Zip(stack.Services.Select(ServiceDescription.Of).Select(service => service with
+            {
+                Peers = [.. groups.Where(group => group.Contains(service.Name)).SelectMany(group => group).Except([service.Name])],
+            })).ToDictionary();
             return (new StackWatch(cluster, services), network);
         }
-        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException)
+        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException or TimeoutException)
         {
             throw new RunException($"cannot deploy the stack: {e.Message}", e);
         }

@@ -12,7 +12,8 @@ namespace Swarm.Chaos.Stacks;
 /// </summary>
 public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string, StackService> services)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
+    private const int ShortId = 12;
+private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
 
     /// <summary>The time limit for one manager. A healthy one responds in milliseconds.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
@@ -115,6 +116,22 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         return false;
     }
 
+    internal string IdOf(string service) => services.First(one => one.Value.Name == service).Key;
+
+    /// <summary>Returns the tasks that the managers remember, including those that have ended. Empty if no manager responds.</summary>
+    internal async Task<IReadOnlyList<StackTask>> PastAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var all = await cluster.AskAsync((client, token) => client.TasksAsync(token), AnswerLimit, cancellation);
+            return [.. all.Where(task => services.ContainsKey(task.ServiceID ?? "")).Select(Describe)];
+        }
+        catch (TimeoutException)
+        {
+            return []; // the run reports a cluster that has not recovered
+        }
+    }
+
     private StackTask Describe(TaskInspect task) =>
         new(
             task.ID,
@@ -124,6 +141,10 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             task.Status?.ContainerStatus?.ContainerID ?? "",
             task.Status?.State ?? "",
             [.. (task.NetworksAttachments ?? []).SelectMany(a => a.Addresses ?? []).Select(a => a.Split('/')[0])],
-            task.Status?.Err
-        );
+            task.Status?.Err) { Hostname = HostnameOf(task) };
+
+    /// <summary>Members that are replicas of one service tell each other apart by a host name with their slot.</summary>
+    private static string HostnameOf(TaskInspect task) =>
+        task.Spec?.ContainerSpec?.Hostname?.Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal)
+        ?? string.Concat((task.Status?.ContainerStatus?.ContainerID ?? "").Take(ShortId));
 }

@@ -8,7 +8,7 @@ namespace Swarm.Lab.Containers;
 /// <summary>Breaks connections of one container with rules in its own network namespace. They disappear with the container.</summary>
 public sealed class ContainerFirewall : IDisposable
 {
-    private const string Table = "inet chaos";
+    
 
     /// <summary>Before the translation of virtual addresses and of the name server's port (-100).</summary>
     private const string Early = "priority -150";
@@ -21,12 +21,17 @@ public sealed class ContainerFirewall : IDisposable
 
     private readonly NetworkNamespace _space;
 
-    private ContainerFirewall(NetworkNamespace space) => _space = space;
+    private ContainerFirewall(NetworkNamespace space, string table) => (_space, Table) = (space, "inet " + table);
+
+    private string Table { get; }
 
     /// <param name="pid">A process of the container.</param>
     /// <exception cref="IOException">The container has ended.</exception>
-    public static ContainerFirewall Open(int pid) =>
-        new(NetworkNamespace.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/ns/net")));
+    public static ContainerFirewall Open(int pid) => Open(pid, "chaos");
+
+    /// <inheritdoc cref="Open(int)"/>
+    /// <param name="table">The name of its nftables table. The rules of different tables add up.</param>
+    public static ContainerFirewall Open(int pid, string table) => new(NetworkNamespace.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/ns/net")), table);
 
     /// <summary>Replaces the rules.</summary>
     /// <param name="chains">The chains of the table, as <see cref="Cut"/> and others return them.</param>

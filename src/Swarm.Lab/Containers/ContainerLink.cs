@@ -12,14 +12,15 @@ namespace Swarm.Lab.Containers;
 /// Degrades the packets that one container sends, until it is disposed. Routes in the container's namespace lead them to a
 /// TUN interface. A thread of this process holds them in a <see cref="DelayLine"/> and returns them to the container, which
 /// forwards them. If this process ends, the interface disappears, and the packets take their ordinary way.
+/// Several links of a container add up: a packet that returns from one passes those with a higher position.
 /// </summary>
 /// <remarks>Answers to the published ports of a service are not affected: their way back depends on a mark.</remarks>
 public sealed class ContainerLink : IDisposable
 {
-    private const string Name = "chaos0";
+    private const int MaxLinks = 8;
 
-    /// <summary>Number of the routing table and priority of its rule. The engine's own numbers are lower.</summary>
-    private const string Table = "7700";
+    /// <summary>Number of the first routing table and priority of its rules. The engine's own numbers are lower.</summary>
+    private const int FirstTable = 7700;
 
     /// <summary>
     /// Ethernet header for the <see cref="DelayLine"/>, from host 1 to host 0. An IP packet has none.
@@ -30,15 +31,14 @@ public sealed class ContainerLink : IDisposable
 
     private readonly NetworkNamespace _space;
     private readonly Thread _carrier;
+private readonly int _position;
 
-    private ContainerLink(NetworkNamespace space, TunDevice device, LinkQuality quality, TimeProvider time)
-    {
-        _space = space;
+    private ContainerLink(NetworkNamespace space, TunDevice device, int position, LinkQuality quality, TimeProvider time) { (_space, _position) = (space, position);
         _carrier = new Thread(() =>
         {
             using (device)
             {
-                PacketRelay.Carry(device.Descriptor, new DelayLine((_, _) => quality, new Random(1)), time, Header);
+                PacketRelay.Carry(device.Descriptor, new DelayLine((_, _) => quality, new Random(position + 1)), time, Header);
             }
         })
         {
@@ -47,6 +47,13 @@ public sealed class ContainerLink : IDisposable
         };
         _carrier.Start();
     }
+
+    private string Name => NameAt(_position);
+
+    private string Table => $"{FirstTable + _position}";
+
+    /// <summary>The interfaces from which packets come here: the container's own, and the links before this one.</summary>
+    private IEnumerable<string> Sources => Enumerable.Range(0, _position).Select(NameAt).Prepend("lo");
 
     /// <exception cref="MissingSupportException">This machine has no TUN interfaces.</exception>
     public static void RequireSupport()
@@ -65,8 +72,8 @@ public sealed class ContainerLink : IDisposable
         var space = NetworkNamespace.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/ns/net"));
         try
         {
-            var device = space.Run(() => TunDevice.Open(Name));
-            var link = new ContainerLink(space, device, quality, time);
+            var (device, position) = space.Run(OpenFirstFree);
+var link = new ContainerLink(space, device, position, quality, time);
             try
             {
                 link.Route(to);
@@ -93,15 +100,39 @@ public sealed class ContainerLink : IDisposable
             return;
         }
 
+        // The interface goes last, because another link can then take its position.
+        foreach (var source in Sources)
+        {
+            _ = NetworkTool.Run(_space.Start, "ip", "rule", "del", "priority", Table, "iif", source); // missing if it was never added
+        }
+
+        _ = NetworkTool.Run(_space.Start, "nft", "delete", "table", "ip", Name);
         using (var route = RouteSocket.In(_space))
         {
             route.TryDeleteLink(Name); // ends the thread
         }
 
         _carrier.Join();
-        _ = NetworkTool.Run(_space.Start, "ip", "rule", "del", "priority", Table); // missing if it was never added
-        _ = NetworkTool.Run(_space.Start, "nft", "delete", "table", "ip", Name);
         _space.Dispose();
+    }
+
+    private static string NameAt(int position) => $"chaos{position}";
+
+    private static (TunDevice Device, int Position) OpenFirstFree()
+    {
+        for (var position = 0; position < MaxLinks; position++)
+        {
+            try
+            {
+                return (TunDevice.Open(NameAt(position)), position);
+            }
+            catch (IOException e) when (e.HResult == LinuxError.Busy)
+            {
+                // Another link has this position.
+            }
+        }
+
+        throw new IOException($"a container's packets can have at most {MaxLinks} faults at once");
     }
 
     private void Route(IReadOnlyList<IPAddress>? to)
@@ -129,7 +160,7 @@ public sealed class ContainerLink : IDisposable
             string.Create(CultureInfo.InvariantCulture, $"link set dev {Name} mtu {DelayLine.MaxFrame - Header.Length} up"),
             .. Detours(socket.Routes(), socket.Addresses(), to)
                 .Select(d => $"route replace {d.Destination} dev {Name} src {d.Source} table {Table}"),
-            $"rule add priority {Table} iif lo fwmark 0 lookup {Table}",
+            .. Sources.Select(source => $"rule add priority {Table} iif {source} fwmark 0 lookup {Table}"),
         ]);
     }
 

@@ -1,3 +1,4 @@
+using Swarm.Chaos.Stores;
 using System.CommandLine;
 using System.Globalization;
 using Swarm.Chaos;
@@ -25,7 +26,7 @@ internal static class ChaosCommands
             Run(cli),
             Plan(cli),
             SearchCommands.Suggest(cli),
-            SearchCommands.Search(cli),
+            SearchCommands.Search(cli), Client(cli),
         };
 
     private static Command Run(Cli cli)
@@ -79,7 +80,8 @@ internal static class ChaosCommands
         {
             try
             {
-                foreach (var fault in FaultPlan.Draw(ScenarioReader.Load(parsed.GetRequiredValue(scenario)), parsed.GetValue(seed) ?? 1))
+                var loaded = ScenarioReader.Load(parsed.GetRequiredValue(scenario));
+foreach (var fault in FaultPlan.Draw(loaded, parsed.GetValue(seed) ?? loaded.Seed))
                 {
                     await cli.Out.WriteLineAsync(fault.ToString());
                 }
@@ -94,16 +96,27 @@ internal static class ChaosCommands
         });
     }
 
-    private static Argument<string> Scenario() =>
-        new("SCENARIO") { Description = "Scenario file, for example chaos/scenarios/leader-kill.yaml" };
+    private static Command Client(Cli cli)
+    {
+        var store = new Argument<string>("STORE") { Description = "One of " + string.Join(", ", ReadyMadeClients.Names) };
+        store.AcceptOnlyFromAmong([.. ReadyMadeClients.Names]);
+        return cli.Local(new Command("client", "Print a ready-made client, to adapt it to another store") { store }, async (parsed, _) =>
+        {
+            await cli.Out.WriteAsync(ReadyMadeClients.Source(parsed.GetRequiredValue(store)));
+            return 0;
+        });
+    }
 
-    private static Option<long?> Seed() => new("--seed") { Description = "Seed of the timeline (default 1)", HelpName = "number" };
+    private static Argument<string> Scenario() =>
+        new("SCENARIO") { Description = "Scenario file, such as one that 'swarm chaos suggest' printed" };
+
+    private static Option<long?> Seed() => new("--seed") { Description = "Seed of the timeline and the placement (default: that of the scenario, or 1)", HelpName = "number" };
 
     private static IReadOnlyList<long> Seeds(string? range, long? seed)
     {
         if (range is null)
         {
-            return [seed ?? 1];
+            return seed is null ? [] : [seed.Value];
         }
 
         var parts = range.Split("..");

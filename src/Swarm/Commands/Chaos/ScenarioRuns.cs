@@ -48,7 +48,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         await PrepareAsync(scenario, cancellation);
         var worst = Verdict.Held;
         var table = new List<string>();
-        foreach (var seed in seeds)
+        foreach (var seed in seeds.DefaultIfEmpty(scenario.Seed))
         {
             var (verdict, line) = await RunSeedAsync(scenario, path, seed, cancellation);
             table.Add(line);
@@ -104,12 +104,21 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
                 Images = settings.Images,
                 Say = say,
                 Logs = Path.Combine(folder, "logs"),
+Folder = Path.Combine(folder, "run"),
             },
             cli.Time
         );
         var report = await run.RunAsync(cancellation);
         ReportFiles.Write(folder, report);
         return report;
+    }
+
+    /// <summary>Writes the files of a report again, after later runs have replaced them. Returns the path of its page.</summary>
+    public string Restore(RunReport report)
+    {
+        var folder = ReportFiles.Folder(settings.Reports, report.Scenario, report.Seed);
+        ReportFiles.Write(folder, report);
+        return Path.Combine(folder, "report.html");
     }
 
     private async Task<RunReport> RunLiveAsync(

@@ -1,3 +1,6 @@
+using Swarm.Compose.Conversion;
+using Swarm.Lab;
+using Swarm.Lab.Images;
 using System.CommandLine;
 using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
@@ -12,16 +15,19 @@ namespace Swarm.Commands.Chaos;
 internal static class SearchCommands
 {
     private const int DefaultRuns = 20;
+private const int DefaultRepeats = 10;
 
     public static Command Suggest(Cli cli)
     {
-        var file = new Argument<string>("COMPOSE-FILE") { Description = "Compose file of the application" };
-        return cli.Local(new Command("suggest", "Print the scenario worth trying first for a compose file") { file }, async (parsed, _) =>
-        {
-            var path = parsed.GetRequiredValue(file);
-            var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(path)));
+        var file = new Argument<string[]>("COMPOSE-FILE") { Description = "Compose files of the application", Arity = ArgumentArity.OneOrMore };
+        return cli.Local(new Command("suggest", "Print the scenario worth trying first for a compose file") { file }, async (parsed, cancellation) => {
+            var paths = parsed.GetRequiredValue(file);
+            var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(paths[0])));
             var name = string.IsNullOrEmpty(folder) ? "app" : folder;
-            await cli.Out.WriteAsync(Suggestion.Write(StackReader.Compose(Path.GetFullPath(path)), path, name + "-survives"));
+            var project = StackReader.Merge([.. paths.Select(Path.GetFullPath)]);
+            var engines = new MachineEngines(LabHost.Default(cli.Time), () => cli.Connect(parsed));
+            var images = await ImageFacts.FindAsync(StackConversion.ConvertWithBuilds(project), engines, cli.Error.WriteLine, cancellation);
+            await cli.Out.WriteAsync(Suggestion.Write(project, paths, name + "-survives", images, Environment.IsPrivilegedProcess));
             return 0;
         });
     }
@@ -32,21 +38,22 @@ internal static class SearchCommands
         var runs = new Option<int>("--runs")
         {
             DefaultValueFactory = _ => DefaultRuns,
-            Description = "Maximum number of runs",
+            Description = "Maximum number of runs that vary and remove faults",
             HelpName = "number",
         };
+        var repeats = new Option<int>("--repeats") { DefaultValueFactory = _ => DefaultRepeats, Description = "Number of further runs that show whether a finding comes back", HelpName = "number", };
+        var atOnce = new Option<int?>("--at-once") { Description = "Number of faults that may overlap (default: that of the scenario, or 1)", HelpName = "number", };
         var flags = new RunFlags(cli);
         return cli.Local(
-            flags.AddTo(new Command("search", "Vary the faults until something breaks, and find the fewest that do") { file, runs }),
+            flags.AddTo(new Command("search", "Vary the faults until something breaks, and find the fewest that do") { file, runs, repeats, atOnce }),
             (parsed, cancellation) =>
                 ChaosCommands.WithVerdictAsync(cli, () =>
-                    SearchAsync(cli, flags.Read(parsed), parsed.GetRequiredValue(file), parsed.GetValue(runs), cancellation)
+                    SearchAsync(cli, flags.Read(parsed), parsed.GetRequiredValue(file), (parsed.GetValue(runs), parsed.GetValue(repeats), parsed.GetValue(atOnce)), cancellation)
                 )
         );
     }
 
-    private static async Task<Verdict> SearchAsync(Cli cli, ScenarioRuns runner, string path, int runs, CancellationToken cancellation)
-    {
+    private static async Task<Verdict> SearchAsync(Cli cli, ScenarioRuns runner, string path, (int Runs, int Repeats, int? AtOnce) limits, CancellationToken cancellation) {
         var scenario = ScenarioReader.Load(path);
         await runner.PrepareAsync(scenario, cancellation);
         if (scenario.Stack is null)
@@ -54,30 +61,36 @@ internal static class SearchCommands
             throw new ScenarioException($"{path}: only scenarios with a 'stack' can be varied");
         }
 
-        if (runs < 1)
-        {
-            throw new CommandException("--runs must be at least 1", Cli.UsageError);
+        if (limits is { Runs: < 1 } or { Repeats: < 0 } or { AtOnce: < 1 }) { throw new CommandException("--runs and --at-once must be at least 1, and --repeats at least 0", Cli.UsageError);
         }
 
         var name = scenario.Name + "-found";
         var result = Path.Combine(Path.GetDirectoryName(path)!, name + ".yaml");
         var search = new FaultSearch(
-            (varied, seed) => runner.RunOnceAsync(varied with { Name = name }, result, seed, static _ => { }, cancellation),
-            cli.Out.WriteLine
-        );
-        if (await search.SearchAsync(scenario, runs) is not { } found)
+            (varied, seed) => runner.RunOnceAsync(varied, result, seed, static _ => { }, cancellation),
+            cli.Out.WriteLine) { Repeats = limits.Repeats };
+        if (await search.SearchAsync(scenario with { Name = name, AtOnce = limits.AtOnce ?? scenario.AtOnce }, limits.Runs) is not { } found)
         {
-            await cli.Out.WriteLineAsync($"nothing broke in {runs} runs");
-            return Verdict.Held;
+            var rest = search.Undecided == 0 ? "" : $", but the verdict of {search.Undecided} is unknown";
+            await cli.Out.WriteLineAsync($"nothing broke in {limits.Runs} runs{rest}");
+            return search.Undecided == 0 ? Verdict.Held : Verdict.Unknown;
         }
 
         using (var text = new StringReader(TextFile.Read(path)))
         {
-            await File.WriteAllTextAsync(result, FaultWriter.Replace(text, name, found.Scenario.Faults), cancellation);
+            await File.WriteAllTextAsync(result, FaultWriter.Replace(text, found.Scenario), cancellation);
         }
 
         TextReport.Write(found.Report, cli.Out);
-        await cli.Out.WriteLineAsync($"the fewest faults that break it: {result}");
+        await cli.Out.WriteLineAsync($"report: {runner.Restore(found.Report)}");
+        if (found.Repeats > 0)
+        {
+            var warning = found.IsReliable ? "" : ", so one run that holds does not prove a repair";
+            await cli.Out.WriteLineAsync($"the finding came back in {found.Returns} of {found.Repeats} repeats{warning}");
+        }
+
+        var claim = found.IsShrunk ? "the fewest faults that break it" : "shrinking is not finished (raise --runs), so fewer faults may break it";
+        await cli.Out.WriteLineAsync($"{claim}: {result}");
         return Verdict.Violated;
     }
 }

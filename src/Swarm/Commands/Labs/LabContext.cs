@@ -81,7 +81,7 @@ internal sealed class LabContext(Cli cli, LabHost host)
     /// <summary>Returns the name given by --lab or the only lab. `down` deletes, so it never guesses.</summary>
     public string ChooseForRemoval(ParseResult parsed) => parsed.GetValue(Name) ?? Only();
 
-    private string? OfDockerHost()
+    public string? OfDockerHost()
     {
         var node = Path.GetFileName(Path.GetDirectoryName(DockerHost));
         return string.IsNullOrEmpty(node)

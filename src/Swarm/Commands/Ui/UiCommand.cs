@@ -42,8 +42,15 @@ internal static class UiCommand
                 Names = parsed.GetValue(names) is [_, ..] given ? given : null,
                 Addresses = parsed.GetValue(addresses) is [_, ..] chosen ? chosen : null,
             };
+            var lab = await LabLink.FindAsync(cli, client, cancellation);
             var login = await client.EnableUiAsync(spec, cancellation);
-            foreach (var url in login.Urls)
+            var urls = login.Urls;
+            if (lab is not null && urls is [var inside, ..])
+            {
+                urls = [await LabLink.PublishAsync(lab, new Uri(inside).Port, cancellation)];
+            }
+
+            foreach (var url in urls)
             {
                 await cli.Out.WriteLineAsync($"{url}#{login.Code}");
             }

@@ -1,0 +1,45 @@
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Stacks;
+
+namespace Swarm.Chaos.Faults;
+
+/// <summary>Records what a fault hit.</summary>
+internal static class FaultReach
+{
+    public static FaultEvent Add(FaultEvent happened, FaultContext context, Injection injection)
+    {
+        // A fault of the network that names no node affects all of them.
+        var isEverywhere = context.Claimed is [Claims.Network];
+        var services = context.Stack?.Services ?? [];
+        var nodes = context.Claimed.Intersect(context.Cluster.Nodes).ToList();
+        return happened with
+        {
+            Hits = StackHits.Of(services, context.TasksBefore, task => isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)),
+            IsOnTasks = injection.Tasks.Count > 0,
+            IsOpaque = FaultCatalog.Of(context.Spec) is CommandFault,
+            Peers = Target.Names(context.Spec.To),
+            Target = Exact(context.Spec.Target, injection.Tasks, nodes, context.TasksBefore, services),
+        };
+    }
+
+    /// <summary>Returns a target that hits the same tasks wherever they run, such as "node of db.1" for "worker".</summary>
+    internal static string? Exact(string? target, IReadOnlyList<StackTask> hit, IReadOnlyList<string> nodes, IReadOnlyList<StackTask> tasks, IReadOnlyCollection<StackService> services)
+    {
+        var asked = TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target);
+        if (asked?.IsAll == true || target is Target.Nodes or Target.Managers)
+        {
+            return target;
+        }
+
+        if (nodes.Count == 0)
+        {
+            return hit is [{ Slot: > 0 }] ? TaskTarget.Of(hit, isAll: false, onNodes: false) : target;
+        }
+
+        var residents = tasks.Where(task => task is { IsRunning: true, Slot: > 0 } && nodes.Contains(task.Node) && asked?.Includes(task) != false)
+            .OrderByDescending(task => services.Any(service => service.Name == task.Service && service.Data.Count > 0))
+            .DistinctBy(task => task.Node)
+            .ToList();
+        return residents.Count == nodes.Count ? TaskTarget.Of(residents, nodes.Count > 1, onNodes: true) : target;
+    }
+}

@@ -1,0 +1,137 @@
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stores;
+
+namespace Swarm.Chaos.Scenarios;
+
+/// <summary>Reads a line of <c>workloads</c> that uses a store of the application.</summary>
+internal sealed class StoreReader(CallReader calls)
+{
+    private const int DefaultClients = 4, DefaultRegisters = 3, MaxRegisters = 100;
+
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The pauses between operations. A command starts a process each time.</summary>
+    private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(40), CommandPause = TimeSpan.FromMilliseconds(200);
+
+    private static readonly Dictionary<string, string[]> Verbs = new()
+    {
+        ["set"] = [StoreRequest.Add, StoreRequest.List],
+        ["register"] = [StoreRequest.Read, StoreRequest.Write, StoreRequest.Swap],
+    };
+
+    private readonly HashSet<string> _names = [];
+
+    /// <summary>A workload with only a number of clients uses the cluster's own store.</summary>
+    public static bool IsForStore(YamlMap map) => !map.Has("clients") || Verbs.Values.SelectMany(verbs => verbs).Concat(["store", "program", "in"]).Any(map.Has);
+
+    public StoreSpec Read(YamlMap map, int index)
+    {
+        var kind = map.Text("kind");
+        if (!Verbs.TryGetValue(kind, out var verbs))
+        {
+            throw map.Wrong("kind", $"a workload for a store is 'set' or 'register', not '{kind}'");
+        }
+
+        if (index >= StoreValues.MaxWorkloads)
+        {
+            throw map.Wrong(null, $"a scenario can have at most {StoreValues.MaxWorkloads} workloads for stores");
+        }
+
+        if (new[] { map.Has("store"), map.Has("program"), verbs.Any(map.Has) }.Count(isGiven => isGiven) != 1)
+        {
+            throw map.Wrong(null, $"a {kind} has exactly one of 'store' ({string.Join(", ", ReadyMadeClients.Names)}), 'program', and the operations {string.Join(", ", verbs)}");
+        }
+
+        var members = calls.Services(map, "in");
+        var program = Program(map, members);
+        var operations = verbs.Where(verb => program is null && (verb != StoreRequest.Swap || map.Has(verb))).ToDictionary(verb => verb, verb => Call(map, verb));
+        var name = members.Count == 0 ? kind : $"{kind} in {string.Join(", ", members)}";
+        var hasCommands = operations.Values.Any(call => call.Command is not null);
+        var spec = new StoreSpec
+        {
+            Name = _names.Add(name) ? name : $"{name} ({index + 1})",
+            Index = index,
+            Model = kind == "set" ? new SetModel($"s{index + 1}") : Registers(map, index, operations),
+            Members = members,
+            Program = program,
+            Variables = program is null ? [] : map.Pairs("env"),
+            Calls = operations,
+            Clients = map.Number("clients", 1, ScenarioReader.MaxClients, DefaultClients),
+            Every = map.Read("every", Units.Positive, Units.APositive, hasCommands ? CommandPause : RequestPause),
+            Timeout = map.Read("timeout", Units.Positive, Units.APositive, DefaultTimeout),
+        };
+        return map.Ended(spec);
+    }
+
+    private static RegisterModel Registers(YamlMap map, int index, Dictionary<string, CallSpec> operations)
+    {
+        var hasKeys = operations.Values.All(call => call.Uses(StoreRequest.KeyMark));
+        var count = map.Number("objects", 1, MaxRegisters, hasKeys ? DefaultRegisters : 1);
+        if (!hasKeys && (count > 1 || operations.Values.Any(call => call.Uses(StoreRequest.KeyMark))))
+        {
+            throw map.Wrong(null, $"each operation needs {StoreRequest.KeyMark} to tell the registers apart");
+        }
+
+        return new RegisterModel([.. Enumerable.Range(1, count).Select(key => $"r{index + 1}k{key}")], canSwap: operations.Count == 0 || operations.ContainsKey(StoreRequest.Swap));
+    }
+
+    private CommandSpec? Program(YamlMap map, IReadOnlyList<string> members)
+    {
+        if (map.TextOrNull("store") is not { } store)
+        {
+            return calls.Line(map, "program");
+        }
+
+        if (!ReadyMadeClients.Names.Contains(store))
+        {
+            throw map.Wrong("store", $"there is no client for '{store}': use one of {string.Join(", ", ReadyMadeClients.Names)}, or name your own with 'program'");
+        }
+
+        if (members.Count == 0)
+        {
+            throw map.Wrong("store", $"name the services that run {store}: add 'in'");
+        }
+
+        return ReadyMadeClients.Command(store, calls.Folder);
+    }
+
+    private CallSpec Call(YamlMap map, string verb)
+    {
+        if (!map.Has(verb))
+        {
+            throw map.Missing(verb);
+        }
+
+        var call = map.HasMap(verb) ? Detailed(map.Map(verb)) : new CallSpec(calls.Line(map, verb), null, HttpOptions.Get, null, null);
+        string[] needed = verb switch
+        {
+            StoreRequest.Add or StoreRequest.Write => [StoreRequest.ValueMark],
+            StoreRequest.Swap => [StoreRequest.OldMark, StoreRequest.ValueMark],
+            _ => [],
+        };
+        if (!needed.All(call.Uses))
+        {
+            throw map.Wrong(verb, $"'{verb}' must contain {string.Join(" and ", needed)}");
+        }
+
+        return call;
+    }
+
+    private CallSpec Detailed(YamlMap map)
+    {
+        var (command, address) = (calls.Line(map, "command"), map.TextOrNull("http"));
+        if (command is null == address is null)
+        {
+            throw map.Wrong(null, "an operation has exactly one of 'command' and 'http'");
+        }
+
+        var request = HttpOptions.Get;
+        if (address is not null)
+        {
+            CallReader.Address(map, address);
+            request = CallReader.Request(map);
+        }
+
+        return map.Ended(new CallSpec(command, address, request, map.TextOrNull("expect"), map.TextOrNull("refused")));
+    }
+}

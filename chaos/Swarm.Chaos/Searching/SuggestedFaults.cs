@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Swarm.Chaos.Searching;
+
+/// <summary>Chooses the faults that a stack should survive one by one: first those that lose data, then those that cause outages.</summary>
+internal sealed partial class SuggestedFaults
+{
+    private const int MaxParts = 3;
+
+    /// <summary>In seconds, as all times here. Most stores elect another leader within a few.</summary>
+    private const int Election = 8, PowerOff = 1, NodeOff = 5, Pause = 2;
+
+    /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
+    private const int SentinelDiscovery = 12, SentinelPatience = 30;
+
+    private readonly List<string> _lines = [];
+
+    /// <param name="canCutPower">Whether nodes can have disks of their own, which needs root.</param>
+    public SuggestedFaults(IReadOnlyList<StackPart> parts, bool canCutPower)
+    {
+        var sentinel = parts.FirstOrDefault(part => part.Program == KnownProgram.Sentinel);
+        End = sentinel is null ? Pause : SentinelDiscovery;
+        foreach (var store in parts.Where(part => part.HasData).Take(MaxParts))
+        {
+            AddStore(store, Election + (sentinel is not null && store.Client == "redis" ? Patience(sentinel) : 0), canCutPower);
+        }
+
+        var others = parts.Where(part => !part.HasData && part != sentinel).OrderByDescending(part => part.Members[0].Port > 0).Take(MaxParts).ToList();
+        others.ForEach(part => Add("kill", $"task of {part.Names}"));
+        if (others.Count > 0)
+        {
+            Add("kill", $"node of {others.MinBy(part => part.IsSingle)!.Names}", NodeOff);
+        }
+
+        if (others.Count > 0 && parts.FirstOrDefault(part => part.Program?.IsStore == true) is { } slowed && parts.Count > 1)
+        {
+            Add("slow", $"service {slowed.Names}", Pause, ", delay: 200ms");
+        }
+    }
+
+    public IReadOnlyList<string> Lines => _lines;
+
+    /// <summary>When the next fault would begin if none had to wait.</summary>
+    public int End { get; private set; }
+
+    /// <summary>The length of the longest fault.</summary>
+    public int Longest { get; private set; }
+
+    private static int Patience(StackPart sentinel)
+    {
+        var setting = DownAfter().Match(sentinel.Members[0].Settings);
+        return setting.Success ? int.Parse(setting.Groups[1].Value, CultureInfo.InvariantCulture) / 1000 : SentinelPatience;
+    }
+
+    private void AddStore(StackPart store, int partition, bool canCutPower)
+    {
+        if (!store.IsSingle)
+        {
+            Add("isolate", $"node of {store.Primaries}", partition);
+        }
+
+        // One power cut may come just after a flush.
+        for (var cuts = store.IsSingle && canCutPower ? 2 : 1; cuts > 0; cuts--)
+        {
+            Add(canCutPower ? "power-cut" : "kill", $"node of {store.Names}", PowerOff);
+        }
+
+        if (!canCutPower)
+        {
+            _lines.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
+        }
+        else if (!store.IsSingle)
+        {
+            _lines.Add("# If all members can lose power together:");
+            _lines.Add("# " + Line("power-cut", $"nodes of {store.Names}", PowerOff, ""));
+        }
+
+        Add("kill", $"task of {store.Names}");
+    }
+
+    private void Add(string kind, string target, int length = 0, string more = "")
+    {
+        _lines.Add(Line(kind, target, length, more));
+        (End, Longest) = (End + length + Pause, Math.Max(Longest, length));
+    }
+
+    private string Line(string kind, string target, int length, string more) =>
+        $"- {{ kind: {kind}, target: \"{target}\"{more}, at: {End}s{(length > 0 ? $", for: {length}s" : "")} }}";
+
+    [GeneratedRegex(@"(?:down-after-milliseconds \S+ |DOWN_AFTER_MILLISECONDS=)([0-9]{1,8})\b")]
+    private static partial Regex DownAfter();
+}

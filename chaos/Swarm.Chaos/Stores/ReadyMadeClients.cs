@@ -1,0 +1,32 @@
+using Swarm.Chaos.Probes;
+using Swarm.Lab;
+
+namespace Swarm.Chaos.Stores;
+
+/// <summary>The programs in the folder ReadyMade. A scenario names one with <c>store</c>.</summary>
+public static class ReadyMadeClients
+{
+    private const string Python = "python3";
+
+    public static IReadOnlyList<string> Names { get; } = [.. typeof(ReadyMadeClients).Assembly.GetManifestResourceNames().Order(StringComparer.Ordinal)];
+
+    /// <param name="store">One of <see cref="Names"/>.</param>
+    public static string Source(string store)
+    {
+        using var text = new StreamReader(typeof(ReadyMadeClients).Assembly.GetManifestResourceStream(store) ?? throw new ArgumentOutOfRangeException(nameof(store)));
+        return text.ReadToEnd();
+    }
+
+    /// <summary>The option -I keeps files in the scenario's folder from hiding modules of Python.</summary>
+    internal static CommandSpec Command(string store, string folder) => new([Python, "-I", "-c", Source(store)], null, folder);
+
+    /// <exception cref="MissingSupportException">The workload needs Python, which is not installed.</exception>
+    internal static void RequireSupport(StoreSpec workload)
+    {
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
+        if (workload.Program?.Arguments[0] == Python && !folders.Any(folder => File.Exists(Path.Combine(folder, Python))))
+        {
+            throw new MissingSupportException($"the client of '{workload.Name}' needs Python 3.9 or later: install {Python}");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
+
+namespace Swarm.Chaos.Stores;
+
+/// <summary>Reads, writes and swaps registers. Each must behave like a variable on a single machine.</summary>
+/// <param name="canSwap">Whether the store has compare-and-set.</param>
+internal sealed class RegisterModel(IReadOnlyList<string> keys, bool canSwap) : IStoreModel
+{
+    private const double SwapsAfterRead = 0.3;
+    private const double Reads = 0.7;
+
+    public IReadOnlyList<string> Keys => keys;
+
+    public StoreRequest Write(string key, string value) => new(StoreRequest.Write, key, value);
+
+    public StoreRequest Read(string key) => new(StoreRequest.Read, key);
+
+    public StoreRequest Next(SeededRandom dice, StoreValues values, Operation? last)
+    {
+        if (canSwap && last is { Kind: OperationKind.Read, Value: { } seen } && dice.Chance(SwapsAfterRead))
+        {
+            return new StoreRequest(StoreRequest.Swap, last.Key, values.Next(), seen);
+        }
+
+        // After an outage, a write would hide what the store has lost.
+        var key = dice.Pick(keys);
+        return last?.Outcome != Outcome.Ok || dice.Chance(Reads) ? Read(key) : Write(key, values.Next());
+    }
+
+    public Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time)
+    {
+        if (StaleRead.In(history) is [_, ..] stale)
+        {
+            var worst = stale.MaxBy(read => read.Age)!;
+            var reads = history.Count(operation => operation is { Kind: OperationKind.Read, Outcome: Outcome.Ok });
+            var summary = $"{stale.Count} of {reads} reads are stale, by up to {worst.Age.TotalSeconds:0.000} s";
+            return new Judgement(Finding.Violated(property, summary, worst.Proof), stale.ToDictionary(read => read.Read, _ => "stale"));
+        }
+
+        var (finding, proof) = new LinearizableRegisters(SearchBound.Default, time).Prove(history);
+        if (finding.Verdict != Verdict.Held)
+        {
+            return new Judgement(finding with { Property = property }, proof.ToDictionary(operation => operation, _ => "not linearizable"));
+        }
+
+        return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, finding.Summary + " are linearizable"));
+    }
+}

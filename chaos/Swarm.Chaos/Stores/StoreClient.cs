@@ -1,0 +1,88 @@
+using Swarm.Chaos.Access;
+using Swarm.Chaos.Histories;
+
+namespace Swarm.Chaos.Stores;
+
+/// <summary>Performs one operation at a time, within a time limit, and records it. Not thread-safe.</summary>
+internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place, HistoryRecorder history, TimeProvider time) : IDisposable
+{
+    private const int MaxError = 300;
+
+    /// <summary>The time that a list or a setup may take in addition.</summary>
+    private static readonly TimeSpan LongOperation = TimeSpan.FromSeconds(25);
+
+    private IStoreConnection? _connection;
+
+    public int Number => number;
+    public string Member => place.Member;
+
+    public async Task<Operation> CallAsync(StoreRequest request, CancellationToken cancellation)
+    {
+        var invoked = history.Now;
+        var (outcome, text) = await AskAsync(request, cancellation);
+        var completed = history.Now;
+        var values = StoreValues.In(text);
+        var isRead = request.Verb == StoreRequest.Read;
+        if (outcome == Outcome.Ok && isRead && values.Count != 1 && !string.IsNullOrWhiteSpace(text))
+        {
+            (outcome, text) = (Outcome.Unknown, "the answer is neither empty nor has it one value: " + text);
+        }
+
+        var isOk = outcome == Outcome.Ok;
+        var operation = new Operation
+        {
+            Workload = spec.Name,
+            Client = number,
+            Kind = request.Kind,
+            Key = request.Key,
+            Node = Member,
+            Invoked = invoked,
+            Completed = completed,
+            Outcome = outcome,
+            Expected = request.Old,
+            Value = isOk && isRead ? values.SingleOrDefault() : request.Value,
+            Values = isOk && request.Verb == StoreRequest.List ? values : null,
+            Error = isOk ? null : Shortened(text),
+        };
+        history.Add(operation);
+        return operation;
+    }
+
+    /// <summary>Performs an operation without recording it.</summary>
+    public async Task<StoreAnswer> AskAsync(StoreRequest request, CancellationToken cancellation)
+    {
+        var timeout = spec.Timeout + (request.Verb is StoreRequest.List or StoreRequest.Setup ? LongOperation : TimeSpan.Zero);
+        using var limit = new CancellationTokenSource(timeout, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        if (!place.IsAlive)
+        {
+            Disconnect();
+        }
+
+        try
+        {
+            _connection ??= await place.OpenAsync(both.Token);
+            return await _connection.AskAsync(request, both.Token);
+        }
+        catch (Exception e) when ((e is IOException || ClusterAccess.IsNoAnswer(e)) && !cancellation.IsCancellationRequested)
+        {
+            var outcome = _connection is null ? Outcome.Failed : Outcome.Unknown;
+            Disconnect();
+            return new StoreAnswer(outcome, limit.IsCancellationRequested ? $"no answer within {timeout.TotalSeconds:0.#} s" : e.Message);
+        }
+    }
+
+    public void Dispose()
+    {
+        Disconnect();
+        place.Dispose();
+    }
+
+    private static string Shortened(string text) => text[..Math.Min(text.Length, MaxError)].Trim().ReplaceLineEndings(" ");
+
+    private void Disconnect()
+    {
+        _connection?.Dispose();
+        _connection = null;
+    }
+}

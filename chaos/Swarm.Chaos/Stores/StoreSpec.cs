@@ -1,0 +1,45 @@
+using Swarm.Chaos.Probes;
+
+namespace Swarm.Chaos.Stores;
+
+/// <summary>A workload for a store of the application.</summary>
+internal sealed record StoreSpec
+{
+    /// <summary>The name in reports, such as "set in db".</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Its position among the scenario's workloads for stores, from 0.</summary>
+    public required int Index { get; init; }
+
+    public required IStoreModel Model { get; init; }
+
+    /// <summary>The services whose tasks have clients. If it is empty, the clients are where the probes are.</summary>
+    public required IReadOnlyList<string> Members { get; init; }
+
+    public required int Clients { get; init; }
+
+    /// <summary>The average pause between two operations of a client.</summary>
+    public required TimeSpan Every { get; init; }
+
+    public required TimeSpan Timeout { get; init; }
+
+    /// <summary>The program that performs all operations, or <c>null</c> if each has its own call.</summary>
+    public CommandSpec? Program { get; init; }
+
+    /// <summary>Further variables of <see cref="Program"/>.</summary>
+    public required IReadOnlyDictionary<string, string> Variables { get; init; }
+
+    public required IReadOnlyDictionary<string, CallSpec> Calls { get; init; }
+
+    /// <summary>The names of the services that it uses, as far as they are known.</summary>
+    public IEnumerable<string> Hosts => Members.Concat(Calls.Values.Where(call => call.Http is not null).Select(call => new Uri(call.Http!).Host));
+}
+
+/// <summary>The command or the HTTP request of one operation. Its texts contain the placeholders of <see cref="StoreRequest"/>.</summary>
+/// <param name="Expect">A text without which the answer is no success.</param>
+/// <param name="Refused">A text that says that the operation had no effect.</param>
+internal sealed record CallSpec(CommandSpec? Command, string? Http, HttpOptions Request, string? Expect, string? Refused)
+{
+    public bool Uses(string placeholder) =>
+        (Command?.Arguments ?? [Http!, Request.Body ?? "", .. Request.Headers.Values]).Any(text => text.Contains(placeholder, StringComparison.Ordinal));
+}
