@@ -34,7 +34,8 @@ public sealed class Membership(ClusterAccess cluster)
     public Task<IReadOnlyList<Node>> NodesAsync(CancellationToken cancellation, params string[] except) =>
         cluster.AskAsync((client, token) => client.NodesAsync(token), StepLimit, cancellation, except);
 
-    internal Task SetAvailabilityAsync(string name, string availability, CancellationToken cancellation) => ChangeAsync(name, spec => spec with { Availability = availability }, cancellation);
+    internal Task SetAvailabilityAsync(string name, string availability, CancellationToken cancellation) =>
+        ChangeAsync(name, spec => spec with { Availability = availability }, cancellation);
 
     internal Task ChangeAsync(string name, Func<NodeSpec, NodeSpec> change, CancellationToken cancellation) =>
         cluster.AskAsync(

@@ -8,8 +8,15 @@ internal static class Coverage
     /// <summary>Returns each such service with the reason, such as "nginx (no fault hit it)".</summary>
     public static IReadOnlyList<string> Untested(StackEvidence stack, IReadOnlyList<FaultEvent> faults)
     {
-        var asked = stack.Probes.SelectMany(probe => probe.Spec.AnyOf.Prepend(probe.Spec)).Select(stack.ServiceOf).Concat(stack.Used).ToHashSet();
-        var hit = faults.Where(f => !f.Skipped && f.Error is null).SelectMany(f => f.Hits.Select(h => h.Service).Concat(f.Peers)).ToHashSet();
+        var asked = stack
+            .Probes.SelectMany(probe => probe.Spec.AnyOf.Prepend(probe.Spec))
+            .Select(stack.ServiceOf)
+            .Concat(stack.Used)
+            .ToHashSet();
+        var hit = faults
+            .Where(f => !f.Skipped && f.Error is null)
+            .SelectMany(f => f.Hits.Select(h => h.Service).Concat(f.Peers))
+            .ToHashSet();
         return
         [
             .. stack

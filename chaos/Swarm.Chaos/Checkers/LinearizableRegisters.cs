@@ -60,7 +60,8 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
         return (finding, proof);
     }
 
-    private static bool IsRegister(Operation operation) => operation.Kind is OperationKind.Read or OperationKind.CompareAndSet or OperationKind.Write;
+    private static bool IsRegister(Operation operation) =>
+        operation.Kind is OperationKind.Read or OperationKind.CompareAndSet or OperationKind.Write;
 
     /// <summary>
     /// Returns the calls that the search needs. Omits refused operations, and writes with an unknown outcome whose
@@ -92,10 +93,7 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
         return
         [
             .. operations
-                .Where(o =>
-                    o.Outcome == Outcome.Ok
-                    || (o is { IsWrite: true, Outcome: Outcome.Unknown } && seen.Contains(o.Value))
-                )
+                .Where(o => o.Outcome == Outcome.Ok || (o is { IsWrite: true, Outcome: Outcome.Unknown } && seen.Contains(o.Value)))
                 .Select(o => new Call<Operation>(o, o.Invoked, o.Outcome == Outcome.Ok ? o.Completed : null)),
         ];
     }
@@ -117,7 +115,9 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
     private List<Operation> Reduce(List<Call<Operation>> calls, List<Operation> operations)
     {
         var (search, start) = (new Linearizability<string, Operation>(Step, bound, time), time.GetTimestamp());
-        var few = RegisterProof.Of(calls, part => time.GetElapsedTime(start) < bound.Time && search.Check(Absent, part).Verdict == Verdict.Violated);
+        var few = RegisterProof.Of(calls, part =>
+            time.GetElapsedTime(start) < bound.Time && search.Check(Absent, part).Verdict == Verdict.Violated
+        );
         var seen = few.SelectMany(operation => new[] { operation.Value, operation.Expected }).ToHashSet();
         return [.. operations.Where(o => o is { IsWrite: true, Outcome: Outcome.Failed } && seen.Contains(o.Value)), .. few];
     }

@@ -31,7 +31,9 @@ internal static class OutageCause
         "halves",
         "ring",
         "bridge",
-        "data-path", "update", "command",
+        "data-path",
+        "update",
+        "command",
     ];
 
     /// <param name="service">The service that the probe addresses. <c>null</c> if it is none of the stack.</param>
@@ -90,7 +92,8 @@ internal static class OutageCause
 
         if (!hit.IsWhole)
         {
-            return $"{service.Name} lost {hit.Tasks} of {hit.Of} tasks ({fault.What}); {back}.{depends}{OutageRemedy.OfPart(service, fault)}";
+            return $"{service.Name} lost {hit.Tasks} of {hit.Of} tasks ({fault.What}); {back}.{depends}"
+                + OutageRemedy.OfPart(service, fault);
         }
 
         return $"{Loss(service, hit, fault, faults)}; {back}.{depends}{OutageRemedy.Of(service, hit, fault, outage)}";

@@ -2,7 +2,7 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
 
-/// <summary>Says what would have shortened or prevented the outage of a service that lost tasks. Advice that can be wrong is left out.</summary>
+/// <summary>Says what would have shortened or prevented the outage of a service. Advice that can be wrong is left out.</summary>
 internal static class OutageRemedy
 {
     /// <summary>A shorter wait is not worth a change of the compose file.</summary>
@@ -16,13 +16,15 @@ internal static class OutageRemedy
                 .Select(part => " " + part)
         );
 
-    /// <summary>For a service with other tasks. A health check notices only a container that runs on, since it dies with its node.</summary>
+    /// <summary>For a service with other tasks. A health check helps only while its container and its node run.</summary>
     public static string OfPart(StackService service, FaultEvent fault) =>
         fault switch
         {
             _ when service.Data.Count > 0 => "",
-            { IsOnTasks: false, Kind: "kill" or "pause" or "power-cut" } => " Its tasks get requests until the cluster notices the lost node: let clients try again.",
-            { IsOnTasks: true, Kind: "pause" or "refuse" } when service.HasHealthCheck => " A task gets requests until its health check fails: shorten its interval, or let clients try again.",
+            { IsOnTasks: false, Kind: "kill" or "pause" or "power-cut" } =>
+                " Its tasks get requests until the cluster notices the lost node: let clients try again.",
+            { IsOnTasks: true, Kind: "pause" or "refuse" } when service.HasHealthCheck =>
+                " A task gets requests until its health check fails: shorten its interval, or let clients try again.",
             { IsOnTasks: true, Kind: "pause" or "refuse" } => " Add a health check, so that only tasks that answer get requests.",
             _ => "",
         };

@@ -30,12 +30,21 @@ internal static class RegisterProof
     private static List<Call<Operation>> Excused(List<Call<Operation>> part, HashSet<string?> written)
     {
         var kept = Written(part);
-        return [.. part.Where(call => !IsOmitted(call.Operation.Value)).Select(call => IsOmitted(call.Operation.Expected) ? AsWrite(call) : call)];
+        return
+        [
+            .. part.Where(call => !IsOmitted(call.Operation.Value))
+                .Select(call => IsOmitted(call.Operation.Expected) ? AsWrite(call) : call),
+        ];
 
         bool IsOmitted(string? value) => written.Contains(value) && !kept.Contains(value);
     }
 
-    private static Call<Operation> AsWrite(Call<Operation> swap) => swap with { Operation = swap.Operation with { Kind = OperationKind.Write } };
+    private static Call<Operation> AsWrite(Call<Operation> swap) =>
+        swap with
+        {
+            Operation = swap.Operation with { Kind = OperationKind.Write },
+        };
 
-    private static HashSet<string?> Written(List<Call<Operation>> calls) => [.. calls.Where(call => call.Operation.IsWrite).Select(call => call.Operation.Value)];
+    private static HashSet<string?> Written(List<Call<Operation>> calls) =>
+        [.. calls.Where(call => call.Operation.IsWrite).Select(call => call.Operation.Value)];
 }

@@ -27,7 +27,9 @@ internal sealed class VolumesKept : IChecker
                 }
                 else
                 {
-                    allowed.Add($"{after.Run.Name} started with an empty {mount.Key.Path}, for which the compose file has no lasting volume");
+                    allowed.Add(
+                        $"{after.Run.Name} started with an empty {mount.Key.Path}, for which the compose file has no lasting volume"
+                    );
                 }
             }
         }
@@ -38,14 +40,24 @@ internal sealed class VolumesKept : IChecker
         }
 
         // The first and the last container of a task show whether the data survived those in between.
-        var unseen = stack.Tasks.GroupBy(run => run.Name).SelectMany(runs => new[] { runs.First(), runs.Last() })
-            .Select(run => run.Problem).OfType<string>().Distinct().ToList();
+        var unseen = stack
+            .Tasks.GroupBy(run => run.Name)
+            .SelectMany(runs => new[] { runs.First(), runs.Last() })
+            .Select(run => run.Problem)
+            .OfType<string>()
+            .Distinct()
+            .ToList();
         if (unseen.Count > 0)
         {
             return Finding.Unknown(Property, "some volumes could not be examined", unseen);
         }
 
-        return new Finding(Property, Verdict.Held, $"{replaced} passed on to a new container", [.. allowed.Distinct().Take(Finding.MaxDetails)]);
+        return new Finding(
+            Property,
+            Verdict.Held,
+            $"replacements that found their data: {replaced}",
+            [.. allowed.Distinct().Take(Finding.MaxDetails)]
+        );
     }
 
     private static string Change(TaskRun before, TaskRun after)

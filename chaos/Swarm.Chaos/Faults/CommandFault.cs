@@ -35,7 +35,11 @@ internal sealed class TaskCommandFault : TaskFault
 
     protected override string Describe(FaultSpec spec) => $"ran {spec.Command}";
 
-    protected override async Task<Func<CancellationToken, Task>> ChangeAsync(ContainerAccess container, FaultSpec spec, CancellationToken cancellation)
+    protected override async Task<Func<CancellationToken, Task>> ChangeAsync(
+        ContainerAccess container,
+        FaultSpec spec,
+        CancellationToken cancellation
+    )
     {
         await RunAsync(container, spec.Command!, cancellation);
         return token => spec.Undo is { } undo ? RunAsync(container, undo, token) : Task.CompletedTask;
@@ -43,7 +47,9 @@ internal sealed class TaskCommandFault : TaskFault
 
     private static async Task RunAsync(ContainerAccess container, CommandSpec command, CancellationToken cancellation)
     {
-        var (status, output) = await container.ExecAsync(command.Arguments, cancellation).WaitAsync(RequestLimit, container.Time, cancellation);
+        var (status, output) = await container
+            .ExecAsync(command.Arguments, cancellation)
+            .WaitAsync(RequestLimit, container.Time, cancellation);
         if (status is not (0 or Killed))
         {
             throw new LabException(CommandQuestion.Failure(status, output));

@@ -31,7 +31,8 @@ public static class FaultCatalog
         new WipeFault(),
         new ClockFault(),
         new ClockLostFault(),
-        new DelayFault(), new CommandFault(),
+        new DelayFault(),
+        new CommandFault(),
     ];
 
     /// <summary>The kinds for containers of a stack. Some have the same name as one for nodes.</summary>
@@ -47,11 +48,18 @@ public static class FaultCatalog
         new TaskDnsFault(),
         new TaskRefuseFault(),
         new TaskSlowFault(),
-        new TaskRateFault(), new TaskCommandFault(), ];
+        new TaskRateFault(),
+        new TaskCommandFault(),
+    ];
 
     /// <summary>All kinds whose target names tasks.</summary>
     internal static readonly IReadOnlyList<IFault> OnTasks =
-    [.. ForTasks, new UpdateFault(), new FileFault("bitflip", FileDamage.FlipBit), new FileFault("truncate", FileDamage.Truncate)];
+    [
+        .. ForTasks,
+        new UpdateFault(),
+        new FileFault("bitflip", FileDamage.FlipBit),
+        new FileFault("truncate", FileDamage.Truncate),
+    ];
 
     /// <summary>The names of all kinds.</summary>
     public static IEnumerable<string> Kinds => All.Select(f => f.Kind).Union(OnTasks.Select(f => f.Kind));

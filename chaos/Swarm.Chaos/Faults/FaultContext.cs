@@ -13,7 +13,7 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
 {
     /// <summary>The time to wait for a leader. An undisturbed election takes less than half of it.</summary>
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(2);
-    
+
     /// <summary>The time that a fault waits for a task that is being replaced, or that another fault holds.</summary>
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(3);
 

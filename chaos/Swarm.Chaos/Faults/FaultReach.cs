@@ -14,7 +14,9 @@ internal static class FaultReach
         var nodes = context.Claimed.Intersect(context.Cluster.Nodes).ToList();
         return happened with
         {
-            Hits = StackHits.Of(services, context.TasksBefore, task => isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)),
+            Hits = StackHits.Of(services, context.TasksBefore, task =>
+                isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)
+            ),
             IsOnTasks = injection.Tasks.Count > 0,
             IsOpaque = FaultCatalog.Of(context.Spec) is CommandFault,
             Peers = Target.Names(context.Spec.To),
@@ -23,7 +25,13 @@ internal static class FaultReach
     }
 
     /// <summary>Returns a target that hits the same tasks wherever they run, such as "node of db.1" for "worker".</summary>
-    internal static string? Exact(string? target, IReadOnlyList<StackTask> hit, IReadOnlyList<string> nodes, IReadOnlyList<StackTask> tasks, IReadOnlyCollection<StackService> services)
+    internal static string? Exact(
+        string? target,
+        IReadOnlyList<StackTask> hit,
+        IReadOnlyList<string> nodes,
+        IReadOnlyList<StackTask> tasks,
+        IReadOnlyCollection<StackService> services
+    )
     {
         var asked = TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target);
         if (asked?.IsAll == true || target is Target.Nodes or Target.Managers)
@@ -36,7 +44,8 @@ internal static class FaultReach
             return hit is [{ Slot: > 0 }] ? TaskTarget.Of(hit, isAll: false, onNodes: false) : target;
         }
 
-        var residents = tasks.Where(task => task is { IsRunning: true, Slot: > 0 } && nodes.Contains(task.Node) && asked?.Includes(task) != false)
+        var residents = tasks
+            .Where(task => task is { IsRunning: true, Slot: > 0 } && nodes.Contains(task.Node) && asked?.Includes(task) != false)
             .OrderByDescending(task => services.Any(service => service.Name == task.Service && service.Data.Count > 0))
             .DistinctBy(task => task.Node)
             .ToList();

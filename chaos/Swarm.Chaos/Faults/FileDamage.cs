@@ -10,7 +10,11 @@ internal static class FileDamage
     private const int Block = 64 * 1024;
 
     /// <summary>A symbolic link of a container would lead to a file of this machine.</summary>
-    private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+    private static readonly EnumerationOptions WithoutLinks = new()
+    {
+        RecurseSubdirectories = true,
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
 
     /// <summary>Returns the matching file that was written last, with its paths on this machine and in the container.</summary>
     /// <param name="pattern">The end of the path in the container. <c>*</c> stands for any characters.</param>
@@ -21,7 +25,9 @@ internal static class FileDamage
             let root = RealPath(volume.Source)
             from file in new DirectoryInfo(root).EnumerateFiles("*", WithoutLinks)
             let shown = Path.Join(volume.Destination, Path.GetRelativePath(root, file.FullName))
-            where file is { Exists: true, Length: > 0 } && FileSystemName.MatchesSimpleExpression("*/" + (pattern ?? "*").TrimStart('/'), shown, ignoreCase: false)
+            where
+                file is { Exists: true, Length: > 0 }
+                && FileSystemName.MatchesSimpleExpression("*/" + (pattern ?? "*").TrimStart('/'), shown, ignoreCase: false)
             orderby file.LastWriteTimeUtc descending
             select ((string, string)?)(file.FullName, shown);
         return files.FirstOrDefault();
@@ -75,7 +81,10 @@ internal static class FileDamage
 
     private static string RealPath(string directory)
     {
-        using var handle = new SafeFileHandle(FileDescriptors.Open(directory, FileDescriptors.ReadOnly | FileDescriptors.Directory), ownsHandle: true);
+        using var handle = new SafeFileHandle(
+            FileDescriptors.Open(directory, FileDescriptors.ReadOnly | FileDescriptors.Directory),
+            ownsHandle: true
+        );
         return PathOf(handle);
     }
 

@@ -11,8 +11,6 @@ public abstract class TaskFault : IFault
     /// <summary>The time limit for a request about one container. A stopping container may take its grace period.</summary>
     private protected static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
 
-    
-
     public abstract string Kind { get; }
 
     public IReadOnlyList<string> Targets => [];
@@ -48,7 +46,7 @@ public abstract class TaskFault : IFault
         {
             Tasks = [.. done.Select(pair => pair.First)],
             OutOfTouch = [],
-Problem = changes.Select(change => change.Error).FirstOrDefault(error => error is not null),
+            Problem = changes.Select(change => change.Error).FirstOrDefault(error => error is not null),
         };
     }
 

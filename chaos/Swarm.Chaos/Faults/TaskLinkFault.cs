@@ -10,7 +10,7 @@ internal abstract class TaskLinkFault : TaskFault
 {
     internal sealed override bool AddsUp => true;
 
-public override void RequireSupport() => ContainerLink.RequireSupport();
+    public override void RequireSupport() => ContainerLink.RequireSupport();
 
     protected abstract LinkQuality Quality(FaultSpec spec);
 
@@ -23,7 +23,7 @@ public override void RequireSupport() => ContainerLink.RequireSupport();
     )
     {
         var peers = Target.Names(spec.To).SelectMany(container.AddressesOf).Select(IPAddress.Parse).ToList();
-var link = ContainerLink.Open(
+        var link = ContainerLink.Open(
             await container.ProcessAsync(cancellation),
             Quality(spec),
             spec.To is null ? null : peers,

@@ -8,7 +8,7 @@ internal abstract class TaskRulesFault : TaskFault
 {
     internal sealed override bool AddsUp => true;
 
-protected abstract string Rules(FaultSpec spec, ContainerAccess container);
+    protected abstract string Rules(FaultSpec spec, ContainerAccess container);
 
     protected sealed override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,
@@ -46,7 +46,8 @@ internal sealed class TaskCutFault : TaskRulesFault
 
     protected override string Describe(FaultSpec spec) => $"cut off from {spec.To}";
 
-    protected override string Rules(FaultSpec spec, ContainerAccess container) => ContainerFirewall.Cut([.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
+    protected override string Rules(FaultSpec spec, ContainerAccess container) =>
+        ContainerFirewall.Cut([.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
 }
 
 /// <summary>Makes the container's lookups of one name fail.</summary>

@@ -12,7 +12,7 @@ public sealed record TaskTarget(string? Service, bool IsAll)
     private const string OneOf = "task of ";
     private const string AllOf = "service ";
     private const string NodeOf = "node of ";
-private const string NodesOf = "nodes of ";
+    private const string NodesOf = "nodes of ";
 
     /// <summary>Returns <c>null</c> if the target names nodes.</summary>
     public static TaskTarget? Parse(string? target) =>
@@ -44,8 +44,10 @@ private const string NodesOf = "nodes of ";
         return (isAll ? all : one) + string.Join(", ", tasks.Select(task => task.Name));
     }
 
-    internal bool Includes(StackTask task) => Service is null || Target.Names(Service).Any(name => name == task.Service || name == task.Name);
+    internal bool Includes(StackTask task) =>
+        Service is null || Target.Names(Service).Any(name => name == task.Service || name == task.Name);
 
     /// <summary>Whether each service or task that the target names is among some tasks.</summary>
-    internal bool IsCoveredBy(IReadOnlyList<StackTask> tasks) => Target.Names(Service).All(name => tasks.Any(task => name == task.Service || name == task.Name));
+    internal bool IsCoveredBy(IReadOnlyList<StackTask> tasks) =>
+        Target.Names(Service).All(name => tasks.Any(task => name == task.Service || name == task.Name));
 }

@@ -42,7 +42,10 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             );
         }
 
-        List<ProbeRun> probes = [.. scenario.Running!.Probes.Select(spec => new ProbeRun(spec, IQuestion.Of(spec, ConnectAsync, CommandAsync), time))];
+        List<ProbeRun> probes =
+        [
+            .. scenario.Running!.Probes.Select(spec => new ProbeRun(spec, IQuestion.Of(spec, ConnectAsync, CommandAsync), time)),
+        ];
         try
         {
             foreach (var probe in probes)
@@ -155,7 +158,7 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
         if (command.In is null)
         {
             var variables = new Dictionary<string, string> { ["DOCKER_HOST"] = options.Engines[0].Endpoint.Text };
-return await LocalCommand.RunAsync(null, command, variables, cancellation);
+            return await LocalCommand.RunAsync(null, command, variables, cancellation);
         }
 
         var running = (await _containers.FindAsync(cancellation)).Where(c => c.Group == command.In).ToList();

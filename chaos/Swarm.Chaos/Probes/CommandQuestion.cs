@@ -12,7 +12,7 @@ internal sealed class CommandQuestion(RunCommand run, ProbeSpec spec) : IQuestio
         try
         {
             var (status, output) = await run(spec.Command!, cancellation);
-return status == 0 ? spec.Lack(output) : Failure(status, output);
+            return status == 0 ? spec.Lack(output) : Failure(status, output);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or IOException)
         {

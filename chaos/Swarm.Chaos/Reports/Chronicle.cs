@@ -11,13 +11,19 @@ internal static class Chronicle
 
     public static IReadOnlyList<ChronicleLine> Of(RunReport report)
     {
-        var faults = report.Faults.Where(fault => !fault.Skipped).SelectMany(fault => new ChronicleLine[]
-        {
-            new(fault.Start, $"fault {fault.Number}", $"{fault.Kind}: {fault.What}"),
-            new(fault.End, $"fault {fault.Number}", "ended"),
-        });
+        var faults = report
+            .Faults.Where(fault => !fault.Skipped)
+            .SelectMany(fault =>
+                new ChronicleLine[]
+                {
+                    new(fault.Start, $"fault {fault.Number}", $"{fault.Kind}: {fault.What}"),
+                    new(fault.End, $"fault {fault.Number}", "ended"),
+                }
+            );
         var starts = report.Tasks.Select(run => new ChronicleLine(run.From, run.Name, $"started on {run.Node}"));
-        var logs = report.Tasks.SelectMany(run => run.Log.Select(line => new ChronicleLine(line.At, $"{run.Name}@{run.Node}", line.Text, IsLog: true)));
+        var logs = report.Tasks.SelectMany(run =>
+            run.Log.Select(line => new ChronicleLine(line.At, $"{run.Name}@{run.Node}", line.Text, IsLog: true))
+        );
         return [.. faults.Concat(starts).Concat(Anomalies(report.Operations)).Concat(logs).OrderBy(line => line.At)];
     }
 
@@ -26,7 +32,9 @@ internal static class Chronicle
     {
         var events = lines.Where(line => !line.IsLog).Select(line => line.At).DefaultIfEmpty().ToList();
         var tasks = lines.Where(line => line.IsLog).GroupBy(line => line.Source).ToList();
-        var kept = tasks.SelectMany(task => task.OrderBy(line => events.Min(at => (line.At - at).Duration())).Take(maxLogs / tasks.Count)).ToHashSet();
+        var kept = tasks
+            .SelectMany(task => task.OrderBy(line => events.Min(at => (line.At - at).Duration())).Take(maxLogs / tasks.Count))
+            .ToHashSet();
         return lines.Where(line => !line.IsLog || kept.Contains(line));
     }
 
@@ -39,12 +47,16 @@ internal static class Chronicle
 
     private static IEnumerable<ChronicleLine> Anomalies(IEnumerable<Operation> operations)
     {
-        foreach (var kind in operations.Where(operation => operation.Anomaly is not null).GroupBy(operation => (operation.Workload, operation.Anomaly)))
+        foreach (
+            var kind in operations
+                .Where(operation => operation.Anomaly is not null)
+                .GroupBy(operation => (operation.Workload, operation.Anomaly))
+        )
         {
             var (all, first) = (kind.ToList(), 0);
             foreach (var last in Enumerable.Range(0, all.Count).Where(i => i + 1 == all.Count || all[i + 1].Invoked - all[i].Invoked > Gap))
             {
-                var text = $"{kind.Key.Workload}: {last - first + 1} {kind.Key.Anomaly} from here until {all[last].Completed.TotalSeconds:0.000} s";
+                var text = $"{kind.Key.Workload}: {last - first + 1} {kind.Key.Anomaly} until {all[last].Completed.TotalSeconds:0.000} s";
                 yield return new ChronicleLine(all[first].Invoked, "anomaly", text);
                 first = last + 1;
             }

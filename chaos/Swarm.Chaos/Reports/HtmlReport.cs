@@ -19,7 +19,8 @@ public static class HtmlReport
         table { border-collapse: collapse; width: 100%; } td, th { text-align: left; padding: .25rem .6rem; border-bottom: 1px solid #e3e6ec; vertical-align: top; }
         code, pre { font: 12px/1.5 ui-monospace, monospace; background: #f3f5f8; padding: .1rem .3rem; border-radius: 3px; }
         pre { padding: .6rem; overflow-x: auto; white-space: pre-wrap; } .Held { color: #1a7f4b; } .Violated { color: #c0262d; } .Unknown { color: #9a6700; }
-        .word { font-weight: 600; } .wide { overflow-x: auto; } svg { width: 100%; min-width: 760px; height: auto; } svg text { font: 11px system-ui, sans-serif; fill: #1d2330; } .muted { color: #667; } .log { white-space: pre; max-height: 80vh; } .log b { background: #fde3da; }
+        .word { font-weight: 600; } .wide { overflow-x: auto; } svg { width: 100%; min-width: 760px; height: auto; } svg text { font: 11px system-ui, sans-serif; fill: #1d2330; } svg text[font-weight] { font-weight: 600; }
+        .muted { color: #667; } .log { white-space: pre; max-height: 80vh; } .log b { background: #fde3da; }
         @media (max-width: 600px) { body { margin: 1rem auto; } table, tbody { display: block; } tr { display: block; border-bottom: 1px solid #e3e6ec; padding: .4rem 0; }
           td, th { display: inline-block; border: 0; padding: 0 .6rem 0 0; max-width: 100%; } td:last-child { display: block; } pre { overflow-wrap: anywhere; } }
         """;
@@ -51,15 +52,18 @@ public static class HtmlReport
         page.Append($"<p>{Text(report.Story)}</p>\n");
         page.Append($"<p class=\"muted\">{startedAt} · repeat with <code>{Text(report.Command)}</code></p>\n");
         page.Append("<h2>Timeline</h2>\n");
-TimelineDrawing.Write(page, report);
-Findings(page, report);
+        TimelineDrawing.Write(page, report);
+        Findings(page, report);
         if (report.Operations.Count > 0)
         {
             Figures(page, report);
         }
 
         Faults(page, report);
-if (report.Tasks.Count > 0) { Logs(page, report); }
+        if (report.Tasks.Count > 0)
+        {
+            Logs(page, report);
+        }
 
         return page.Append("</body>\n</html>\n").ToString();
     }
@@ -129,7 +133,9 @@ if (report.Tasks.Count > 0) { Logs(page, report); }
     {
         var all = Chronicle.Of(report);
         var shown = Chronicle.Shortened([.. all.Where(line => line.At >= report.FaultsFrom)], MaxLogLines).ToList();
-        page.Append($"<h2>Logs of the application</h2>\n<p class=\"muted\">These are the {shown.Count} lines that are closest to the faults. ")
+        page.Append(
+                $"<h2>Logs of the application</h2>\n<p class=\"muted\">These are the {shown.Count} lines that are closest to the faults. "
+            )
             .Append($"<code>{ReportFiles.ApplicationLog}</code> has all {all.Count}.</p>\n<pre class=\"log\">")
             .AppendJoin('\n', shown.Select(line => line.IsLog ? Text($"{line}") : $"<b>{Text($"{line}")}</b>"))
             .Append("</pre>\n");

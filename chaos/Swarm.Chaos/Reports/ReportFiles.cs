@@ -7,7 +7,7 @@ public static class ReportFiles
 {
     internal const string ApplicationLog = "logs/application.log";
 
-public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
+    public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
 
     public static string Json(RunReport report) => JsonSerializer.Serialize(report, ReportJson.Default.RunReport);
 

@@ -27,6 +27,7 @@ public sealed record RunReport
 
     /// <summary>The probes of the application under test.</summary>
     public IReadOnlyList<ProbeFigures> Probes { get; init; } = [];
+
     /// <summary>The containers of the application, in the order of their starts.</summary>
     public IReadOnlyList<TaskRun> Tasks { get; init; } = [];
 

@@ -18,7 +18,9 @@ internal static class TaskDrawing
     public static double Write(StringBuilder page, IReadOnlyList<TaskRun> runs, Axis axis, double top)
     {
         var nodes = runs.Select(run => run.Node).Distinct().Order(StringComparer.Ordinal).ToList();
-        foreach (var task in runs.Where(run => run.To > axis.From).GroupBy(run => run.Name).OrderBy(task => task.Key, StringComparer.Ordinal))
+        foreach (
+            var task in runs.Where(run => run.To > axis.From).GroupBy(run => run.Name).OrderBy(task => task.Key, StringComparer.Ordinal)
+        )
         {
             RowLabel(page, top + 11, task.Key);
             foreach (var run in task)
@@ -32,7 +34,9 @@ internal static class TaskDrawing
                 }
             }
 
-            foreach (var lines in task.SelectMany(run => run.Log).Where(line => line.At >= axis.From).GroupBy(line => axis.Column(line.At, Tick)))
+            foreach (
+                var lines in task.SelectMany(run => run.Log).Where(line => line.At >= axis.From).GroupBy(line => axis.Column(line.At, Tick))
+            )
             {
                 var text = string.Join('\n', lines.Take(LinesPerTick).Select(line => string.Concat(line.Text.Take(MaxLine))));
                 Rectangle(page, lines.Key, top + 14, Tick - 1, Tick, "fill=\"#667\"", text);

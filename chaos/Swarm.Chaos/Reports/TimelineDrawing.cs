@@ -11,7 +11,7 @@ internal static class TimelineDrawing
     private const double Left = 90;
     private const double LetterWidth = 5.6;
     private const int MaxLabel = 48;
-private const int MaxName = 14;
+    private const int MaxName = 14;
 
     /// <summary>The time that is drawn before the faults.</summary>
     private static readonly TimeSpan Before = TimeSpan.FromSeconds(1);
@@ -38,7 +38,7 @@ private const int MaxName = 14;
         var axis = new Axis(report.FaultsFrom - Before, report.End);
         var lanes = Lanes(report, axis);
         var rows = new StringBuilder();
-var bottom = Rows(rows, report, axis, ((lanes.Select(l => l.Lane).DefaultIfEmpty().Max() + 1) * Lane) + 12);
+        var bottom = Rows(rows, report, axis, ((lanes.Select(l => l.Lane).DefaultIfEmpty().Max() + 1) * Lane) + 12);
         page.Append(Invariant($"<div class=\"wide\"><svg viewBox=\"0 0 {Width} {bottom + 24}\" role=\"img\" aria-label=\"timeline\">\n"));
         Phases(page, report, axis, bottom);
         Label(page, 14, "faults");
@@ -80,9 +80,16 @@ var bottom = Rows(rows, report, axis, ((lanes.Select(l => l.Lane).DefaultIfEmpty
         [
             (true, "Seconds count from the moment at which the first fault could happen."),
             (report.Tasks.Count > 0, "Each container is a bar with its node. Point at a tick below it for what it logged."),
-            (report.Operations.Any(o => o.Workload is not null), "Operations are green if acknowledged, grey if refused and yellow if unknown. Tall red ones prove a violation."),
+            (
+                report.Operations.Any(o => o.Workload is not null),
+                "Operations are green if acknowledged, grey if refused and yellow if unknown. Tall red ones prove a violation."
+            ),
             (report.Probes.Count > 0, "A probe's line is green while it is answered: the higher, the slower. Red is an outage."),
-            (report.Operations.Any(o => o.Workload is null), "Each dot is a call to the cluster: acknowledged writes blue, reads grey, refused orange, unknown red. " + "The position shows when it was sent and how long it took."),
+            (
+                report.Operations.Any(o => o.Workload is null),
+                "Each dot is a call to the cluster: acknowledged writes blue, reads grey, refused orange, unknown red. "
+                    + "The position shows when it was sent and how long it took."
+            ),
         ];
         return parts.Where(part => part.IsShown).Select(part => part.Text);
     }
@@ -207,14 +214,15 @@ var bottom = Rows(rows, report, axis, ((lanes.Select(l => l.Lane).DefaultIfEmpty
         page.Append(Invariant($"<rect x=\"{x:0.0}\" y=\"{y}\" width=\"{width:0.0}\" height=\"{Lane - 4}\" rx=\"2\" fill=\"{color}\">"))
             .Append($"<title>{HtmlReport.Text(title)}</title></rect>\n");
 
-        internal static void Rectangle(StringBuilder page, double x, double y, double width, double height, string fill, string title) =>
+    internal static void Rectangle(StringBuilder page, double x, double y, double width, double height, string fill, string title) =>
         page.Append(Invariant($"<rect x=\"{x:0.0}\" y=\"{y:0.0}\" width=\"{width:0.0}\" height=\"{height:0.0}\" {fill}>"))
             .Append($"<title>{HtmlReport.Text(title)}</title></rect>\n");
 
     /// <summary>Writes the name of a line left of it. A long one keeps its end, which tells members apart.</summary>
     internal static void RowLabel(StringBuilder page, double y, string name) =>
         page.Append(Invariant($"<text x=\"{Left - 6}\" y=\"{y}\" text-anchor=\"end\">"))
-            .Append(HtmlReport.Text(name.Length > MaxName ? "…" + name[^(MaxName - 1)..] : name)).Append("</text>\n");
+            .Append(HtmlReport.Text(name.Length > MaxName ? "…" + name[^(MaxName - 1)..] : name))
+            .Append("</text>\n");
 
     private static double Y(double milliseconds) =>
         Plot * (1 - (Math.Log(Math.Clamp(milliseconds, Fastest, Slowest) / Fastest) / Math.Log(Slowest / Fastest)));

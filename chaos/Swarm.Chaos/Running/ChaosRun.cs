@@ -1,9 +1,9 @@
-using Swarm.Chaos.Stores;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
+using Swarm.Chaos.Stores;
 using Swarm.Chaos.Timeline;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
@@ -17,8 +17,6 @@ namespace Swarm.Chaos.Running;
 /// </summary>
 public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, TimeProvider time)
 {
-    
-
     /// <exception cref="RunException">The run could not be completed, so there is no verdict.</exception>
     /// <exception cref="MissingSupportException">
     /// This machine lacks something that the scenario needs, whatever the seed.
@@ -119,7 +117,11 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
 
         folder.Create();
         spec.Content.Warnings.ToList().ForEach(options.Say);
-        var described = cluster.Nodes.Select(node => new PlacedNode(node, cluster.Managers.Contains(node), scenario.Cluster.Labels?.GetValueOrDefault(node) ?? []));
+        var described = cluster.Nodes.Select(node => new PlacedNode(
+            node,
+            cluster.Managers.Contains(node),
+            scenario.Cluster.Labels?.GetValueOrDefault(node) ?? []
+        ));
         var (content, nodes) = SeededPlacement.Apply(spec.Content, [.. described], seed);
         var (watch, network) = await new StackSetup(cluster, content, ClientNode!, options.Say) { Nodes = nodes }.DeployAsync(cancellation);
         return new StackTest(spec, new StackShell(cluster, watch, network, folder.FullName, seed));

@@ -33,7 +33,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
     public async Task RunAsync(IReadOnlyList<PlannedFault> plan, CancellationToken cancellation)
     {
         var (start, end) = (history.Now, TimeSpan.Zero);
-var running = new List<Task>();
+        var running = new List<Task>();
         foreach (var planned in plan)
         {
             if (running.Count == scenario.AtOnce || (running.Count > 0 && scenario.AtOnce is not null && planned.At > end))
@@ -41,18 +41,20 @@ var running = new List<Task>();
                 await Task.WhenAll(running);
                 running.Clear();
                 Unrecovered = await stack!.RecoverAsync(scenario.Converge, cancellation);
-await Task.Delay(Calm, cluster.Time, cancellation);
+                await Task.Delay(Calm, cluster.Time, cancellation);
             }
 
             if (Unrecovered.Count > 0)
             {
-                _events.Enqueue(Event(planned, Injection.Skip("the application has not recovered from the fault before"), history.Now, null));
+                _events.Enqueue(
+                    Event(planned, Injection.Skip("the application has not recovered from the fault before"), history.Now, null)
+                );
                 continue;
             }
 
             await DelayUntilAsync(start + planned.At, cancellation);
             end = running.Count == 0 || planned.End > end ? planned.End : end;
-running.Add(InjectAsync(planned, cancellation));
+            running.Add(InjectAsync(planned, cancellation));
         }
 
         await DelayUntilAsync(start + scenario.Duration, cancellation);
@@ -93,7 +95,10 @@ running.Add(InjectAsync(planned, cancellation));
             }
         }
 
-        var context = new FaultContext(cluster, _claims, planned.Spec, new SeededRandom((ulong)planned.Seed), stack?.Watch) { Shell = stack?.Shell };
+        var context = new FaultContext(cluster, _claims, planned.Spec, new SeededRandom((ulong)planned.Seed), stack?.Watch)
+        {
+            Shell = stack?.Shell,
+        };
         var (started, injection) = (history.Now, new Injection("failed", null));
         try
         {

@@ -39,7 +39,9 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (leaders, machine) = (new LeaderWatch(cluster, history), new MachineWatch(cluster.Time));
-        var clients = workloads.SelectMany(w => Enumerable.Repeat(w, w.Clients)).Select((w, i) => ClientAsync(w, Session(history, i + 1), stop.Token));
+        var clients = workloads
+            .SelectMany(w => Enumerable.Repeat(w, w.Clients))
+            .Select((w, i) => ClientAsync(w, Session(history, i + 1), stop.Token));
         List<Task> running = [leaders.RunAsync(stop.Token), .. clients];
         if (stack is not null)
         {
@@ -85,17 +87,30 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             Untested = application is null ? [] : Coverage.Untested(application.Evidence, injector.Events),
 
             // Skip claims from logs of nodes whose clock was off.
-            Leaders = [.. evidence.LeaderClaims.Where(claim => claim.At >= -QuietPeriod && claim.At <= history.Now).Select(claim => claim with { Until = leaders.LastSeen(claim) })],
+            Leaders =
+            [
+                .. evidence
+                    .LeaderClaims.Where(claim => claim.At >= -QuietPeriod && claim.At <= history.Now)
+                    .Select(claim => claim with { Until = leaders.LastSeen(claim) }),
+            ],
             Probes = [.. (application?.Evidence.Probes ?? []).Select(probe => ProbeFigures.Of(probe, phases.End))],
             Tasks = application?.Evidence.Tasks ?? [],
             Writes = CallFigures.Of(operations.Where(o => o.IsWrite)),
             Reads = CallFigures.Of(operations.Where(o => !o.IsWrite)),
-            LongestWriteGap = CallFigures.LongestGap(operations.Where(o => o.Invoked >= -QuietPeriod), stack is null ? phases.WholeAt : phases.End),
+            LongestWriteGap = CallFigures.LongestGap(
+                operations.Where(o => o.Invoked >= -QuietPeriod),
+                stack is null ? phases.WholeAt : phases.End
+            ),
             Operations = operations,
         };
     }
 
-    private async Task<Phases> BreakAndRepairAsync(Injector injector, IReadOnlyList<PlannedFault> plan, HistoryRecorder history, CancellationToken cancellation)
+    private async Task<Phases> BreakAndRepairAsync(
+        Injector injector,
+        IReadOnlyList<PlannedFault> plan,
+        HistoryRecorder history,
+        CancellationToken cancellation
+    )
     {
         var quiet = scenario.Workloads.Count > 0 ? QuietPeriod : -history.Now;
         await Task.Delay(quiet > TimeSpan.Zero ? quiet : TimeSpan.Zero, cluster.Time, cancellation);
@@ -139,7 +154,13 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             : Finding.Violated(property, $"not within {scenario.Converge.TotalSeconds:0} s", problems);
     }
 
-    private async Task<Evidence> JudgeClusterAsync(IReadOnlyList<IWorkload> workloads, HistoryRecorder history, IReadOnlyList<FaultEvent> faults, LeaderWatch leaders, CancellationToken cancellation)
+    private async Task<Evidence> JudgeClusterAsync(
+        IReadOnlyList<IWorkload> workloads,
+        HistoryRecorder history,
+        IReadOnlyList<FaultEvent> faults,
+        LeaderWatch leaders,
+        CancellationToken cancellation
+    )
     {
         var evidence = new Evidence();
         foreach (var workload in workloads)
@@ -155,12 +176,17 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             LeaderClaims = [.. logs.Concat(leaders.Claims).OrderBy(c => c.At)],
             Replicas = await ReplicaComparison.LookAsync(cluster, cancellation),
         };
-        IReadOnlyList<IChecker> checkers = [.. workloads.SelectMany(w => w.Checkers), new OneLeaderPerTerm(), new ReplicasEqual(cluster.Managers.Count)];
+        IReadOnlyList<IChecker> checkers =
+        [
+            .. workloads.SelectMany(w => w.Checkers),
+            new OneLeaderPerTerm(),
+            new ReplicasEqual(cluster.Managers.Count),
+        ];
         _ofCluster.AddRange(checkers.Select(checker => checker.Check(evidence)));
         return evidence;
     }
 
-    /// <summary>Beside those of an application, verdicts on the cluster would be read as its own. They appear if they fail or were asked for.</summary>
+    /// <summary>Verdicts on the cluster would be read as the application's, so they appear only if they fail or were asked for.</summary>
     private IEnumerable<Finding> Findings(MachineWatch machine)
     {
         if (stack is null)
@@ -168,7 +194,8 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             return _ofCluster;
         }
 
-        var others = _ofCluster.Select(finding => finding with { Summary = $"{finding.Summary} (this is about Swarm itself)" })
+        var others = _ofCluster
+            .Select(finding => finding with { Summary = $"{finding.Summary} (this is about Swarm itself)" })
             .Append(machine.Judge(isAllWell: _ofApplication.Concat(_ofCluster).All(finding => finding.Verdict == Verdict.Held)));
         return _ofApplication.Concat(others.Where(finding => finding.Verdict != Verdict.Held || scenario.Workloads.Count > 0));
     }

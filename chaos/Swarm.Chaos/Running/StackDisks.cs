@@ -28,7 +28,12 @@ internal static class StackDisks
         {
             var disk = DiskSpace.Of(root);
             var excess = Math.Max(0, disk.Free - bytes - DiskReserve.Reserve(disk.Total));
-            using var ballast = File.OpenHandle(Path.Combine(root, ".lab-ballast"), FileMode.Create, FileAccess.Write, preallocationSize: excess);
+            using var ballast = File.OpenHandle(
+                Path.Combine(root, ".lab-ballast"),
+                FileMode.Create,
+                FileAccess.Write,
+                preallocationSize: excess
+            );
             RandomAccess.FlushToDisk(ballast);
         }
     }

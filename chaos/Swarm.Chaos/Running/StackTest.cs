@@ -28,7 +28,10 @@ internal sealed class StackTest : IDisposable
     {
         (_spec, Shell, _time, _setup) = (spec, shell, shell.Cluster.Time, new Queue<CommandSpec>(spec.Setup));
         _journal = new TaskJournal(shell.Cluster, shell.Stack);
-        _probes = [.. spec.Probes.Select(probe => new ProbeRun(probe, IQuestion.Of(probe, shell.Network.ConnectAsync, shell.RunAsync), _time))];
+        _probes =
+        [
+            .. spec.Probes.Select(probe => new ProbeRun(probe, IQuestion.Of(probe, shell.Network.ConnectAsync, shell.RunAsync), _time)),
+        ];
     }
 
     public StackShell Shell { get; }
@@ -54,25 +57,41 @@ internal sealed class StackTest : IDisposable
 
     /// <summary>Follows the tasks, and runs all probes and workloads until cancelled.</summary>
     public Task RunAsync(HistoryRecorder history, long seed, CancellationToken stop) =>
-        Task.WhenAll([Watch.RunAsync(stop), _journal.RunAsync(stop), .. _probes.Select(probe => probe.RunAsync(history, stop)), .. _stores.Select(store => store.RunAsync(seed, stop))]);
+        Task.WhenAll([
+            Watch.RunAsync(stop),
+            _journal.RunAsync(stop),
+            .. _probes.Select(probe => probe.RunAsync(history, stop)),
+            .. _stores.Select(store => store.RunAsync(seed, stop)),
+        ]);
 
-    /// <summary>Waits until all tasks run, every probe is answered and every store takes writes. Returns what is missing at the limit.</summary>
+    /// <summary>Waits until all tasks run, every probe is answered and every store takes writes. Returns what is missing.</summary>
     public Task<IReadOnlyList<string>> RecoverAsync(TimeSpan limit, CancellationToken cancellation)
     {
         var since = _time.GetUtcNow();
-        return WaitAsync(limit, async token =>
-            [
-                .. await EndedAsync(token),
-                .. _probes.Where(probe => probe.Problem is not null).Select(probe => $"{probe.Spec.Name}: {probe.Problem}"),
-                .. _stores.Select(store => store.Unwritten(since)).OfType<string>(),
-            ], cancellation);
+        return WaitAsync(
+            limit,
+            async token =>
+                [
+                    .. await EndedAsync(token),
+                    .. _probes.Where(probe => probe.Problem is not null).Select(probe => $"{probe.Spec.Name}: {probe.Problem}"),
+                    .. _stores.Select(store => store.Unwritten(since)).OfType<string>(),
+                ],
+            cancellation
+        );
     }
 
     /// <summary>Judges the application once its clients have stopped.</summary>
     /// <param name="end">When they stopped.</param>
     /// <param name="late">The time for which this machine had no free processor.</param>
     /// <param name="limit">The time for which the members of a store may still catch up.</param>
-    public async Task<StackResult> FinishAsync(HistoryRecorder history, IReadOnlyList<FaultEvent> faults, TimeSpan end, TimeSpan late, TimeSpan limit, CancellationToken cancellation)
+    public async Task<StackResult> FinishAsync(
+        HistoryRecorder history,
+        IReadOnlyList<FaultEvent> faults,
+        TimeSpan end,
+        TimeSpan late,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
     {
         var stores = await Task.WhenAll(_stores.Select(store => store.FinishAsync(history.StartedAt, limit, cancellation)));
         List<Finding> findings = [.. stores.Select(store => store.Finding)];
@@ -82,7 +101,7 @@ internal sealed class StackTest : IDisposable
         }
 
         var tasks = await _journal.FinishAsync(history.StartedAt, cancellation);
-        
+
         // An image can declare volumes that the compose file does not show.
         var volumes = tasks.SelectMany(task => task.Data, (task, data) => (task.Service, data.Path)).ToLookup(v => v.Service, v => v.Path);
         var services = Watch.Services.Select(service => service with { Data = [.. service.Data.Union(volumes[service.Name])] });
@@ -126,7 +145,7 @@ internal sealed class StackTest : IDisposable
         }
     }
 
-    /// <summary>A task without a health check runs before its program listens, so a step that fails is tried again in the next call.</summary>
+    /// <summary>A task without a health check runs before its program listens, so the next call repeats a step that fails.</summary>
     private async Task<IReadOnlyList<string>> TryAsync(CancellationToken cancellation)
     {
         for (; _setup.TryPeek(out var command); _setup.Dequeue())
@@ -144,7 +163,11 @@ internal sealed class StackTest : IDisposable
         _stores.AddRange(_spec.Stores.Skip(_stores.Count).Select(store => new StoreWorkload(store, ClientPlace.All(store, Shell), _time)));
         var trials = await Task.WhenAll(_stores.Select(store => store.TryAsync(cancellation)));
         var answers = await Task.WhenAll(_probes.Select(async p => (p.Spec, Problem: await p.TryAsync(cancellation))));
-        return [.. trials.SelectMany(problems => problems), .. answers.Where(a => a.Problem is not null).Select(a => $"{a.Spec.Name}: {a.Problem}")];
+        return
+        [
+            .. trials.SelectMany(problems => problems),
+            .. answers.Where(a => a.Problem is not null).Select(a => $"{a.Spec.Name}: {a.Problem}"),
+        ];
     }
 
     /// <summary>Names the containers that a fault has ended, but that the managers still take for running.</summary>
@@ -152,7 +175,9 @@ internal sealed class StackTest : IDisposable
     {
         try
         {
-            var containers = await Task.WhenAll(Watch.Tasks.Where(task => task.IsRunning).Select(task => TaskContainer.InspectAsync(Shell.Cluster, task, cancellation)));
+            var containers = await Task.WhenAll(
+                Watch.Tasks.Where(task => task.IsRunning).Select(task => TaskContainer.InspectAsync(Shell.Cluster, task, cancellation))
+            );
             return [.. containers.Where(container => !container.IsAlive).Select(container => $"{container.Task} has ended")];
         }
         catch (IOException e)

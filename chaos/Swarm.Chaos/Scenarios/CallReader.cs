@@ -29,7 +29,12 @@ internal sealed class CallReader(IReadOnlyList<string> services, string folder)
         }
 
         var headers = map.Pairs("headers");
-        if (!headers.All(header => header.Key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') && header.Value.All(letter => letter is >= ' ' and <= '~')))
+        if (
+            !headers.All(header =>
+                header.Key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_')
+                && header.Value.All(letter => letter is >= ' ' and <= '~')
+            )
+        )
         {
             throw map.Wrong("headers", "the name of a header must be a word, and its value one line of ASCII");
         }
@@ -69,7 +74,10 @@ internal sealed class CallReader(IReadOnlyList<string> services, string folder)
     /// <summary>Reads the name of a service, or a list of them.</summary>
     public IReadOnlyList<string> Services(YamlMap map, string key)
     {
-        List<string> names = [.. (map.TextsOrNull(key) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)).Distinct()];
+        List<string> names =
+        [
+            .. (map.TextsOrNull(key) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)).Distinct(),
+        ];
         Require(map, key, names);
         return names;
     }

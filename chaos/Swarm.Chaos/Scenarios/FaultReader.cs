@@ -53,8 +53,8 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
                 : Takes(FaultOptions.Delay) ? map.Read("delay", Units.Span, Units.ASpan)
                 : default,
             To = Takes(FaultOptions.To) && stack!.Services(map, "to") is [_, ..] peers ? string.Join(", ", peers) : null,
-File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
-Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(stack.Command(which)) : null,
+            File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
+            Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(stack.Command(which)) : null,
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort)
@@ -75,7 +75,14 @@ Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(s
             throw map.Wrong("which", "'which' names a task: set 'target' to 'task' for its container, or to 'node' for its node");
         }
 
-        if (fault is UpdateFault && (spec.Which is not null || TaskTarget.Parse(target) is not { IsAll: true } all || Target.Names(all.Service).Except(stack!.Names).Any()))
+        if (
+            fault is UpdateFault
+            && (
+                spec.Which is not null
+                || TaskTarget.Parse(target) is not { IsAll: true } all
+                || Target.Names(all.Service).Except(stack!.Names).Any()
+            )
+        )
         {
             throw map.Wrong("target", $"'{kind}' replaces whole services: set 'target' to 'service SERVICE', without 'which'");
         }
@@ -160,7 +167,8 @@ Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(s
 
         stack.Require(map, "target", Target.Names(list).Except(stack.Names).Select(WithoutSlot));
 
-        static string WithoutSlot(string task) => task.LastIndexOf('.') is > 0 and var dot && ushort.TryParse(task.AsSpan(dot + 1), out _) ? task[..dot] : task;
+        static string WithoutSlot(string task) =>
+            task.LastIndexOf('.') is > 0 and var dot && ushort.TryParse(task.AsSpan(dot + 1), out _) ? task[..dot] : task;
     }
 
     private static long? Rate(string text)

@@ -1,6 +1,6 @@
-using Swarm.Chaos.Probes;
 using System.Globalization;
 using Swarm.Chaos.Faults;
+using Swarm.Chaos.Probes;
 using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;
 
@@ -10,11 +10,16 @@ namespace Swarm.Chaos.Scenarios;
 public static class FaultWriter
 {
     /// <summary>Returns a copy of a scenario file that has other faults. Its comments are lost.</summary>
-    public static string Replace(TextReader scenario, string name, IEnumerable<FaultSpec> faults) => Replace(scenario, faults, [("name", name)]);
+    public static string Replace(TextReader scenario, string name, IEnumerable<FaultSpec> faults) =>
+        Replace(scenario, faults, [("name", name)]);
 
     /// <summary>Returns a copy of a scenario file that has the name, the seed, the timing and the faults of a variation.</summary>
     public static string Replace(TextReader scenario, Scenario varied) =>
-        Replace(scenario, varied.Faults, [("name", varied.Name), ("seed", $"{varied.Seed}"), ("duration", Time(varied.Duration)), ("at-once", $"{varied.AtOnce}")]);
+        Replace(
+            scenario,
+            varied.Faults,
+            [("name", varied.Name), ("seed", $"{varied.Seed}"), ("duration", Time(varied.Duration)), ("at-once", $"{varied.AtOnce}")]
+        );
 
     private static string Replace(TextReader scenario, IEnumerable<FaultSpec> faults, IEnumerable<(string Key, string Value)> settings)
     {
@@ -82,7 +87,12 @@ public static class FaultWriter
     {
         if (command is not null)
         {
-            map.Add(key, new YamlSequenceNode(command.Arguments.Select(word => new YamlScalarNode(word) { Style = YamlDotNet.Core.ScalarStyle.DoubleQuoted })));
+            map.Add(
+                key,
+                new YamlSequenceNode(
+                    command.Arguments.Select(word => new YamlScalarNode(word) { Style = YamlDotNet.Core.ScalarStyle.DoubleQuoted })
+                )
+            );
         }
 
         if (command?.In is { } service)

@@ -8,7 +8,7 @@ public static class ScenarioReader
 {
     private const int MaxManagers = 9;
     private const int MaxWorkers = 20;
-private const int MaxAtOnce = 1000;
+    private const int MaxAtOnce = 1000;
     internal const int MaxClients = 64;
     private static readonly TimeSpan DefaultConverge = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(30);
@@ -89,15 +89,18 @@ private const int MaxAtOnce = 1000;
         var duration = map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
         var calls = new CallReader(names, folder);
-var running = new RunningSpec(names, StackReader.Probes(map, calls));
-var reader = new FaultReader(DefaultCluster, duration, calls);
+        var running = new RunningSpec(names, StackReader.Probes(map, calls));
+        var reader = new FaultReader(DefaultCluster, duration, calls);
         var faults = map.Maps("faults")
             .Select(fault =>
-                reader.Read(fault) is { Which: null } spec && RunningSpec.Kinds.Contains(spec.Kind) && TaskTarget.Parse(spec.Target) is not null
+                reader.Read(fault) is { Which: null } spec
+                && RunningSpec.Kinds.Contains(spec.Kind)
+                && TaskTarget.Parse(spec.Target) is not null
                     ? spec
                     : throw fault.Wrong(
                         "kind",
-                        $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}" + " and without 'which'"
+                        $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}"
+                            + " and without 'which'"
                     )
             )
             .ToList();

@@ -11,7 +11,6 @@ namespace Swarm.Chaos.Scenarios;
 /// <summary>Reads the keys of a scenario that tests an application: its compose files, and what uses and judges it.</summary>
 public static class StackReader
 {
-    
     private const double DefaultErrors = 0.01;
     private static readonly TimeSpan DefaultStart = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(10);
@@ -42,19 +41,24 @@ public static class StackReader
         }
 
         var content = Compose(map, [.. files.Select(file => Path.GetFullPath(file, folder))]);
-var calls = Calls(content, folder);
-var spec = new StackSpec { File = string.Join(", ", files),
+        var calls = Calls(content, folder);
+        var spec = new StackSpec
+        {
+            File = string.Join(", ", files),
             Content = content,
             Images = [.. (map.TextsOrNull("images") ?? []).Select(image => Path.GetFullPath(image, folder))],
             Setup = calls.Commands(map, "setup"),
-Probes = map.Has("probes") ? Probes(map, calls) : [],
-Stores = [.. map.AnyMaps("workloads").Where(StoreReader.IsForStore).Select(new StoreReader(calls).Read)],
-Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invariants")],
+            Probes = map.Has("probes") ? Probes(map, calls) : [],
+            Stores = [.. map.AnyMaps("workloads").Where(StoreReader.IsForStore).Select(new StoreReader(calls).Read)],
+            Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invariants")],
             Start = map.Read("start", Units.Duration, Units.ADuration, DefaultStart),
         };
         if (spec.Probes.Count + spec.Stores.Count + spec.Invariants.Count == 0)
         {
-            throw map.Wrong("stack", "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], 'workloads' or an 'invariant'");
+            throw map.Wrong(
+                "stack",
+                "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], 'workloads' or an 'invariant'"
+            );
         }
 
         return spec;
@@ -62,7 +66,8 @@ Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invar
 
     internal static CallReader Calls(Stack content, string folder) => new([.. content.Services.Select(service => service.Key)], folder);
 
-    internal static IReadOnlyList<ProbeSpec> Probes(YamlMap map, CallReader calls) => [.. map.Maps("probes").Select(probe => Probe(probe, calls))];
+    internal static IReadOnlyList<ProbeSpec> Probes(YamlMap map, CallReader calls) =>
+        [.. map.Maps("probes").Select(probe => Probe(probe, calls))];
 
     /// <summary>Loads a compose file as a lab can run it.</summary>
     /// <exception cref="ComposeException">The file is invalid or does not exist.</exception>
@@ -104,20 +109,20 @@ Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invar
         }
 
         var addresses = kinds[0] == "command" ? [] : map.TextsOrNull(kinds[0])!;
-var command = kinds[0] == "command" ? calls.Command(map) : null;
+        var command = kinds[0] == "command" ? calls.Command(map) : null;
         var defaults = command is null ? Request : Process;
         var p99 = map.Read("p99", Units.Duration, Units.ADuration, defaults.P99);
         var spec = new ProbeSpec
         {
             Name = command?.In is { } service ? $"{command} in {service}" : $"{command}",
-Command = command,
-Request = kinds[0] == "http" ? CallReader.Request(map) : HttpOptions.Get,
-Expect = kinds[0] == "tcp" ? null : map.TextOrNull("expect"),
+            Command = command,
+            Request = kinds[0] == "http" ? CallReader.Request(map) : HttpOptions.Get,
+            Expect = kinds[0] == "tcp" ? null : map.TextOrNull("expect"),
             Every = map.Read("every", Units.Duration, Units.ADuration, defaults.Every),
             Errors = map.Read("errors", Units.Share, Units.AShare, DefaultErrors),
             LongestGap = map.Read("longest-gap", Units.Duration, Units.ADuration, DefaultGap),
             P99 = p99,
-            Timeout = p99 * 2 > defaults.Timeout ? p99 * 2 : defaults.Timeout,
+            Timeout = map.Read("timeout", Units.Positive, Units.APositive, p99 * 2 > defaults.Timeout ? p99 * 2 : defaults.Timeout),
         };
         if (spec.Every < ShortestInterval)
         {
@@ -143,11 +148,19 @@ Expect = kinds[0] == "tcp" ? null : map.TextOrNull("expect"),
 
     private static ProbeSpec WithTcp(YamlMap map, ProbeSpec spec, string text)
     {
-        if (text.Split(':') is not [{ Length: > 0 } host, var number] || !ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
+        if (
+            text.Split(':') is not [{ Length: > 0 } host, var number]
+            || !ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            || port == 0
+        )
         {
             throw map.Wrong("tcp", "'tcp' must be a host and a port, such as cache:6379");
         }
 
-        return spec with { Name = $"tcp {host}:{port}", Tcp = (host, port) };
+        return spec with
+        {
+            Name = $"tcp {host}:{port}",
+            Tcp = (host, port),
+        };
     }
 }

@@ -1,5 +1,5 @@
-using Swarm.Chaos.Stores;
 using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stores;
 using Swarm.Compose.Conversion;
 
 namespace Swarm.Chaos.Scenarios;

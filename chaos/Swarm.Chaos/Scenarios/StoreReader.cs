@@ -6,12 +6,15 @@ namespace Swarm.Chaos.Scenarios;
 /// <summary>Reads a line of <c>workloads</c> that uses a store of the application.</summary>
 internal sealed class StoreReader(CallReader calls)
 {
-    private const int DefaultClients = 4, DefaultRegisters = 3, MaxRegisters = 100;
+    private const int DefaultClients = 4,
+        DefaultRegisters = 3,
+        MaxRegisters = 100;
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The pauses between operations. A command starts a process each time.</summary>
-    private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(40), CommandPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(40),
+        CommandPause = TimeSpan.FromMilliseconds(200);
 
     private static readonly Dictionary<string, string[]> Verbs = new()
     {
@@ -22,7 +25,8 @@ internal sealed class StoreReader(CallReader calls)
     private readonly HashSet<string> _names = [];
 
     /// <summary>A workload with only a number of clients uses the cluster's own store.</summary>
-    public static bool IsForStore(YamlMap map) => !map.Has("clients") || Verbs.Values.SelectMany(verbs => verbs).Concat(["store", "program", "in"]).Any(map.Has);
+    public static bool IsForStore(YamlMap map) =>
+        !map.Has("clients") || Verbs.Values.SelectMany(verbs => verbs).Concat(["store", "program", "in"]).Any(map.Has);
 
     public StoreSpec Read(YamlMap map, int index)
     {
@@ -39,12 +43,18 @@ internal sealed class StoreReader(CallReader calls)
 
         if (new[] { map.Has("store"), map.Has("program"), verbs.Any(map.Has) }.Count(isGiven => isGiven) != 1)
         {
-            throw map.Wrong(null, $"a {kind} has exactly one of 'store' ({string.Join(", ", ReadyMadeClients.Names)}), 'program', and the operations {string.Join(", ", verbs)}");
+            throw map.Wrong(
+                null,
+                $"a {kind} has exactly one of 'store' ({string.Join(", ", ReadyMadeClients.Names)}), 'program', "
+                    + $"and the operations {string.Join(", ", verbs)}"
+            );
         }
 
         var members = calls.Services(map, "in");
         var program = Program(map, members);
-        var operations = verbs.Where(verb => program is null && (verb != StoreRequest.Swap || map.Has(verb))).ToDictionary(verb => verb, verb => Call(map, verb));
+        var operations = verbs
+            .Where(verb => program is null && (verb != StoreRequest.Swap || map.Has(verb)))
+            .ToDictionary(verb => verb, verb => Call(map, verb));
         var name = members.Count == 0 ? kind : $"{kind} in {string.Join(", ", members)}";
         var hasCommands = operations.Values.Any(call => call.Command is not null);
         var spec = new StoreSpec
@@ -72,7 +82,10 @@ internal sealed class StoreReader(CallReader calls)
             throw map.Wrong(null, $"each operation needs {StoreRequest.KeyMark} to tell the registers apart");
         }
 
-        return new RegisterModel([.. Enumerable.Range(1, count).Select(key => $"r{index + 1}k{key}")], canSwap: operations.Count == 0 || operations.ContainsKey(StoreRequest.Swap));
+        return new RegisterModel(
+            [.. Enumerable.Range(1, count).Select(key => $"r{index + 1}k{key}")],
+            canSwap: operations.Count == 0 || operations.ContainsKey(StoreRequest.Swap)
+        );
     }
 
     private CommandSpec? Program(YamlMap map, IReadOnlyList<string> members)
@@ -84,7 +97,10 @@ internal sealed class StoreReader(CallReader calls)
 
         if (!ReadyMadeClients.Names.Contains(store))
         {
-            throw map.Wrong("store", $"there is no client for '{store}': use one of {string.Join(", ", ReadyMadeClients.Names)}, or name your own with 'program'");
+            throw map.Wrong(
+                "store",
+                $"there is no client for '{store}': use one of {string.Join(", ", ReadyMadeClients.Names)}, or name your own with 'program'"
+            );
         }
 
         if (members.Count == 0)

@@ -12,7 +12,7 @@ internal static class Units
 {
     public const string ADuration = "a duration such as 200ms, 1.5s or 1m30s";
     public const string APositive = "a duration above 0s, such as 200ms";
-public const string ASpan = "a duration or a range, such as 2s or 500ms..2s";
+    public const string ASpan = "a duration or a range, such as 2s or 500ms..2s";
     public const string ASize = "a size such as 64MiB";
     public const string AShare = "a number from 0 to 1 or a percentage such as 5%";
 
@@ -26,7 +26,7 @@ public const string ASpan = "a duration or a range, such as 2s or 500ms..2s";
 
     public static TimeSpan? Positive(string text) => Duration(text) is { Ticks: > 0 } duration ? duration : null;
 
-public static Span? Span(string text)
+    public static Span? Span(string text)
     {
         var parts = text.Split("..");
         return parts.Length is 1 or 2 && Duration(parts[0]) is { } low && Duration(parts[^1]) is { } high && low <= high

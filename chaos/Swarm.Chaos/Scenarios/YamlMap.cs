@@ -146,7 +146,7 @@ internal sealed class YamlMap(ComposeMap map)
 
     private Dictionary<string, string> Pairs() => map.Entries.Keys.ToDictionary(name => name, Text);
 
-private ComposeValue? Take(string key)
+    private ComposeValue? Take(string key)
     {
         _read.Add(key);
         return map[key];

@@ -28,7 +28,9 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
             var varied = Variation.Draw(scenario, seed) with { Seed = seed };
             say($"run {seed} of at most {runs}: {Describe(varied.Faults)}");
             var report = await run(varied, seed);
-            var reasons = report.Findings.Where(f => f.Verdict == report.Verdict && f.Verdict != Verdict.Held).Select(f => $"; {f.Property}: {f.Summary}");
+            var reasons = report
+                .Findings.Where(f => f.Verdict == report.Verdict && f.Verdict != Verdict.Held)
+                .Select(f => $"; {f.Property}: {f.Summary}");
             say($"  {TextReport.Word(report.Verdict)}{string.Concat(reasons)}");
             Undecided += report.Verdict == Verdict.Unknown ? 1 : 0;
 
@@ -57,21 +59,25 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
     private async Task<Found> ShrinkAsync(Found found, string property, int budget)
     {
         var isFinished = true;
-        await Shrinking.ShrinkAsync(found.Scenario.Faults, async fewer =>
-        {
-            isFinished = budget-- > 0;
-            if (!isFinished)
+        await Shrinking.ShrinkAsync(
+            found.Scenario.Faults,
+            async fewer =>
             {
-                return false;
-            }
+                isFinished = budget-- > 0;
+                if (!isFinished)
+                {
+                    return false;
+                }
 
-            var smaller = found.Scenario with { Faults = fewer };
-            var report = await run(smaller, found.Seed);
-            var isBroken = Violates(report, property);
-            say($"  with {Describe(fewer)}: {(isBroken ? "still broken" : "not broken")}");
-            found = isBroken ? new Found(smaller, found.Seed, report) : found;
-            return isBroken;
-        }, budget + 1);
+                var smaller = found.Scenario with { Faults = fewer };
+                var report = await run(smaller, found.Seed);
+                var isBroken = Violates(report, property);
+                say($"  with {Describe(fewer)}: {(isBroken ? "still broken" : "not broken")}");
+                found = isBroken ? new Found(smaller, found.Seed, report) : found;
+                return isBroken;
+            },
+            budget + 1
+        );
         return found with { IsShrunk = isFinished };
     }
 
@@ -86,8 +92,17 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
 
         say($"the finding needs luck, so its faults now happen {Chances} times in each run");
         var scenario = found.Scenario;
-        var again = Enumerable.Range(0, Chances).SelectMany(round => scenario.Faults.Select(fault => fault with { At = fault.At + (scenario.Duration * round) }));
-        return await RepeatAsync(found with { Scenario = scenario with { Faults = [.. again], Duration = scenario.Duration * Chances } }, property, Repeats);
+        var again = Enumerable
+            .Range(0, Chances)
+            .SelectMany(round => scenario.Faults.Select(fault => fault with { At = fault.At + (scenario.Duration * round) }));
+        return await RepeatAsync(
+            found with
+            {
+                Scenario = scenario with { Faults = [.. again], Duration = scenario.Duration * Chances },
+            },
+            property,
+            Repeats
+        );
     }
 
     private async Task<Found> RepeatAsync(Found found, string property, int maxMisses)
@@ -96,17 +111,28 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
         {
             var report = await run(found.Scenario, found.Seed);
             var isBack = Violates(report, property);
-            found = found with { Repeats = found.Repeats + 1, Returns = found.Returns + (isBack ? 1 : 0), Report = isBack ? report : found.Report };
+            found = found with
+            {
+                Repeats = found.Repeats + 1,
+                Returns = found.Returns + (isBack ? 1 : 0),
+                Report = isBack ? report : found.Report,
+            };
             say($"  repeat {found.Repeats} of {Repeats}: {(isBack ? "broken again" : "not broken")}");
         }
 
         return found;
     }
 
-    private static bool Violates(RunReport report, string property) => report.Findings.Any(f => f.Verdict == Verdict.Violated && f.Property == property);
+    private static bool Violates(RunReport report, string property) =>
+        report.Findings.Any(f => f.Verdict == Verdict.Violated && f.Property == property);
 
     private static string Describe(IReadOnlyList<FaultSpec> faults) =>
-        string.Join("; ", faults.CountBy(fault => $"{fault.Kind} {fault.Target}".Trim()).Select(same => same.Value == 1 ? same.Key : $"{same.Key} ({same.Value} times)"));
+        string.Join(
+            "; ",
+            faults
+                .CountBy(fault => $"{fault.Kind} {fault.Target}".Trim())
+                .Select(same => same.Value == 1 ? same.Key : $"{same.Key} ({same.Value} times)")
+        );
 }
 
 /// <param name="Report">The report of the last run that broke.</param>

@@ -11,7 +11,12 @@ public sealed record ImageFacts(IReadOnlyList<string> Ports, IReadOnlyList<strin
 {
     /// <summary>Returns the facts of each image of a stack that an engine of this machine has. Nothing is pulled.</summary>
     /// <param name="say">Is told about an engine that exists but does not answer.</param>
-    public static async Task<IReadOnlyDictionary<string, ImageFacts>> FindAsync(Stack stack, MachineEngines engines, Action<string> say, CancellationToken cancellation)
+    public static async Task<IReadOnlyDictionary<string, ImageFacts>> FindAsync(
+        Stack stack,
+        MachineEngines engines,
+        Action<string> say,
+        CancellationToken cancellation
+    )
     {
         var found = new Dictionary<string, ImageFacts>();
         foreach (var image in stack.Services.Select(service => service.Spec.TaskTemplate!.ContainerSpec!.Image!).Distinct())
@@ -21,14 +26,18 @@ public sealed record ImageFacts(IReadOnlyList<string> Ports, IReadOnlyList<strin
             {
                 var details = await engine.JsonAsync(HttpMethod.Get, $"/images/{Uri.EscapeDataString(image)}/json", cancellation);
                 var config = Field(details, "Config");
-                found[image] = new ImageFacts([.. Texts(config, "ExposedPorts")], [.. Texts(config, "Entrypoint"), .. Texts(config, "Cmd")]);
+                found[image] = new ImageFacts(
+                    [.. Texts(config, "ExposedPorts")],
+                    [.. Texts(config, "Entrypoint"), .. Texts(config, "Cmd")]
+                );
             }
         }
 
         return found;
     }
 
-    private static JsonElement Field(JsonElement parent, string name) => parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out var value) ? value : default;
+    private static JsonElement Field(JsonElement parent, string name) =>
+        parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out var value) ? value : default;
 
     private static IEnumerable<string> Texts(JsonElement config, string name) =>
         Field(config, name) switch

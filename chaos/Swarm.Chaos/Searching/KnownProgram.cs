@@ -33,7 +33,10 @@ internal sealed record KnownProgram(string[] Names, int Port, string? Client = n
         var words = (isStandard ? [.. standard, .. own] : own).SelectMany(text => text.Split()).Where(word => word.Length > 0).ToList();
 
         // The value of an option, as in `psql -h postgres`, is no program.
-        var programs = words.Where((word, i) => word.StartsWith('-') || i == 0 || words[i - 1] is "-c" or "--" or not ['-', ..]).Select(Path.GetFileName).ToList();
+        var programs = words
+            .Where((word, i) => word.StartsWith('-') || i == 0 || words[i - 1] is "-c" or "--" or not ['-', ..])
+            .Select(Path.GetFileName)
+            .ToList();
         if (Sentinel.Names.Intersect(programs).Any())
         {
             return Sentinel;

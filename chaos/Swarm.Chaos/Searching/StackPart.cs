@@ -18,7 +18,8 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
     public bool IsSingle => Members is [{ Service.Replicas: 1 }];
 
     /// <summary>Whether it is meant to keep what is written. A single Redis without a volume is a cache.</summary>
-    public bool HasData => Members[0].Service.Data.Count > 0 || Program?.Client is "postgres" or "etcd" || (Program?.Client is "redis" && Members.Count > 1);
+    public bool HasData =>
+        Members[0].Service.Data.Count > 0 || Program?.Client is "postgres" or "etcd" || (Program?.Client is "redis" && Members.Count > 1);
 
     public string? Client => HasData ? Program?.Client : null;
 
@@ -33,17 +34,35 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
         {
             // Sentinels have the image of their servers. Services of one application that only share an image stay apart.
             var members = group.Select(service => Describe(project, stack, service, images));
-            foreach (var kind in members.GroupBy(member => (member.Program, member.Program is null && member.Service.Data.Count == 0 ? member.Name : "")))
+            foreach (
+                var kind in members.GroupBy(member =>
+                    (member.Program, member.Program is null && member.Service.Data.Count == 0 ? member.Name : "")
+                )
+            )
             {
                 var own = group.FindAll(service => kind.Any(member => member.Name == service.Key));
-                parts.Add(new StackPart([.. kind.Zip(own, (member, service) => member with { IsFollower = own.Exists(other => MemberGroups.Names(stack, service, other)) })]));
+                parts.Add(
+                    new StackPart([
+                        .. kind.Zip(own, (member, service) =>
+                            member with
+                            {
+                                IsFollower = own.Exists(other => MemberGroups.Names(stack, service, other)),
+                            }
+                        ),
+                    ])
+                );
             }
         }
 
         return parts;
     }
 
-    private static PartMember Describe(ComposeProject project, Stack stack, StackService service, IReadOnlyDictionary<string, ImageFacts> images)
+    private static PartMember Describe(
+        ComposeProject project,
+        Stack stack,
+        StackService service,
+        IReadOnlyDictionary<string, ImageFacts> images
+    )
     {
         var container = service.Spec.TaskTemplate!.ContainerSpec!;
         var facts = images.GetValueOrDefault(container.Image!);
@@ -63,7 +82,13 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
             $"{program?.Port}",
             .. container is { Command: null or [], Args: null or [] or [['-', ..], ..] } ? facts?.Ports ?? [] : [],
         ];
-        return new PartMember(ServiceDescription.Of(service), program, ports.Select(TcpPort).FirstOrDefault(port => port > 0), string.Join(' ', container.Healthcheck?.Test?.Skip(1) ?? []), settings);
+        return new PartMember(
+            ServiceDescription.Of(service),
+            program,
+            ports.Select(TcpPort).FirstOrDefault(port => port > 0),
+            string.Join(' ', container.Healthcheck?.Test?.Skip(1) ?? []),
+            settings
+        );
     }
 
     /// <summary>Returns the ports under <c>expose</c>. It has no effect in a cluster, so the services lack it.</summary>
@@ -75,7 +100,10 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
 
     /// <summary>Returns the first port of a text such as "80-82/tcp", or zero.</summary>
     private static int TcpPort(string text) =>
-        text.Split('/') is [_] or [_, "tcp"] && ushort.TryParse(text.Split('/', '-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 0;
+        text.Split('/') is [_] or [_, "tcp"]
+        && ushort.TryParse(text.Split('/', '-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            ? port
+            : 0;
 
     [GeneratedRegex(@"(?:--|\s)port ([0-9]+)")]
     private static partial Regex RedisPort();

@@ -9,10 +9,14 @@ internal sealed partial class SuggestedFaults
     private const int MaxParts = 3;
 
     /// <summary>In seconds, as all times here. Most stores elect another leader within a few.</summary>
-    private const int Election = 8, PowerOff = 1, NodeOff = 5, Pause = 2;
+    private const int Election = 8,
+        PowerOff = 1,
+        NodeOff = 5,
+        Pause = 2;
 
     /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
-    private const int SentinelDiscovery = 12, SentinelPatience = 30;
+    private const int SentinelDiscovery = 12,
+        SentinelPatience = 30;
 
     private readonly List<string> _lines = [];
 
@@ -26,7 +30,11 @@ internal sealed partial class SuggestedFaults
             AddStore(store, Election + (sentinel is not null && store.Client == "redis" ? Patience(sentinel) : 0), canCutPower);
         }
 
-        var others = parts.Where(part => !part.HasData && part != sentinel).OrderByDescending(part => part.Members[0].Port > 0).Take(MaxParts).ToList();
+        var others = parts
+            .Where(part => !part.HasData && part != sentinel)
+            .OrderByDescending(part => part.Members[0].Port > 0)
+            .Take(MaxParts)
+            .ToList();
         others.ForEach(part => Add("kill", $"task of {part.Names}"));
         if (others.Count > 0)
         {

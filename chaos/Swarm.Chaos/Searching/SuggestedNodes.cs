@@ -17,8 +17,12 @@ internal static class SuggestedNodes
         foreach (var service in stack.Services)
         {
             var constraints = NodeConstraint.Of(service).ToList();
-            var wanted = constraints.Where(c => c is { IsEqual: true, Label: not null }).Select(c => KeyValuePair.Create(c.Label!, c.Value)).ToList();
-            var chosen = nodes.OrderBy(node => node.Labels.Count)
+            var wanted = constraints
+                .Where(c => c is { IsEqual: true, Label: not null })
+                .Select(c => KeyValuePair.Create(c.Label!, c.Value))
+                .ToList();
+            var chosen = nodes
+                .OrderBy(node => node.Labels.Count)
                 .Select(node => node with { Labels = node.Labels.UnionBy(wanted, label => label.Key).ToDictionary() })
                 .Where(node => constraints.TrueForAll(constraint => constraint.Allows(node)))
                 .Take(ServiceDescription.Of(service).Replicas ?? 1)
@@ -29,7 +33,8 @@ internal static class SuggestedNodes
         return nodes;
 
         IEnumerable<PlacedNode> Nodes(char role, int least) =>
-            Enumerable.Range(1, Math.Max(least, Enumerable.Range(1, MaxNumber).LastOrDefault(number => named.Contains($"{role}{number}"))))
+            Enumerable
+                .Range(1, Math.Max(least, Enumerable.Range(1, MaxNumber).LastOrDefault(number => named.Contains($"{role}{number}"))))
                 .Select(number => new PlacedNode($"{role}{number}", role == 'm', new Dictionary<string, string>()));
     }
 }

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-
 using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Tree;
@@ -9,7 +8,8 @@ namespace Swarm.Chaos.Searching;
 /// <summary>Writes the scenario that is worth trying first for a stack. A correct stack should pass it.</summary>
 public static partial class Suggestion
 {
-    private const int Managers = 3, Workers = 2;
+    private const int Managers = 3,
+        Workers = 2;
 
     /// <summary>The seconds in which a node returns and a program starts.</summary>
     private const int Start = 20;
@@ -22,13 +22,20 @@ public static partial class Suggestion
 
     /// <param name="file">The compose file, as the scenario names it.</param>
     /// <exception cref="ComposeException">The project is invalid.</exception>
-    public static string Write(ComposeProject project, string file, string name) => Write(project, [file], name, new Dictionary<string, ImageFacts>(), canCutPower: true);
+    public static string Write(ComposeProject project, string file, string name) =>
+        Write(project, [file], name, new Dictionary<string, ImageFacts>(), canCutPower: true);
 
     /// <param name="files">The compose files, as the scenario names them.</param>
     /// <param name="images">What is known about the images, by their names.</param>
     /// <param name="canCutPower">Whether the scenario may need root.</param>
     /// <exception cref="ComposeException">The project is invalid.</exception>
-    public static string Write(ComposeProject project, IReadOnlyList<string> files, string name, IReadOnlyDictionary<string, ImageFacts> images, bool canCutPower)
+    public static string Write(
+        ComposeProject project,
+        IReadOnlyList<string> files,
+        string name,
+        IReadOnlyDictionary<string, ImageFacts> images,
+        bool canCutPower
+    )
     {
         var stack = StackConversion.ConvertWithBuilds(project);
         var parts = StackPart.Of(project, stack, images);
@@ -38,7 +45,9 @@ public static partial class Suggestion
             throw new ComposeException("the stack has no service that keeps running, so there is nothing to break");
         }
 
-        var restart = parts.SelectMany(part => part.Members).Max(member => (member.Service.RestartDelay ?? TimeSpan.Zero) + member.Service.FirstCheck);
+        var restart = parts
+            .SelectMany(part => part.Members)
+            .Max(member => (member.Service.RestartDelay ?? TimeSpan.Zero) + member.Service.FirstCheck);
         var outage = faults.Longest + Start + (int)restart.TotalSeconds;
         string[] lines =
         [
@@ -58,9 +67,18 @@ public static partial class Suggestion
     /// <summary>Gives each member a node of its own, and the nodes the labels that constraints ask for.</summary>
     private static IEnumerable<string> Cluster(Stack stack, IReadOnlyList<StackPart> parts)
     {
-        var workers = parts.Where(part => part.HasData).Select(part => part.Members.Sum(member => member.Service.Replicas ?? 0) - Managers).Append(Workers).Max();
+        var workers = parts
+            .Where(part => part.HasData)
+            .Select(part => part.Members.Sum(member => member.Service.Replicas ?? 0) - Managers)
+            .Append(Workers)
+            .Max();
         var nodes = SuggestedNodes.For(stack, Managers, workers);
-        var labels = nodes.Where(node => node.Labels.Count > 0).Select(node => $"    {node.Name}: {{ {string.Join(", ", node.Labels.Select(label => $"{Quoted(label.Key)}: {Quoted(label.Value)}"))} }}").ToList();
+        var labels = nodes
+            .Where(node => node.Labels.Count > 0)
+            .Select(node =>
+                $"    {node.Name}: {{ {string.Join(", ", node.Labels.Select(label => $"{Quoted(label.Key)}: {Quoted(label.Value)}"))} }}"
+            )
+            .ToList();
         var (managers, others) = (nodes.Count(node => node.IsManager), nodes.Count(node => !node.IsManager));
         if (labels.Count > 0)
         {
@@ -93,11 +111,20 @@ public static partial class Suggestion
     /// <param name="outage">The seconds for which a service without a second task may be away.</param>
     private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts, int outage)
     {
-        var questions = parts.Where(part => part.Client is null || part.IsSingle).Select(part => (part.Names, Text: Question(part))).ToList();
-        var lines = questions.ConvertAll(question => question.Text is null ? $"# {question.Names}: no port and no health check is known, so nothing asks it" : $"- {{ {question.Text}, <<: *limits }}");
+        var questions = parts
+            .Where(part => part.Client is null || part.IsSingle)
+            .Select(part => (part.Names, Text: Question(part)))
+            .ToList();
+        var lines = questions.ConvertAll(question =>
+            question.Text is null
+                ? $"# {question.Names}: no port and no health check is known, so nothing asks it"
+                : $"- {{ {question.Text}, <<: *limits }}"
+        );
         if (questions.TrueForAll(question => question.Text is null) && parts.All(part => part.Client is null))
         {
-            lines.Add($"- {{ command: \"true\", in: {parts[0].Members[0].Name}, <<: *limits }}   # replace by a command that checks something");
+            lines.Add(
+                $"- {{ command: \"true\", in: {parts[0].Members[0].Name}, <<: *limits }}   # replace by a command that checks something"
+            );
         }
 
         if (!lines.Exists(IsItem))
@@ -106,9 +133,19 @@ public static partial class Suggestion
         }
 
         var fragile = parts.Where(part => part.IsSingle || part.HasData).Select(part => part.Names).ToList();
-        string[] limits = fragile.Count == 0
-            ? ["# Requests to a lost node fail until the cluster notices it.", "x-limits: &limits { longest-gap: 6s, errors: 20%, p99: 3s }"]
-            : [$"# These limits allow an outage for each restart or failover of {string.Join(", ", fragile)}. Lower them to what you promise.", $"x-limits: &limits {{ longest-gap: {outage}s, errors: 100%, p99: {outage}s }}"];
+        string[] limits =
+            fragile.Count == 0
+                ?
+                [
+                    "# Requests to a lost node fail until the cluster notices it.",
+                    "x-limits: &limits { longest-gap: 6s, errors: 20%, timeout: 3s, p99: 4s }",
+                ]
+                :
+                [
+                    $"# These limits allow an outage for each restart or failover of {string.Join(", ", fragile)}.",
+                    "# Lower them to what you promise.",
+                    $"x-limits: &limits {{ longest-gap: {outage}s, errors: 100%, timeout: 3s, p99: 4s }}",
+                ];
         return [.. limits, .. Section("probes", lines)];
     }
 
@@ -145,10 +182,13 @@ public static partial class Suggestion
 
     private static bool IsItem(string line) => line.StartsWith('-');
 
-    private static string OneOrList(IReadOnlyList<string> texts) => texts is [var one] ? Quoted(one) : $"[{string.Join(", ", texts.Select(Quoted))}]";
+    private static string OneOrList(IReadOnlyList<string> texts) =>
+        texts is [var one] ? Quoted(one) : $"[{string.Join(", ", texts.Select(Quoted))}]";
 
     private static string Quoted(string text) =>
-        '"' + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n") + '"';
+        '"'
+        + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n")
+        + '"';
 
     /// <summary>An address of the container itself, as health checks use it. Clients for HTTP need no scheme.</summary>
     [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]

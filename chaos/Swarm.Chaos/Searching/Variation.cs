@@ -12,7 +12,9 @@ public static class Variation
     /// <summary>How often a run breaks the stack and lets it recover.</summary>
     private const int Rounds = 3;
 
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3), Partition = TimeSpan.FromSeconds(10), Delay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3),
+        Partition = TimeSpan.FromSeconds(10),
+        Delay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The kinds that a user's lab refuses, because it has neither disks nor cgroups.</summary>
     private static readonly string[] NeedRoot = ["power-cut", "disk-full", "pause", "cpu"];
@@ -37,22 +39,46 @@ public static class Variation
         {
             var first = order[(int)((((seed - 2) * Rounds) + round) % order.Count)];
             var at = dice.Between(scenario.Duration * (round + 0.75) / (Rounds + 1), scenario.Duration * (round + 1.25) / (Rounds + 1));
-            var together = dice.Shuffled(pool).Where(line => TaskTarget.Parse(line.Target) is not null).Prepend(first).DistinctBy(line => line.Target!.Split(' ')[^1]);
-            faults.AddRange(together.Take(TaskTarget.ParseNodes(first.Target)?.IsAll == true ? 1 : atOnce).Select(line => line with { At = at }));
+            var together = dice.Shuffled(pool)
+                .Where(line => TaskTarget.Parse(line.Target) is not null)
+                .Prepend(first)
+                .DistinctBy(line => line.Target!.Split(' ')[^1]);
+            faults.AddRange(
+                together.Take(TaskTarget.ParseNodes(first.Target)?.IsAll == true ? 1 : atOnce).Select(line => line with { At = at })
+            );
         }
 
-        return scenario with { Faults = faults, AtOnce = atOnce, Duration = faults.Select(fault => fault.At!.Value + fault.For.High).Append(scenario.Duration).Max() };
+        return scenario with
+        {
+            Faults = faults,
+            AtOnce = atOnce,
+            Duration = faults.Select(fault => fault.At!.Value + fault.For.High).Append(scenario.Duration).Max(),
+        };
     }
 
     private static FaultSpec Single(PlannedFault planned) =>
-        planned.Spec with { At = planned.At, Every = default, For = new Span(planned.For, planned.For), From = default, Until = null, Chance = 1 };
+        planned.Spec with
+        {
+            At = planned.At,
+            Every = default,
+            For = new Span(planned.For, planned.For),
+            From = default,
+            Until = null,
+            Chance = 1,
+        };
 
     private static IEnumerable<FaultSpec> Pool(Scenario scenario, int atOnce)
     {
         var stack = scenario.Stack!.Content;
         var services = stack.Services.Select(ServiceDescription.Of).Where(service => !service.IsJob && service.Replicas != 0).ToList();
-        var stores = services.FindAll(service => service.Data.Count > 0 || scenario.Stack.Stores.Any(store => store.Members.Contains(service.Name)));
-        var partition = scenario.Faults.Where(fault => fault.Kind is "isolate" or "cut").Select(fault => fault.For.High).Append(Partition).Max();
+        var stores = services.FindAll(service =>
+            service.Data.Count > 0 || scenario.Stack.Stores.Any(store => store.Members.Contains(service.Name))
+        );
+        var partition = scenario
+            .Faults.Where(fault => fault.Kind is "isolate" or "cut")
+            .Select(fault => fault.For.High)
+            .Append(Partition)
+            .Max();
         yield return Line("kill", Target.Leader, Short);
         foreach (var name in services.Select(service => service.Name))
         {
@@ -62,11 +88,20 @@ public static class Variation
             yield return Line("stop", $"task of {name}");
             yield return Line("pause", $"task of {name}", Short);
             yield return Line("kill", $"node of {name}", Short);
-            yield return Line("cpu", whole, Short) with { Amount = 5 };
-            yield return Line("slow", whole, Short) with { By = new Span(Delay, Delay) };
+            yield return Line("cpu", whole, Short) with
+            {
+                Amount = 5,
+            };
+            yield return Line("slow", whole, Short) with
+            {
+                By = new Span(Delay, Delay),
+            };
             foreach (var other in services.Where(other => other.Name != name))
             {
-                yield return Line("cut", whole, Partition) with { To = other.Name };
+                yield return Line("cut", whole, Partition) with
+                {
+                    To = other.Name,
+                };
             }
         }
 
@@ -86,5 +121,12 @@ public static class Variation
         }
     }
 
-    private static FaultSpec Line(string kind, string target, TimeSpan length = default) => new() { Kind = kind, Target = target, Every = default, For = new Span(length, length) };
+    private static FaultSpec Line(string kind, string target, TimeSpan length = default) =>
+        new()
+        {
+            Kind = kind,
+            Target = target,
+            Every = default,
+            For = new Span(length, length),
+        };
 }

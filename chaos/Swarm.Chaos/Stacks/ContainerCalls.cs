@@ -17,7 +17,8 @@ internal static class ContainerCalls
         this EngineClient engine,
         string container,
         IReadOnlyList<string> command,
-        CancellationToken cancellation, int maxOutput = MaxOutput
+        CancellationToken cancellation,
+        int maxOutput = MaxOutput
     )
     {
         var request = new JsonObject
@@ -36,7 +37,9 @@ internal static class ContainerCalls
             await foreach (var frame in LogFrames.ReadAsync(connection.Stream, cancellation))
             {
                 var text = frame.IsError ? error : output;
-if (text.Length < maxOutput) { text.Append(Encoding.UTF8.GetString(frame.Payload.Span));
+                if (text.Length < maxOutput)
+                {
+                    text.Append(Encoding.UTF8.GetString(frame.Payload.Span));
                 }
             }
         }

@@ -16,7 +16,8 @@ internal sealed class ContainerLog(ClusterAccess cluster, StackTask task)
     private readonly Queue<(DateTimeOffset At, string Text)> _lines = new();
     private DateTimeOffset _latest;
 
-    public static DateTimeOffset? TimeOf(string? text) => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
+    public static DateTimeOffset? TimeOf(string? text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
 
     public IReadOnlyList<LogLine> Lines(DateTimeOffset zero) => [.. _lines.Select(line => new LogLine(line.At - zero, line.Text))];
 
@@ -29,7 +30,9 @@ internal sealed class ContainerLog(ClusterAccess cluster, StackTask task)
         var known = _latest;
         try
         {
-            var frames = cluster.Client(task.Node).LogsAsync(LogSource.Container, task.Container, follow, timestamps: true, $"{MaxLines}", both.Token);
+            var frames = cluster
+                .Client(task.Node)
+                .LogsAsync(LogSource.Container, task.Container, follow, timestamps: true, $"{MaxLines}", both.Token);
             await foreach (var frame in frames)
             {
                 foreach (var line in Encoding.UTF8.GetString(frame.Payload.Span).Split('\n'))

@@ -28,7 +28,10 @@ internal static class LocalCommand
         process.StandardInput.Close();
         try
         {
-            var texts = await Task.WhenAll(ReadAsync(process.StandardOutput, maxOutput, cancellation), ReadAsync(process.StandardError, maxOutput, cancellation));
+            var texts = await Task.WhenAll(
+                ReadAsync(process.StandardOutput, maxOutput, cancellation),
+                ReadAsync(process.StandardError, maxOutput, cancellation)
+            );
             await process.WaitForExitAsync(cancellation);
             return (process.ExitCode, string.Concat(texts));
         }

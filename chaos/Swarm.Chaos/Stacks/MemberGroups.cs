@@ -36,7 +36,15 @@ internal static partial class MemberGroups
     {
         var container = service.Spec.TaskTemplate!.ContainerSpec!;
         var configs = stack.Configs.Where(file => container.Configs?.Any(used => used.ConfigName == file.Key) == true);
-        return string.Join(' ', [.. container.Command ?? [], .. container.Args ?? [], .. container.Env ?? [], .. configs.Select(file => Encoding.UTF8.GetString(file.Content ?? []))]);
+        return string.Join(
+            ' ',
+            [
+                .. container.Command ?? [],
+                .. container.Args ?? [],
+                .. container.Env ?? [],
+                .. configs.Select(file => Encoding.UTF8.GetString(file.Content ?? [])),
+            ]
+        );
     }
 
     private static bool BelongTogether(Stack stack, StackService one, StackService other) =>

@@ -34,12 +34,19 @@ internal static class SeededPlacement
             }
         }
 
-        return (stack with { Services = [.. stack.Services.Select(WithPreference)] }, [.. nodes.Select(node => node with { Labels = labels[node.Name] })]);
+        return (
+            stack with
+            {
+                Services = [.. stack.Services.Select(WithPreference)],
+            },
+            [.. nodes.Select(node => node with { Labels = labels[node.Name] })]
+        );
     }
 
     private static string Label(StackService service) => "swarm.chaos.rank." + service.Key;
 
-    private static bool Suits(PlacedNode node, StackService service) => NodeConstraint.Of(service).All(constraint => constraint.Allows(node));
+    private static bool Suits(PlacedNode node, StackService service) =>
+        NodeConstraint.Of(service).All(constraint => constraint.Allows(node));
 
     private static StackService WithPreference(StackService service)
     {

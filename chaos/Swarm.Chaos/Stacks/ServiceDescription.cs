@@ -29,15 +29,21 @@ internal static class ServiceDescription
                 : Duration(template.RestartPolicy?.Delay) ?? DefaultRestartDelay,
             FirstCheck = hasCheck ? FirstCheck(check!) : TimeSpan.Zero,
             Data = [.. (template.ContainerSpec.Mounts ?? []).Where(IsLocalData).Select(mount => mount.Target!)],
-            KeptData = [.. (template.ContainerSpec.Mounts ?? []).Where(mount => IsLocalData(mount) && !IsDisposable(service.Spec.Labels) && !IsDisposable(mount.VolumeOptions?.Labels)).Select(mount => mount.Target!)],
-Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],
+            KeptData =
+            [
+                .. (template.ContainerSpec.Mounts ?? [])
+                    .Where(mount => IsLocalData(mount) && !IsDisposable(service.Spec.Labels) && !IsDisposable(mount.VolumeOptions?.Labels))
+                    .Select(mount => mount.Target!),
+            ],
+            Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],
             PublishedPorts = [.. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => (int)(port.PublishedPort ?? 0))],
         };
     }
 
-    private static bool IsDisposable(IReadOnlyDictionary<string, string?>? labels) => labels?.GetValueOrDefault("swarm.volume") == "disposable";
+    private static bool IsDisposable(IReadOnlyDictionary<string, string?>? labels) =>
+        labels?.GetValueOrDefault("swarm.volume") == "disposable";
 
-private static TimeSpan FirstCheck(HealthConfig check) =>
+    private static TimeSpan FirstCheck(HealthConfig check) =>
         Duration(check.StartPeriod) is { Ticks: > 0 } period
             ? new TimeSpan(Math.Min(period.Ticks, (Duration(check.StartInterval) ?? DefaultStartInterval).Ticks))
             : Duration(check.Interval) ?? DefaultCheckInterval;

@@ -19,7 +19,7 @@ internal static class StackHits
                 {
                     Names = [.. running.Where(isHit).Select(t => t.Name)],
                     IsOnOneNode = running.DistinctBy(t => t.Node).Count() == 1,
-Away = Away(services.FirstOrDefault(s => s.Name == running.Key)?.Replicas ?? 0, [.. running]),
+                    Away = Away(services.FirstOrDefault(s => s.Name == running.Key)?.Replicas ?? 0, [.. running]),
                 })
                 .Where(hit => hit.Tasks > 0),
         ];

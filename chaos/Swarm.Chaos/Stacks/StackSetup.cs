@@ -37,10 +37,23 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             var network = await PlaceClientAsync(manager, cancellation);
             var ids = await DeployAsync(manager, stack, cancellation);
             var groups = MemberGroups.Of(stack);
-            var services = ids.Zip(stack.Services.Select(ServiceDescription.Of).Select(service => service with
-            {
-                Peers = [.. groups.Where(group => group.Contains(service.Name)).SelectMany(group => group).Except([service.Name])],
-            })).ToDictionary();
+            var services = ids.Zip(
+                    stack
+                        .Services.Select(ServiceDescription.Of)
+                        .Select(service =>
+                            service with
+                            {
+                                Peers =
+                                [
+                                    .. groups
+                                        .Where(group => group.Contains(service.Name))
+                                        .SelectMany(group => group)
+                                        .Except([service.Name]),
+                                ],
+                            }
+                        )
+                )
+                .ToDictionary();
             return (new StackWatch(cluster, services), network);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException or TimeoutException)

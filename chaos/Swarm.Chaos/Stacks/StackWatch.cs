@@ -13,7 +13,7 @@ namespace Swarm.Chaos.Stacks;
 public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string, StackService> services)
 {
     private const int ShortId = 12;
-private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
 
     /// <summary>The time limit for one manager. A healthy one responds in milliseconds.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
@@ -141,7 +141,11 @@ private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
             task.Status?.ContainerStatus?.ContainerID ?? "",
             task.Status?.State ?? "",
             [.. (task.NetworksAttachments ?? []).SelectMany(a => a.Addresses ?? []).Select(a => a.Split('/')[0])],
-            task.Status?.Err) { Hostname = HostnameOf(task) };
+            task.Status?.Err
+        )
+        {
+            Hostname = HostnameOf(task),
+        };
 
     /// <summary>Members that are replicas of one service tell each other apart by a host name with their slot.</summary>
     private static string HostnameOf(TaskInspect task) =>

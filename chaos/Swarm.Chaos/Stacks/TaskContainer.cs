@@ -38,7 +38,11 @@ internal sealed class TaskContainer
             var details = await cluster.Client(task.Node).ContainerAsync(task.Container, both.Token);
             var volumes = await cluster.Client(task.Node).VolumesAsync(both.Token);
             var plain = volumes.Where(volume => volume.Options is not { Count: > 0 }).Select(volume => volume.Name).ToHashSet();
-            return new TaskContainer(task, details, [.. details.Mounts.Where(m => m is { Type: "volume", RW: true } && plain.Contains(m.Name!))]);
+            return new TaskContainer(
+                task,
+                details,
+                [.. details.Mounts.Where(m => m is { Type: "volume", RW: true } && plain.Contains(m.Name!))]
+            );
         }
         catch (Exception e) when (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested)
         {

@@ -37,17 +37,24 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
     /// <param name="zero">The moment from which the times count.</param>
     public async Task<IReadOnlyList<TaskRun>> FinishAsync(DateTimeOffset zero, CancellationToken cancellation)
     {
-        await Task.WhenAll(Entries([.. stack.Tasks, .. await stack.PastAsync(cancellation)]).Select(async entry =>
-        {
-            await ExamineAsync(entry, cancellation);
-            await entry.Log.ReadAsync(follow: false, cancellation);
-        }));
+        await Task.WhenAll(
+            Entries([.. stack.Tasks, .. await stack.PastAsync(cancellation)])
+                .Select(async entry =>
+                {
+                    await ExamineAsync(entry, cancellation);
+                    await entry.Log.ReadAsync(follow: false, cancellation);
+                })
+        );
         return [.. _entries.Values.Select(entry => Describe(entry, zero)).OfType<TaskRun>().OrderBy(run => run.From)];
     }
 
     private List<Entry> Entries(IEnumerable<StackTask> tasks) =>
-        [.. tasks.Where(task => task.Container.Length > 0 && task.Node.Length > 0 && task.State is not ("preparing" or "ready"))
-            .Select(task => _entries.GetOrAdd(task.Container, _ => new Entry(task, new ContainerLog(cluster, task)))).Distinct()];
+        [
+            .. tasks
+                .Where(task => task.Container.Length > 0 && task.Node.Length > 0 && task.State is not ("preparing" or "ready"))
+                .Select(task => _entries.GetOrAdd(task.Container, _ => new Entry(task, new ContainerLog(cluster, task))))
+                .Distinct(),
+        ];
 
     private async Task FollowAsync(Entry entry, CancellationToken stop)
     {
@@ -96,14 +103,19 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
         }
     }
 
-    /// <summary>The nodes of a lab share this machine's directories. On servers, those of a bind mount would stay with their node.</summary>
+    /// <summary>The nodes of a lab share this machine's directories. On servers, a bind mount would stay with its node.</summary>
     private List<TaskData> DataOf(TaskContainer container)
     {
         var declared = stack.Services.First(service => service.Name == container.Task.Service).Data;
         return
         [
-            .. container.Volumes.Select(volume => new TaskData(volume.Destination, volume.Name!, VolumeMark.Of(volume.Source, container.Task.Id))),
-            .. container.Details.Mounts.Where(mount => mount.Type == "bind" && declared.Contains(mount.Destination))
+            .. container.Volumes.Select(volume => new TaskData(
+                volume.Destination,
+                volume.Name!,
+                VolumeMark.Of(volume.Source, container.Task.Id)
+            )),
+            .. container
+                .Details.Mounts.Where(mount => mount.Type == "bind" && declared.Contains(mount.Destination))
                 .Select(mount => new TaskData(mount.Destination, mount.Source, container.Task.Node)),
         ];
     }

@@ -6,7 +6,8 @@ namespace Swarm.Chaos.Stores;
 /// <summary>Performs each operation by its own command or HTTP request.</summary>
 internal sealed class CallConnection(IReadOnlyDictionary<string, CallSpec> calls, Connect connect, RunCommand run) : IStoreConnection
 {
-    private const int NotFound = 404, RequestTimeout = 408;
+    private const int NotFound = 404,
+        RequestTimeout = 408;
 
     private readonly HttpCall _http = new(connect);
 

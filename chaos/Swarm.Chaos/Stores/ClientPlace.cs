@@ -59,7 +59,9 @@ internal sealed class ClientPlace(StoreSpec spec, string member, StackShell shel
 
         if (_container?.Task is not { } task)
         {
-            return new CallConnection(spec.Calls, network.ConnectAsync, (command, token) => LocalCommand.RunAsync(network, command, Variables(), token, HttpCall.MaxAnswer));
+            return new CallConnection(spec.Calls, network.ConnectAsync, (command, token) =>
+                LocalCommand.RunAsync(network, command, Variables(), token, HttpCall.MaxAnswer)
+            );
         }
 
         return new CallConnection(

@@ -38,6 +38,9 @@ internal sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation,
             return null;
         }
 
-        return Of(Finding.Unknown(property, "the store could not be read in the end", unread)) with { Patience = TimeSpan.MaxValue };
+        return Of(Finding.Unknown(property, "the store could not be read in the end", unread)) with
+        {
+            Patience = TimeSpan.MaxValue,
+        };
     }
 }

@@ -17,7 +17,9 @@ internal sealed class ProgramConnection(Process program) : IStoreConnection
         if (!await TryWriteAsync(request.Line, cancellation) || await ReadAsync(cancellation) is not { } line)
         {
             await program.WaitForExitAsync(cancellation);
-            throw new IOException("the program ended with " + CommandQuestion.Failure(program.ExitCode, await _errors.WaitAsync(cancellation)));
+            throw new IOException(
+                "the program ended with " + CommandQuestion.Failure(program.ExitCode, await _errors.WaitAsync(cancellation))
+            );
         }
 
         // After a stray line, each answer would be taken for that of the next operation.

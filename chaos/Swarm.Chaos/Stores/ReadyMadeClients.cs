@@ -8,12 +8,15 @@ public static class ReadyMadeClients
 {
     private const string Python = "python3";
 
-    public static IReadOnlyList<string> Names { get; } = [.. typeof(ReadyMadeClients).Assembly.GetManifestResourceNames().Order(StringComparer.Ordinal)];
+    public static IReadOnlyList<string> Names { get; } =
+    [.. typeof(ReadyMadeClients).Assembly.GetManifestResourceNames().Order(StringComparer.Ordinal)];
 
     /// <param name="store">One of <see cref="Names"/>.</param>
     public static string Source(string store)
     {
-        using var text = new StreamReader(typeof(ReadyMadeClients).Assembly.GetManifestResourceStream(store) ?? throw new ArgumentOutOfRangeException(nameof(store)));
+        using var text = new StreamReader(
+            typeof(ReadyMadeClients).Assembly.GetManifestResourceStream(store) ?? throw new ArgumentOutOfRangeException(nameof(store))
+        );
         return text.ReadToEnd();
     }
 

@@ -31,17 +31,24 @@ internal sealed class SetModel(string name) : IStoreModel
         (List<Operation> Adds, string Anomaly, string Summary)[] kinds =
         [
             (lost, "lost", $"{lost.Count} of {acknowledged.Count} acknowledged writes are lost"),
-            ([.. missing.Except(lost)], "missing on a member", $"{missing.Count - lost.Count} acknowledged writes are missing on some members"),
+            (
+                [.. missing.Except(lost)],
+                "missing on a member",
+                $"{missing.Count - lost.Count} acknowledged writes are missing on some members"
+            ),
             (appeared, "refused but stored", $"{appeared.Count} refused writes are stored"),
         ];
         var found = kinds.Where(kind => kind.Adds.Count > 0).ToList();
         if (found.Count == 0)
         {
-            var summary = $"none of {acknowledged.Count} acknowledged writes is lost; {adds[Outcome.Failed].Count()} refused, {adds[Outcome.Unknown].Count()} unknown";
+            var summary =
+                $"none of {acknowledged.Count} acknowledged writes is lost; "
+                + $"{adds[Outcome.Failed].Count()} refused, {adds[Outcome.Unknown].Count()} unknown";
             return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, summary));
         }
 
-        var proof = found.SelectMany(kind => kind.Adds.Take(Shown).Union(kind.Adds.TakeLast(1)).Select(add => $"{kind.Anomaly}: {add}"))
+        var proof = found
+            .SelectMany(kind => kind.Adds.Take(Shown).Union(kind.Adds.TakeLast(1)).Select(add => $"{kind.Anomaly}: {add}"))
             .Concat(lists.Select(list => $"{list}: {list.Values!.Count} values"));
         var finding = Finding.Violated(property, string.Join(", ", found.Select(kind => kind.Summary)), proof);
         return new Judgement(finding, found.SelectMany(kind => kind.Adds.Select(add => (add, kind.Anomaly))).ToDictionary())

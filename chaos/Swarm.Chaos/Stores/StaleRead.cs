@@ -9,7 +9,9 @@ internal sealed record StaleRead(Operation? Written, Operation Replaced, Operati
     public TimeSpan Age => Read.Invoked - Replaced.Completed;
 
     public IReadOnlyList<string> Proof =>
-        Written is null ? [$"written: {Replaced}", $"found nothing: {Read}"] : [$"written:  {Written}", $"replaced: {Replaced}", $"stale:    {Read}"];
+        Written is null
+            ? [$"written: {Replaced}", $"found nothing: {Read}"]
+            : [$"written:  {Written}", $"replaced: {Replaced}", $"stale:    {Read}"];
 
     /// <param name="history">In the order of the operations' starts.</param>
     public static IReadOnlyList<StaleRead> In(IEnumerable<Operation> history) =>
@@ -28,7 +30,9 @@ internal sealed record StaleRead(Operation? Written, Operation Replaced, Operati
             }
 
             var written = writes.ElementAtOrDefault(position);
-            var replaced = writes.Skip(position + 1).TakeWhile(write => write.Invoked < read.Invoked)
+            var replaced = writes
+                .Skip(position + 1)
+                .TakeWhile(write => write.Invoked < read.Invoked)
                 .FirstOrDefault(write => (written is null || write.Invoked > written.Completed) && write.Completed < read.Invoked);
             if (replaced is not null)
             {

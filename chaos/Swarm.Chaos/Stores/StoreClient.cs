@@ -11,6 +11,9 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
     /// <summary>The time that a list or a setup may take in addition.</summary>
     private static readonly TimeSpan LongOperation = TimeSpan.FromSeconds(25);
 
+    /// <summary>The time that a program may take to start. Without it, a slow one would be restarted for ever.</summary>
+    private static readonly TimeSpan ProgramStart = TimeSpan.FromSeconds(10);
+
     private IStoreConnection? _connection;
 
     public int Number => number;
@@ -51,13 +54,17 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
     /// <summary>Performs an operation without recording it.</summary>
     public async Task<StoreAnswer> AskAsync(StoreRequest request, CancellationToken cancellation)
     {
-        var timeout = spec.Timeout + (request.Verb is StoreRequest.List or StoreRequest.Setup ? LongOperation : TimeSpan.Zero);
-        using var limit = new CancellationTokenSource(timeout, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         if (!place.IsAlive)
         {
             Disconnect();
         }
+
+        var timeout =
+            spec.Timeout
+            + (request.Verb is StoreRequest.List or StoreRequest.Setup ? LongOperation : TimeSpan.Zero)
+            + (_connection is null && spec.Program is not null ? ProgramStart : TimeSpan.Zero);
+        using var limit = new CancellationTokenSource(timeout, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
 
         try
         {

@@ -6,9 +6,16 @@ namespace Swarm.Chaos.Stores;
 /// <param name="Old">The value that a compare-and-set expects.</param>
 internal sealed record StoreRequest(string Verb, string Key = "", string? Value = null, string? Old = null)
 {
-    public const string Setup = "setup", Add = "add", List = "list", Read = "read", Write = "write", Swap = "cas";
+    public const string Setup = "setup",
+        Add = "add",
+        List = "list",
+        Read = "read",
+        Write = "write",
+        Swap = "cas";
 
-    public const string KeyMark = "{key}", ValueMark = "{value}", OldMark = "{old}";
+    public const string KeyMark = "{key}",
+        ValueMark = "{value}",
+        OldMark = "{old}";
 
     /// <summary>The line for a program, such as `cas KEY OLD NEW`.</summary>
     public string Line => string.Join(' ', new[] { Verb, Key, Old, Value }.Where(word => !string.IsNullOrEmpty(word)));
@@ -26,7 +33,10 @@ internal sealed record StoreRequest(string Verb, string Key = "", string? Value 
 
     /// <summary>Replaces the placeholders. Keys and values are letters and digits, so they need no quotes anywhere.</summary>
     public string Fill(string template) =>
-        template.Replace(KeyMark, Key, StringComparison.Ordinal).Replace(ValueMark, Value, StringComparison.Ordinal).Replace(OldMark, Old, StringComparison.Ordinal);
+        template
+            .Replace(KeyMark, Key, StringComparison.Ordinal)
+            .Replace(ValueMark, Value, StringComparison.Ordinal)
+            .Replace(OldMark, Old, StringComparison.Ordinal);
 }
 
 /// <param name="Text">What was read, or why the operation was not acknowledged.</param>

@@ -32,7 +32,8 @@ internal sealed record StoreSpec
     public required IReadOnlyDictionary<string, CallSpec> Calls { get; init; }
 
     /// <summary>The names of the services that it uses, as far as they are known.</summary>
-    public IEnumerable<string> Hosts => Members.Concat(Calls.Values.Where(call => call.Http is not null).Select(call => new Uri(call.Http!).Host));
+    public IEnumerable<string> Hosts =>
+        Members.Concat(Calls.Values.Where(call => call.Http is not null).Select(call => new Uri(call.Http!).Host));
 }
 
 /// <summary>The command or the HTTP request of one operation. Its texts contain the placeholders of <see cref="StoreRequest"/>.</summary>
@@ -41,5 +42,7 @@ internal sealed record StoreSpec
 internal sealed record CallSpec(CommandSpec? Command, string? Http, HttpOptions Request, string? Expect, string? Refused)
 {
     public bool Uses(string placeholder) =>
-        (Command?.Arguments ?? [Http!, Request.Body ?? "", .. Request.Headers.Values]).Any(text => text.Contains(placeholder, StringComparison.Ordinal));
+        (Command?.Arguments ?? [Http!, Request.Body ?? "", .. Request.Headers.Values]).Any(text =>
+            text.Contains(placeholder, StringComparison.Ordinal)
+        );
 }

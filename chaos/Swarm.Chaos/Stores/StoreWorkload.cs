@@ -77,7 +77,11 @@ internal sealed class StoreWorkload : IDisposable
 
     /// <summary>Reads the store until the verdict is final, at most for <paramref name="limit"/>.</summary>
     /// <param name="zero">The moment from which the times of the result count.</param>
-    public async Task<(Finding Finding, IReadOnlyList<Operation> Operations)> FinishAsync(DateTimeOffset zero, TimeSpan limit, CancellationToken cancellation)
+    public async Task<(Finding Finding, IReadOnlyList<Operation> Operations)> FinishAsync(
+        DateTimeOffset zero,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
     {
         var (start, changed, summary) = (_history.Now, _history.Now, "");
         while (true)
@@ -92,7 +96,10 @@ internal sealed class StoreWorkload : IDisposable
 
             if (_history.Now - changed >= judged.Patience || _history.Now - start > limit)
             {
-                return (judged.Finding, history.ConvertAll(operation => operation with { Anomaly = judged.Anomalies.GetValueOrDefault(operation) }));
+                return (
+                    judged.Finding,
+                    history.ConvertAll(operation => operation with { Anomaly = judged.Anomalies.GetValueOrDefault(operation) })
+                );
             }
 
             await Task.Delay(RereadInterval, _time, cancellation);
@@ -101,7 +108,16 @@ internal sealed class StoreWorkload : IDisposable
         List<Operation> Shifted(IEnumerable<Operation> operations)
         {
             var lead = zero - _history.StartedAt;
-            return [.. operations.Select(operation => operation with { Invoked = operation.Invoked - lead, Completed = operation.Completed - lead })];
+            return
+            [
+                .. operations.Select(operation =>
+                    operation with
+                    {
+                        Invoked = operation.Invoked - lead,
+                        Completed = operation.Completed - lead,
+                    }
+                ),
+            ];
         }
     }
 
@@ -155,7 +171,8 @@ internal sealed class StoreWorkload : IDisposable
                 _written[client.Number] = last.Invoked;
             }
 
-            await Task.Delay(pause, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            await Task.Delay(pause, _time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
     }
 }

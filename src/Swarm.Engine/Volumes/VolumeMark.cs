@@ -20,7 +20,10 @@ public static class VolumeMark
     /// <exception cref="IOException">The directory is missing, or cannot store the mark.</exception>
     public static string Of(string directory, string unused)
     {
-        using var handle = new SafeFileHandle(FileDescriptors.Open(directory, FileDescriptors.ReadOnly | FileDescriptors.Directory), ownsHandle: true);
+        using var handle = new SafeFileHandle(
+            FileDescriptors.Open(directory, FileDescriptors.ReadOnly | FileDescriptors.Directory),
+            ownsHandle: true
+        );
         lock (Marking)
         {
             if (ExtendedAttributeCalls.GetOf(handle, Attribute) is { } mark)

@@ -8,8 +8,6 @@ namespace Swarm.Lab.Containers;
 /// <summary>Breaks connections of one container with rules in its own network namespace. They disappear with the container.</summary>
 public sealed class ContainerFirewall : IDisposable
 {
-    
-
     /// <summary>Before the translation of virtual addresses and of the name server's port (-100).</summary>
     private const string Early = "priority -150";
 
@@ -31,7 +29,8 @@ public sealed class ContainerFirewall : IDisposable
 
     /// <inheritdoc cref="Open(int)"/>
     /// <param name="table">The name of its nftables table. The rules of different tables add up.</param>
-    public static ContainerFirewall Open(int pid, string table) => new(NetworkNamespace.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/ns/net")), table);
+    public static ContainerFirewall Open(int pid, string table) =>
+        new(NetworkNamespace.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/ns/net")), table);
 
     /// <summary>Replaces the rules.</summary>
     /// <param name="chains">The chains of the table, as <see cref="Cut"/> and others return them.</param>

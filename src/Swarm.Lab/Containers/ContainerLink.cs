@@ -31,9 +31,11 @@ public sealed class ContainerLink : IDisposable
 
     private readonly NetworkNamespace _space;
     private readonly Thread _carrier;
-private readonly int _position;
+    private readonly int _position;
 
-    private ContainerLink(NetworkNamespace space, TunDevice device, int position, LinkQuality quality, TimeProvider time) { (_space, _position) = (space, position);
+    private ContainerLink(NetworkNamespace space, TunDevice device, int position, LinkQuality quality, TimeProvider time)
+    {
+        (_space, _position) = (space, position);
         _carrier = new Thread(() =>
         {
             using (device)
@@ -73,7 +75,7 @@ private readonly int _position;
         try
         {
             var (device, position) = space.Run(OpenFirstFree);
-var link = new ContainerLink(space, device, position, quality, time);
+            var link = new ContainerLink(space, device, position, quality, time);
             try
             {
                 link.Route(to);

@@ -1,9 +1,9 @@
-using Swarm.Chaos.Stores;
 using System.CommandLine;
 using System.Globalization;
 using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Scenarios;
+using Swarm.Chaos.Stores;
 using Swarm.Chaos.Timeline;
 using Swarm.Lab;
 
@@ -26,7 +26,8 @@ internal static class ChaosCommands
             Run(cli),
             Plan(cli),
             SearchCommands.Suggest(cli),
-            SearchCommands.Search(cli), Client(cli),
+            SearchCommands.Search(cli),
+            Client(cli),
         };
 
     private static Command Run(Cli cli)
@@ -81,7 +82,7 @@ internal static class ChaosCommands
             try
             {
                 var loaded = ScenarioReader.Load(parsed.GetRequiredValue(scenario));
-foreach (var fault in FaultPlan.Draw(loaded, parsed.GetValue(seed) ?? loaded.Seed))
+                foreach (var fault in FaultPlan.Draw(loaded, parsed.GetValue(seed) ?? loaded.Seed))
                 {
                     await cli.Out.WriteLineAsync(fault.ToString());
                 }
@@ -110,7 +111,8 @@ foreach (var fault in FaultPlan.Draw(loaded, parsed.GetValue(seed) ?? loaded.See
     private static Argument<string> Scenario() =>
         new("SCENARIO") { Description = "Scenario file, such as one that 'swarm chaos suggest' printed" };
 
-    private static Option<long?> Seed() => new("--seed") { Description = "Seed of the timeline and the placement (default: that of the scenario, or 1)", HelpName = "number" };
+    private static Option<long?> Seed() =>
+        new("--seed") { Description = "Seed of the timeline and the placement (default: that of the scenario, or 1)", HelpName = "number" };
 
     private static IReadOnlyList<long> Seeds(string? range, long? seed)
     {

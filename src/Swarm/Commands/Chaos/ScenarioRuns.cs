@@ -104,7 +104,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
                 Images = settings.Images,
                 Say = say,
                 Logs = Path.Combine(folder, "logs"),
-Folder = Path.Combine(folder, "run"),
+                Folder = Path.Combine(folder, "run"),
             },
             cli.Time
         );

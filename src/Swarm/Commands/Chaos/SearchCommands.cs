@@ -1,13 +1,13 @@
-using Swarm.Compose.Conversion;
-using Swarm.Lab;
-using Swarm.Lab.Images;
 using System.CommandLine;
 using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
+using Swarm.Compose.Conversion;
 using Swarm.Engine.Configuration;
+using Swarm.Lab;
+using Swarm.Lab.Images;
 
 namespace Swarm.Commands.Chaos;
 
@@ -15,21 +15,34 @@ namespace Swarm.Commands.Chaos;
 internal static class SearchCommands
 {
     private const int DefaultRuns = 20;
-private const int DefaultRepeats = 10;
+    private const int DefaultRepeats = 10;
 
     public static Command Suggest(Cli cli)
     {
-        var file = new Argument<string[]>("COMPOSE-FILE") { Description = "Compose files of the application", Arity = ArgumentArity.OneOrMore };
-        return cli.Local(new Command("suggest", "Print the scenario worth trying first for a compose file") { file }, async (parsed, cancellation) => {
-            var paths = parsed.GetRequiredValue(file);
-            var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(paths[0])));
-            var name = string.IsNullOrEmpty(folder) ? "app" : folder;
-            var project = StackReader.Merge([.. paths.Select(Path.GetFullPath)]);
-            var engines = new MachineEngines(LabHost.Default(cli.Time), () => cli.Connect(parsed));
-            var images = await ImageFacts.FindAsync(StackConversion.ConvertWithBuilds(project), engines, cli.Error.WriteLine, cancellation);
-            await cli.Out.WriteAsync(Suggestion.Write(project, paths, name + "-survives", images, Environment.IsPrivilegedProcess));
-            return 0;
-        });
+        var file = new Argument<string[]>("COMPOSE-FILE")
+        {
+            Description = "Compose files of the application",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        return cli.Local(
+            new Command("suggest", "Print the scenario worth trying first for a compose file") { file },
+            async (parsed, cancellation) =>
+            {
+                var paths = parsed.GetRequiredValue(file);
+                var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(paths[0])));
+                var name = string.IsNullOrEmpty(folder) ? "app" : folder;
+                var project = StackReader.Merge([.. paths.Select(Path.GetFullPath)]);
+                var engines = new MachineEngines(LabHost.Default(cli.Time), () => cli.Connect(parsed));
+                var images = await ImageFacts.FindAsync(
+                    StackConversion.ConvertWithBuilds(project),
+                    engines,
+                    cli.Error.WriteLine,
+                    cancellation
+                );
+                await cli.Out.WriteAsync(Suggestion.Write(project, paths, name + "-survives", images, Environment.IsPrivilegedProcess));
+                return 0;
+            }
+        );
     }
 
     public static Command Search(Cli cli)
@@ -41,19 +54,43 @@ private const int DefaultRepeats = 10;
             Description = "Maximum number of runs that vary and remove faults",
             HelpName = "number",
         };
-        var repeats = new Option<int>("--repeats") { DefaultValueFactory = _ => DefaultRepeats, Description = "Number of further runs that show whether a finding comes back", HelpName = "number", };
-        var atOnce = new Option<int?>("--at-once") { Description = "Number of faults that may overlap (default: that of the scenario, or 1)", HelpName = "number", };
+        var repeats = new Option<int>("--repeats")
+        {
+            DefaultValueFactory = _ => DefaultRepeats,
+            Description = "Number of further runs that show whether a finding comes back",
+            HelpName = "number",
+        };
+        var atOnce = new Option<int?>("--at-once")
+        {
+            Description = "Number of faults that may overlap (default: that of the scenario, or 1)",
+            HelpName = "number",
+        };
         var flags = new RunFlags(cli);
         return cli.Local(
-            flags.AddTo(new Command("search", "Vary the faults until something breaks, and find the fewest that do") { file, runs, repeats, atOnce }),
+            flags.AddTo(
+                new Command("search", "Vary the faults until something breaks, and find the fewest that do") { file, runs, repeats, atOnce }
+            ),
             (parsed, cancellation) =>
                 ChaosCommands.WithVerdictAsync(cli, () =>
-                    SearchAsync(cli, flags.Read(parsed), parsed.GetRequiredValue(file), (parsed.GetValue(runs), parsed.GetValue(repeats), parsed.GetValue(atOnce)), cancellation)
+                    SearchAsync(
+                        cli,
+                        flags.Read(parsed),
+                        parsed.GetRequiredValue(file),
+                        (parsed.GetValue(runs), parsed.GetValue(repeats), parsed.GetValue(atOnce)),
+                        cancellation
+                    )
                 )
         );
     }
 
-    private static async Task<Verdict> SearchAsync(Cli cli, ScenarioRuns runner, string path, (int Runs, int Repeats, int? AtOnce) limits, CancellationToken cancellation) {
+    private static async Task<Verdict> SearchAsync(
+        Cli cli,
+        ScenarioRuns runner,
+        string path,
+        (int Runs, int Repeats, int? AtOnce) limits,
+        CancellationToken cancellation
+    )
+    {
         var scenario = ScenarioReader.Load(path);
         await runner.PrepareAsync(scenario, cancellation);
         if (scenario.Stack is null)
@@ -61,15 +98,23 @@ private const int DefaultRepeats = 10;
             throw new ScenarioException($"{path}: only scenarios with a 'stack' can be varied");
         }
 
-        if (limits is { Runs: < 1 } or { Repeats: < 0 } or { AtOnce: < 1 }) { throw new CommandException("--runs and --at-once must be at least 1, and --repeats at least 0", Cli.UsageError);
+        if (limits is { Runs: < 1 } or { Repeats: < 0 } or { AtOnce: < 1 })
+        {
+            throw new CommandException("--runs and --at-once must be at least 1, and --repeats at least 0", Cli.UsageError);
         }
 
         var name = scenario.Name + "-found";
         var result = Path.Combine(Path.GetDirectoryName(path)!, name + ".yaml");
         var search = new FaultSearch(
             (varied, seed) => runner.RunOnceAsync(varied, result, seed, static _ => { }, cancellation),
-            cli.Out.WriteLine) { Repeats = limits.Repeats };
-        if (await search.SearchAsync(scenario with { Name = name, AtOnce = limits.AtOnce ?? scenario.AtOnce }, limits.Runs) is not { } found)
+            cli.Out.WriteLine
+        )
+        {
+            Repeats = limits.Repeats,
+        };
+        if (
+            await search.SearchAsync(scenario with { Name = name, AtOnce = limits.AtOnce ?? scenario.AtOnce }, limits.Runs) is not { } found
+        )
         {
             var rest = search.Undecided == 0 ? "" : $", but the verdict of {search.Undecided} is unknown";
             await cli.Out.WriteLineAsync($"nothing broke in {limits.Runs} runs{rest}");
@@ -89,7 +134,9 @@ private const int DefaultRepeats = 10;
             await cli.Out.WriteLineAsync($"the finding came back in {found.Returns} of {found.Repeats} repeats{warning}");
         }
 
-        var claim = found.IsShrunk ? "the fewest faults that break it" : "shrinking is not finished (raise --runs), so fewer faults may break it";
+        var claim = found.IsShrunk
+            ? "the fewest faults that break it"
+            : "shrinking is not finished (raise --runs), so fewer faults may break it";
         await cli.Out.WriteLineAsync($"{claim}: {result}");
         return Verdict.Violated;
     }

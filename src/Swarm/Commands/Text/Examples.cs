@@ -97,7 +97,7 @@ internal static class Examples
         "swarm chaos run chaos.yaml --seeds 1..30",
         "swarm chaos plan chaos.yaml --seed 7",
         "swarm chaos search chaos.yaml --runs 20",
-"swarm chaos client postgres",
+        "swarm chaos client postgres",
     ];
 
     /// <param name="path">The words up to the command, such as swarm lab up.</param>

@@ -12,7 +12,7 @@ internal static class LabLink
     /// <summary>The number of ports that are tried, because other labs may have the first ones.</summary>
     private const int MaxPorts = 20;
 
-    /// <summary>Returns the lab of an engine, unless this process is in its network. The command may restart in the user's session.</summary>
+    /// <summary>Returns the lab of an engine, unless this process is in its network. It may restart in the user's session.</summary>
     public static async Task<LabApi?> FindAsync(Cli cli, EngineClient client, CancellationToken cancellation)
     {
         var context = new LabContext(cli, LabHost.Default(cli.Time)) { DockerHost = client.Endpoint.Text };
