@@ -48,6 +48,10 @@ public sealed partial class Lab
     /// <exception cref="LabException">The node is off, or the lab has no virtual disks.</exception>
     public Task FillDiskAsync(string node, CancellationToken cancellation) => OnDiskAsync(node, disk => disk.Fill(), cancellation);
 
+    /// <summary>Writes everything to the node's disk, so that a power cut loses only later changes.</summary>
+    /// <exception cref="LabException">The node is off, or the lab has no virtual disks.</exception>
+    public Task FlushDiskAsync(string node, CancellationToken cancellation) => OnDiskAsync(node, disk => disk.Flush(), cancellation);
+
     /// <summary>Frees the space that <see cref="FillDiskAsync"/> occupied.</summary>
     /// <exception cref="LabException">The node is off, or the lab has no virtual disks.</exception>
     public Task FreeDiskAsync(string node, CancellationToken cancellation) => OnDiskAsync(node, disk => disk.Free(), cancellation);

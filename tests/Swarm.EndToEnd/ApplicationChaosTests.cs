@@ -37,7 +37,7 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
         Assert.True(run.ExitCode == 1, run.ToString());
         Assert.Contains("| VIOLATED | http web |", run.Output, StringComparison.Ordinal);
         Assert.Contains("web had one replica; its only task was hit", run.Output, StringComparison.Ordinal);
-        Assert.Contains("Run 2 replicas and add a health check.", run.Output, StringComparison.Ordinal);
+        Assert.Contains("If it keeps no state, run 2 replicas and add a health check.", run.Output, StringComparison.Ordinal);
         var junit = await File.ReadAllTextAsync(Path.Combine(_reports.FullName, "one-replica-1", "junit.xml"));
         Assert.Contains("<failure", junit, StringComparison.Ordinal);
         Assert.DoesNotContain(Name, LabApi.Names(LabHost.Default(TimeProvider.System)));

@@ -12,17 +12,26 @@ internal static class FaultReach
         var isEverywhere = context.Claimed is [Claims.Network];
         var services = context.Stack?.Services ?? [];
         var nodes = context.Claimed.Intersect(context.Cluster.Nodes).ToList();
+        var hits = StackHits.Of(services, context.TasksBefore, task =>
+            isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)
+        );
         return happened with
         {
-            Hits = StackHits.Of(services, context.TasksBefore, task =>
-                isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)
-            ),
+            Hits = hits,
+            Error = happened.Error ?? Spared(FaultCatalog.Of(context.Spec), hits, services),
             IsOnTasks = injection.Tasks.Count > 0,
             IsOpaque = FaultCatalog.Of(context.Spec) is CommandFault,
             Peers = Target.Names(context.Spec.To),
             Target = Exact(context.Spec.Target, injection.Tasks, nodes, context.TasksBefore, services),
         };
     }
+
+    /// <summary>Says which data a fault of a disk has not reached, or returns <c>null</c>.</summary>
+    internal static string? Spared(IFault fault, IReadOnlyList<ServiceHit> hits, IEnumerable<StackService> services) =>
+        services
+            .Where(service => fault.NeedsDisks && hits.Any(hit => hit.Service == service.Name))
+            .SelectMany(service => service.BoundData, (service, path) => $"it spared the bind mount {path} of {service.Name}: use a volume")
+            .FirstOrDefault();
 
     /// <summary>Returns a target that hits the same tasks wherever they run, such as "node of db.1" for "worker".</summary>
     internal static string? Exact(

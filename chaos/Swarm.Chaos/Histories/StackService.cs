@@ -27,6 +27,9 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
     /// <summary>The folders whose content a replacement must find: those of <see cref="Data"/> that are not disposable.</summary>
     internal IReadOnlyList<string> KeptData { get; init; } = [];
 
+    /// <summary>The folders of <see cref="Data"/> that are directories of this machine, so that no fault of a disk reaches them.</summary>
+    internal IReadOnlyList<string> BoundData { get; init; } = [];
+
     /// <summary>The other members of its store.</summary>
     internal IReadOnlyList<string> Peers { get; init; } = [];
 }

@@ -20,11 +20,17 @@ internal static class Chronicle
                     new(fault.End, $"fault {fault.Number}", "ended"),
                 }
             );
-        var starts = report.Tasks.Select(run => new ChronicleLine(run.From, run.Name, $"started on {run.Node}"));
-        var logs = report.Tasks.SelectMany(run =>
-            run.Log.Select(line => new ChronicleLine(line.At, $"{run.Name}@{run.Node}", line.Text, IsLog: true))
+        return [.. faults.Concat(Anomalies(report.Operations)).Concat(Of(report.Tasks)).OrderBy(line => line.At)];
+    }
+
+    public static IEnumerable<ChronicleLine> Of(IReadOnlyList<TaskRun> runs)
+    {
+        var starts = runs.Select(run => new ChronicleLine(run.From, run.Name, $"started on {run.Node}"));
+        var logs = runs.SelectMany(
+            run => run.Log,
+            (run, line) => new ChronicleLine(line.At, $"{run.Name}@{run.Node}", line.Text, IsLog: true)
         );
-        return [.. faults.Concat(starts).Concat(Anomalies(report.Operations)).Concat(logs).OrderBy(line => line.At)];
+        return starts.Concat(logs).OrderBy(line => line.At);
     }
 
     /// <summary>Returns all events, and the lines that each task logged closest to them.</summary>

@@ -136,7 +136,7 @@ public static class HtmlReport
         page.Append(
                 $"<h2>Logs of the application</h2>\n<p class=\"muted\">These are the {shown.Count} lines that are closest to the faults. "
             )
-            .Append($"<code>{ReportFiles.ApplicationLog}</code> has all {all.Count}.</p>\n<pre class=\"log\">")
+            .Append($"<code>logs/{ReportFiles.ApplicationLog}</code> has all {all.Count}.</p>\n<pre class=\"log\">")
             .AppendJoin('\n', shown.Select(line => line.IsLog ? Text($"{line}") : $"<b>{Text($"{line}")}</b>"))
             .Append("</pre>\n");
     }

@@ -5,7 +5,7 @@ namespace Swarm.Chaos.Reports;
 /// <summary>Writes the files of a report: the verdicts in three formats, every operation, and the application's logs.</summary>
 public static class ReportFiles
 {
-    internal const string ApplicationLog = "logs/application.log";
+    internal const string ApplicationLog = "application.log";
 
     public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
 
@@ -23,9 +23,16 @@ public static class ReportFiles
         );
         if (report.Tasks.Count > 0)
         {
-            var log = new FileInfo(Path.Combine(folder, ApplicationLog));
-            log.Directory!.Create();
-            File.WriteAllLines(log.FullName, Chronicle.Of(report).Select(line => ReportText.Printable($"{line}")));
+            WriteLog(Path.Combine(folder, "logs"), Chronicle.Of(report));
         }
+    }
+
+    /// <summary>Returns the path of the file.</summary>
+    internal static string WriteLog(string folder, IEnumerable<ChronicleLine> lines)
+    {
+        var path = Path.Combine(folder, ApplicationLog);
+        Directory.CreateDirectory(folder);
+        File.WriteAllLines(path, lines.Select(line => ReportText.Printable($"{line}")));
+        return path;
     }
 }

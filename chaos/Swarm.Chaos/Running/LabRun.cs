@@ -27,7 +27,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
     {
         if (stack is not null)
         {
-            await stack.StartAsync(cancellation);
+            await stack.StartAsync(options.Logs, cancellation);
         }
 
         var history = new HistoryRecorder(cluster.Time, lead: QuietPeriod);

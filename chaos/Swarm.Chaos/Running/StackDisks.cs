@@ -37,4 +37,13 @@ internal static class StackDisks
             RandomAccess.FlushToDisk(ballast);
         }
     }
+
+    /// <summary>On a server, the first power cut comes long after the installation, which therefore need not sync its files.</summary>
+    public static async Task FlushAsync(ClusterAccess cluster, CancellationToken cancellation)
+    {
+        foreach (var node in cluster.Lab.Record.DiskBytes is null ? [] : cluster.Nodes)
+        {
+            await cluster.Lab.FlushDiskAsync(node, cancellation);
+        }
+    }
 }

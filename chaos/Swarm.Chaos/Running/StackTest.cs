@@ -2,6 +2,7 @@ using Swarm.Chaos.Access;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
+using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Stores;
@@ -38,21 +39,30 @@ internal sealed class StackTest : IDisposable
     public StackWatch Watch => Shell.Stack;
 
     /// <summary>Waits until all tasks run, the setup is done, and every probe and workload has had a good answer.</summary>
+    /// <param name="logs">The folder for the logs of a stack that fails, or <c>null</c>.</param>
     /// <exception cref="RunException">The stack does not become healthy.</exception>
-    public async Task StartAsync(CancellationToken cancellation)
+    public async Task StartAsync(string? logs, CancellationToken cancellation)
     {
         var failures = new StartFailures(Shell.Cluster, Watch);
         var start = _time.GetTimestamp();
         if (await WaitAsync(_spec.Start, TryAsync, cancellation, failures.AreFinalAsync) is { Count: > 0 } problems)
         {
+            var waited = _time.GetElapsedTime(start);
+            List<string> lines = [.. problems, .. await failures.DescribeAsync(cancellation)];
+            if (logs is not null)
+            {
+                var tasks = await _journal.FinishAsync(_time.GetUtcNow() - waited, cancellation);
+                lines.Add("logs: " + ReportFiles.WriteLog(logs, Chronicle.Of(tasks)));
+            }
+
             throw new RunException(
-                $"the stack is not healthy after {_time.GetElapsedTime(start).TotalSeconds:0} s, before any fault:\n  "
-                    + string.Join("\n  ", problems.Concat(await failures.DescribeAsync(cancellation)))
+                $"the stack is not healthy after {waited.TotalSeconds:0} s, before any fault:\n  " + string.Join("\n  ", lines)
             );
         }
 
         await Watch.ReadAddressesAsync(cancellation);
         await _journal.LookAsync(cancellation);
+        await StackDisks.FlushAsync(Shell.Cluster, cancellation);
     }
 
     /// <summary>Follows the tasks, and runs all probes and workloads until cancelled.</summary>

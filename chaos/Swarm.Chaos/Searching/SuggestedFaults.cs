@@ -63,6 +63,12 @@ internal sealed partial class SuggestedFaults
 
     private void AddStore(StackPart store, int partition, bool canCutPower)
     {
+        if (!store.IsSingle && canCutPower)
+        {
+            _lines.Add("# If all members can lose power together:");
+            _lines.Add("# " + Line("power-cut", $"nodes of {store.Names}", PowerOff, ""));
+        }
+
         if (!store.IsSingle)
         {
             Add("isolate", $"node of {store.Primaries}", partition);
@@ -77,11 +83,6 @@ internal sealed partial class SuggestedFaults
         if (!canCutPower)
         {
             _lines.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
-        }
-        else if (!store.IsSingle)
-        {
-            _lines.Add("# If all members can lose power together:");
-            _lines.Add("# " + Line("power-cut", $"nodes of {store.Names}", PowerOff, ""));
         }
 
         Add("kill", $"task of {store.Names}");

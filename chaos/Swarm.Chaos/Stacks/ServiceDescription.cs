@@ -35,6 +35,12 @@ internal static class ServiceDescription
                     .Where(mount => IsLocalData(mount) && !IsDisposable(service.Spec.Labels) && !IsDisposable(mount.VolumeOptions?.Labels))
                     .Select(mount => mount.Target!),
             ],
+            BoundData =
+            [
+                .. (template.ContainerSpec.Mounts ?? [])
+                    .Where(mount => IsLocalData(mount) && mount.Type == "bind")
+                    .Select(mount => mount.Target!),
+            ],
             Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],
             PublishedPorts = [.. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => (int)(port.PublishedPort ?? 0))],
         };

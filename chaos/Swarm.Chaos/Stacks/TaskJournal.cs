@@ -106,7 +106,7 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
     /// <summary>The nodes of a lab share this machine's directories. On servers, a bind mount would stay with its node.</summary>
     private List<TaskData> DataOf(TaskContainer container)
     {
-        var declared = stack.Services.First(service => service.Name == container.Task.Service).Data;
+        var declared = stack.Services.First(service => service.Name == container.Task.Service).BoundData;
         return
         [
             .. container.Volumes.Select(volume => new TaskData(
@@ -115,7 +115,7 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
                 VolumeMark.Of(volume.Source, container.Task.Id)
             )),
             .. container
-                .Details.Mounts.Where(mount => mount.Type == "bind" && declared.Contains(mount.Destination))
+                .Details.Mounts.Where(mount => declared.Contains(mount.Destination))
                 .Select(mount => new TaskData(mount.Destination, mount.Source, container.Task.Node)),
         ];
     }

@@ -14,5 +14,6 @@ configs:
     content: |
       server_name: $$NAME
       jetstream { store_dir: /data, sync_interval: $$SYNC }
-      cluster { name: example, port: 6222, no_advertise: true, routes: ["nats://nats1:6222", "nats://nats2:6222", "nats://nats3:6222"] }
+      # With pools of routes, members of version 2.10 that start at the same moment sometimes never accept a stream.
+      cluster { name: example, port: 6222, pool_size: -1, routes: ["nats://nats1:6222", "nats://nats2:6222", "nats://nats3:6222"] }
 volumes: { data1: {}, data2: {}, data3: {} }

@@ -3,7 +3,7 @@ services:
     image: postgres
     environment:
       PGDATA: /var/lib/postgresql/data
-      POSTGRES_HOST_AUTH_METHOD: trust
+      POSTGRES_PASSWORD: example
     volumes: ["pgdata:/var/lib/postgresql/data"]
     deploy:
       restart_policy: { delay: 500ms }

@@ -122,6 +122,16 @@ internal static partial class Ext4
         }
     }
 
+    /// <summary>Writes all files to the disk: syncfs(2).</summary>
+    /// <exception cref="IOException">The system call fails.</exception>
+    public static void Flush(int root)
+    {
+        if (syncfs(root) != 0)
+        {
+            throw LinuxError.Last("sync the file system");
+        }
+    }
+
     /// <summary>
     /// Allocates space for a file until the kernel returns ENOSPC for a single block, then syncs the file.
     /// </summary>
@@ -171,4 +181,7 @@ internal static partial class Ext4
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fallocate(int descriptor, int mode, long offset, long length);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int syncfs(int descriptor);
 }

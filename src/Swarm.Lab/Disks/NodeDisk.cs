@@ -142,21 +142,13 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
     public void Break()
     {
         RequireMounted("broken");
-        WrapErrors(
-            () =>
-            {
-                var root = Ext4.OpenRoot(paths.Data);
-                try
-                {
-                    Ext4.ShutDown(root);
-                }
-                finally
-                {
-                    FileDescriptors.Close(root);
-                }
-            },
-            "break"
-        );
+        WrapErrors(() => OnRoot(Ext4.ShutDown), "break");
+    }
+
+    public void Flush()
+    {
+        RequireMounted("flushed");
+        WrapErrors(() => OnRoot(Ext4.Flush), "flush");
     }
 
     /// <summary>Deletes the disk. The node must be off.</summary>
@@ -172,6 +164,19 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
         if (!MountTable.Read().Any(m => m.Target == paths.Home))
         {
             MountNamespace.MakeShared(paths.Home);
+        }
+    }
+
+    private void OnRoot(Action<int> action)
+    {
+        var root = Ext4.OpenRoot(paths.Data);
+        try
+        {
+            action(root);
+        }
+        finally
+        {
+            FileDescriptors.Close(root);
         }
     }
 

@@ -12,7 +12,7 @@ public sealed class OutageCauseTests
     {
         Assert.Equal(
             "web had one replica; its only task was hit (web.1 on w1 killed); the probe was answered again after 5.2 s. "
-                + "5.0 s of it are the restart delay: set deploy.restart_policy.delay. Run 2 replicas.",
+                + "5.0 s of it are the restart delay: set deploy.restart_policy.delay. If it keeps no state, run 2 replicas.",
             Explain(Web, Kill(10), length: 5.2)
         );
         Assert.DoesNotContain("restart delay", Explain(Web, Kill(10), length: 3), StringComparison.Ordinal);
@@ -52,7 +52,25 @@ public sealed class OutageCauseTests
     {
         var text = Explain(Web with { Data = ["/var/lib/mysql"] }, Kill(10), length: 3);
         Assert.Contains("More replicas would not share its data in /var/lib/mysql", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("Run 2 replicas", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("run 2 replicas", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Health_check_is_advised_for_a_container_that_hangs_but_not_for_a_lost_node()
+    {
+        var part = Kill(10) with { Hits = [new ServiceHit("web", 1, 3)] };
+        Assert.Contains("health check", Explain(Web, part with { Kind = "pause" }, length: 3), StringComparison.Ordinal);
+        Assert.DoesNotContain("health check", Explain(Web, part with { IsOnTasks = false }, length: 3), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Outage_of_a_store_names_all_members_that_were_hit_and_advises_nothing()
+    {
+        FaultEvent[] faults = [Kill(8) with { Hits = [new ServiceHit("web2", 1, 1)] }, Kill(10)];
+        Assert.Equal(
+            "of the members web, web2, web3, faults had hit web and web2; the probe was answered again after 3.0 s.",
+            Explain(Web with { Data = ["/data"], Peers = ["web2", "web3"] }, faults[1], length: 3, faults)
+        );
     }
 
     private static string Explain(StackService service, FaultEvent fault, double length, IReadOnlyList<FaultEvent>? faults = null)

@@ -34,7 +34,7 @@ public sealed class ProbeAnsweredTests
         Assert.Equal("longest gap 2.31 s (limit 2 s) by fault 1, 23 % of 100 failed (limit 10 %), p99 10 ms", finding.Summary);
         Assert.Equal(
             "web had one replica; its only task was hit (web.1 on w1 killed); the probe was answered again after 2.3 s. "
-                + "Run 2 replicas and add a health check.",
+                + "If it keeps no state, run 2 replicas and add a health check.",
             Assert.Single(finding.Details)
         );
     }
@@ -47,7 +47,7 @@ public sealed class ProbeAnsweredTests
         var finding = Check([.. samples], [Kill("web", 1, 2, at: 2)], replicas: 2);
         Assert.Equal(Verdict.Violated, finding.Verdict);
         Assert.StartsWith("longest gap 0.11 s by fault 1, 29 % of 100 failed (limit 10 %)", finding.Summary, StringComparison.Ordinal);
-        Assert.Contains("Add a health check", Assert.Single(finding.Details), StringComparison.Ordinal);
+        Assert.StartsWith("web lost 1 of 2 tasks", Assert.Single(finding.Details), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class ProbeAnsweredTests
         Assert.Equal(Verdict.Violated, finding.Verdict);
         Assert.Equal(
             "db had one replica; its only task was hit (db.1 on w1 killed); the probe was not answered again. "
-                + "web did not work without it. Run 2 replicas and add a health check.",
+                + "web did not work without it. If it keeps no state, run 2 replicas and add a health check.",
             Assert.Single(finding.Details)
         );
     }

@@ -160,7 +160,6 @@ public sealed class ReportTests
         var page = HtmlReport.Write(
             Report with
             {
-                Operations = [],
                 Leaders = [Ops.Claim(1, "a") with { Until = TimeSpan.FromSeconds(2) }],
                 Probes = [new ProbeFigures("tcp db:1", 3, 1, TimeSpan.FromSeconds(0.1), outages) { Samples = samples }],
             }
@@ -168,7 +167,7 @@ public sealed class ReportTests
         Assert.Contains("1.10 s: refused", page, StringComparison.Ordinal);
         Assert.Contains("tcp db:1: 3 questions, 1 failed", page, StringComparison.Ordinal);
         Assert.Contains("<title>no leader</title>", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("Client calls", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("Client calls", HtmlReport.Write(Report with { Operations = [] }), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -7,9 +7,11 @@ public sealed class FaultsHappenedTests
 {
     private static readonly FaultEvent Done = new(1, "kill", "m1 powered off", default, default, Skipped: false, Error: null);
 
-    [Fact]
-    public void Single_fault_is_sufficient() =>
-        Assert.Equal(Verdict.Held, FaultsHappened.Check([Done, Done with { Skipped = true }]).Verdict);
+    [Theory]
+    [InlineData(false, Verdict.Unknown)]
+    [InlineData(true, Verdict.Held)]
+    public void Skipped_fault_makes_the_verdict_unknown_unless_it_is_optional(bool isOptional, Verdict verdict) =>
+        Assert.Equal(verdict, FaultsHappened.Check([Done, Done with { Skipped = true, IsOptional = isOptional }]).Verdict);
 
     [Fact]
     public void Run_with_only_skipped_or_failed_faults_is_unknown() =>

@@ -74,9 +74,15 @@ public sealed class StackReaderTests : IDisposable
     [InlineData("one-replica")]
     [InlineData("two-replicas")]
     [InlineData("shop")]
-    public void Examples_are_valid_and_produce_faults(string name)
+    [InlineData("orders")]
+    [InlineData("sentinel")]
+    [InlineData("etcd")]
+    [InlineData("etcd", "repaired.yaml")]
+    [InlineData("nats")]
+    [InlineData("nats", "repaired.yaml")]
+    public void Examples_are_valid_and_produce_faults(string name, string file = "chaos.yaml")
     {
-        var scenario = ScenarioReader.Load(Path.Combine(AppContext.BaseDirectory, "examples", name, "chaos.yaml"));
+        var scenario = ScenarioReader.Load(Path.Combine(AppContext.BaseDirectory, "examples", name, file));
         Assert.All(Enumerable.Range(1, 20), seed => Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, seed)));
     }
 

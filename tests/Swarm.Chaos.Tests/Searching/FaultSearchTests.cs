@@ -34,14 +34,14 @@ public sealed class FaultSearchTests : IDisposable
     public void Suggested_scenario_asks_each_service_in_its_way()
     {
         var text = Suggest();
-        Assert.Contains("- { http: \"http://web/\" }", text, StringComparison.Ordinal);
-        Assert.Contains("- { http: \"http://api:9000/ready\" }", text, StringComparison.Ordinal);
-        Assert.Contains("- { tcp: \"db:5432\" }", text, StringComparison.Ordinal);
-        Assert.Contains("- { command: \"check me\", in: worker }", text, StringComparison.Ordinal);
+        Assert.Contains("- { http: \"http://web/\",", text, StringComparison.Ordinal);
+        Assert.Contains("- { http: \"http://api:9000/ready\",", text, StringComparison.Ordinal);
+        Assert.Contains("- { tcp: \"db:5432\",", text, StringComparison.Ordinal);
+        Assert.Contains("- { command: \"check me\", in: worker,", text, StringComparison.Ordinal);
         Assert.Contains("# cron: no port and no health check is known", text, StringComparison.Ordinal);
-        Assert.Contains("- { tcp: \"log:5000\" }", text, StringComparison.Ordinal);
-        Assert.Contains("- { http: \"http://inner:8080/\" }", text, StringComparison.Ordinal);
-        Assert.Contains("- { http: \"http://search:9200/_health\" }", text, StringComparison.Ordinal);
+        Assert.Contains("- { tcp: \"log:5000\",", text, StringComparison.Ordinal);
+        Assert.Contains("- { http: \"http://inner:8080/\",", text, StringComparison.Ordinal);
+        Assert.Contains("- { http: \"http://search:9200/_health\",", text, StringComparison.Ordinal);
         Assert.Contains("{ kind: slow, target: \"service db\"", text, StringComparison.Ordinal);
         var scenario = Read(text);
         Assert.Equal(7, scenario.Stack!.Probes.Count);
@@ -78,7 +78,7 @@ public sealed class FaultSearchTests : IDisposable
     [InlineData("kind: disk-slow, target: node of db, iops: 20, at: 1s")]
     public void Written_fault_is_read_as_the_same(string line)
     {
-        var before = Suggest().Split("faults:")[0] + "cluster: { managers: 3, workers: 2, disk: 128MiB }\n";
+        var before = Suggest().Split("faults:")[0];
         var fault = Assert.Single(Read($"{before}faults: [{{ {line} }}]\n").Faults);
         Assert.Equal(fault, Assert.Single(Read(FaultWriter.Replace(new StringReader(before), "found", [fault])).Faults));
     }
@@ -102,7 +102,7 @@ public sealed class FaultSearchTests : IDisposable
                 runs++;
                 var isBroken = scenario.Faults.Any(f => f is { Kind: "kill", Target: "task of db" });
                 var finding = isBroken ? Finding.Violated("tcp db:5432", "down") : Finding.Held("tcp db:5432", "fine");
-                return Task.FromResult(ReportTests.Report with { Findings = [finding] });
+                return Task.FromResult(ReportTests.Report with { Findings = [finding], Faults = [] });
             },
             static _ => { }
         );

@@ -129,6 +129,15 @@ public sealed class ClusterGuardTests(LabFixture lab) : IAsyncLifetime
         Assert.Equal(1, partial.ExitCode);
     }
 
+    [Fact]
+    public async Task Link_of_a_lab_opens_on_this_machine()
+    {
+        var link = (await SwarmAsync("m1", "ui")).Trim();
+        Assert.StartsWith("https://127.0.0.1:", link);
+        var page = await Shell.RunAsync("curl", ["--silent", "--insecure", "--noproxy", "*", link]);
+        Assert.Contains("<form", page.Output);
+    }
+
     private string Address(string node) => lab.Lab.Endpoints().Single(one => one.Node == node).Address;
 
     private Visitor NewVisitor() => new("/run/netns/" + lab.Lab.Paths("w1").Namespace);

@@ -1,0 +1,45 @@
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Reports;
+using static Swarm.Chaos.Tests.Checkers.Ops;
+
+namespace Swarm.Chaos.Tests.Reports;
+
+public sealed class ApplicationReportTests
+{
+    private static readonly RunReport Report = ReportTests.Report with
+    {
+        Tasks =
+        [
+            new("db.1", "db", "m1", Ms(0), Ms(1000)),
+            new("db.1", "db", "w1", Ms(2500), Ms(5000)) { Log = [new LogLine(Ms(2600), "<script>redo starts")] },
+        ],
+        Operations = [Cas(null, "70000001", 1100, 1200) with { Workload = "set in db", Anomaly = "lost" }],
+    };
+
+    [Fact]
+    public void Page_begins_with_a_timeline_of_tasks_and_lost_writes()
+    {
+        var page = HtmlReport.Write(Report);
+        Assert.Matches("(?s)<svg.*db.1 on w1, 2.5 to 5.0 s.*redo starts.*<title>lost: .*</svg>.*<h2>Verdicts", page);
+        Assert.DoesNotContain("<script>", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("leader", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Logs_stand_between_the_faults_and_the_anomalies()
+    {
+        Assert.Equal(["db.1", "fault 1", "anomaly", "fault 1", "db.1", "db.1@w1"], Chronicle.Of(Report).Select(line => line.Source));
+        Assert.Equal(["db.1 from m1 to w1 at 2.5 s"], Chronicle.Moves(Report));
+    }
+
+    [Fact]
+    public void Talkative_task_does_not_push_out_the_lines_of_another()
+    {
+        var noise = Enumerable.Range(0, 1000).Select(i => new ChronicleLine(Ms(i), "web", "GET /", IsLog: true));
+        var shown = Chronicle.Shortened(
+            [new(Ms(0), "fault 1", "kill"), .. noise, new(Ms(9000), "db", "promoted", IsLog: true)],
+            maxLogs: 4
+        );
+        Assert.Equal(["kill", "GET /", "GET /", "promoted"], shown.Select(line => line.Text));
+    }
+}

@@ -1,0 +1,69 @@
+using Swarm.Chaos.Searching;
+
+namespace Swarm.Chaos.Tests.Searching;
+
+public sealed class SuggestionTests
+{
+    [Theory]
+    [InlineData("postgres", "{ kind: set, store: postgres, in: db }", "kind: power-cut, target: \"node of db\"")]
+    [InlineData("sentinel", "store: redis, in: [primary, replica]", "kind: isolate, target: \"node of primary\", at: 12s, for: 10s")]
+    [InlineData("sentinel", "tcp: \"sentinel:26379\"", "kind: kill, target: \"task of primary, replica\"")]
+    [InlineData("etcd", "kind: register, store: etcd, in: [etcd1, etcd2, etcd3]", "isolate, target: \"node of etcd1, etcd2, etcd3\"")]
+    [InlineData("nats", "store: nats, in: [nats1, nats2, nats3]", "# - { kind: power-cut, target: \"nodes of nats1, nats2, nats3\"")]
+    public void Store_gets_a_check_and_faults_for_one_member_at_a_time(string example, string check, string fault)
+    {
+        using var folder = StackFolder.OfExample(example);
+        var text = folder.Suggest();
+        Assert.Contains(check, text, StringComparison.Ordinal);
+        Assert.Contains(fault, text, StringComparison.Ordinal);
+        Assert.Equal(1, folder.Read(text).AtOnce);
+        Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, one => one.Kind == "power-cut");
+    }
+
+    [Fact]
+    public void Unrelated_databases_and_their_tools_are_no_group()
+    {
+        using var folder = new StackFolder(
+            """
+            services:
+              orders: { image: postgres, volumes: ["a:/data"], environment: { POSTGRES_DB: users } }
+              users: { image: postgres, volumes: ["b:/data"] }
+              backup: { image: postgres, command: pg_receivewal -U postgres -h orders, volumes: ["c:/data"] }
+              cache: { image: redis }
+            volumes: { a: {}, b: {}, c: {} }
+            """
+        );
+        Assert.Equal(["set in orders", "set in users"], folder.Read(folder.Suggest()).Stack!.Stores.Select(store => store.Name).Order());
+    }
+
+    [Fact]
+    public void Unknown_store_is_asked_at_the_port_of_its_image_through_any_member()
+    {
+        using var folder = new StackFolder(
+            """
+            services:
+              a: { image: kv, environment: { PEER: "http://b:1" }, volumes: ["a:/data"] }
+              b: { image: kv, volumes: ["b:/data"], deploy: { placement: { constraints: [node.labels.disk == ssd, node.hostname == w3] } } }
+            volumes: { a: {}, b: {} }
+            """
+        );
+        var text = folder.Suggest(new() { ["kv"] = new ImageFacts(["53/udp", "4001/tcp"], ["kv"]) });
+        var scenario = folder.Read(text);
+        Assert.Equal("tcp a:4001 or tcp b:4001", Assert.Single(scenario.Stack!.Probes).Name);
+        Assert.Equal("ssd", scenario.Cluster.Labels!["w3"]["disk"]);
+        Assert.Contains("# Nothing checks the data of a, b yet", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Variations_begin_with_what_loses_data_and_hit_all_members_only_on_request()
+    {
+        using var folder = StackFolder.OfExample("nats");
+        var scenario = folder.Read(folder.Suggest()) with { AtOnce = null };
+        var varied = Enumerable.Range(2, 30).Select(seed => Variation.Draw(scenario, seed)).ToList();
+        Assert.All(varied, one => Assert.Equal(1, one.AtOnce));
+        Assert.Equal(6, varied.Take(2).SelectMany(one => one.Faults).Count(fault => fault.Kind is "power-cut" or "isolate"));
+        Assert.All(varied.SelectMany(one => one.Faults), fault => Assert.Matches("^(leader|(node|task) of nats.)$", fault.Target));
+        var bolder = Enumerable.Range(2, 3).SelectMany(seed => Variation.Draw(scenario with { AtOnce = 3 }, seed).Faults);
+        Assert.Contains(bolder, fault => fault is { Kind: "power-cut", Target: "nodes of nats1, nats2, nats3" });
+    }
+}

@@ -1,0 +1,60 @@
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Stores;
+using Swarm.Chaos.Tests.Checkers;
+
+namespace Swarm.Chaos.Tests.Stores;
+
+public sealed class SetModelTests
+{
+    private static readonly Operation[] Adds =
+    [
+        Add("a", Outcome.Ok),
+        Add("b", Outcome.Ok),
+        Add("r", Outcome.Failed),
+        Add("u", Outcome.Unknown),
+    ];
+
+    /// <param name="lists">The values of each member, or "?" for one that does not answer.</param>
+    [Theory]
+    [InlineData("ab ab", Verdict.Held, "", false)]
+    [InlineData("abu ab", Verdict.Held, "", false)]
+    [InlineData("a a", Verdict.Violated, "b lost", false)]
+    [InlineData("ab a", Verdict.Violated, "b missing on a member", true)]
+    [InlineData("abr ab", Verdict.Violated, "r refused but stored", false)]
+    [InlineData("a ?", Verdict.Violated, "b lost", true)]
+    [InlineData("ab ?", Verdict.Unknown, "", true)]
+    [InlineData("? ?", Verdict.Unknown, "", true)]
+    public void Final_lists_decide_the_verdict(string lists, Verdict verdict, string anomaly, bool waitsToTheLimit)
+    {
+        var judged = new SetModel("s").Judge("set", Adds, [.. lists.Split(' ').Select(List)], TimeProvider.System);
+        Assert.Equal(verdict, judged.Finding.Verdict);
+        Assert.Equal(anomaly, string.Concat(judged.Anomalies.Select(pair => $"{pair.Key.Value} {pair.Value}")));
+        Assert.Equal(waitsToTheLimit, judged.Patience == TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public void Many_lost_writes_are_proven_by_a_few()
+    {
+        var adds = Enumerable.Range(0, 500).Select(i => Add($"v{i}", Outcome.Ok)).ToList();
+        var finding = new SetModel("s").Judge("set", adds, [List("")], TimeProvider.System).Finding;
+        Assert.Equal(("500 of 500 acknowledged writes are lost", 4), (finding.Summary, finding.Details.Count));
+    }
+
+    [Fact]
+    public void Values_are_found_among_other_numbers() =>
+        Assert.Equal(["70000001", "70000002"], StoreValues.In("""[{"id":7,"at":1770000003,"day":20261227,"item":"n70000001"},70000002]"""));
+
+    private static Operation Add(string value, Outcome outcome) => Ops.Cas(null, value, 1, 2, outcome) with { Kind = OperationKind.Add };
+
+    private static Operation List(string values) =>
+        values == "?"
+            ? Ops.List(3, 4) with
+            {
+                Outcome = Outcome.Unknown,
+            }
+            : Ops.List(3, 4) with
+            {
+                Values = [.. values.Select(letter => $"{letter}")],
+            };
+}

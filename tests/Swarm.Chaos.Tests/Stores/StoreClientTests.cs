@@ -1,0 +1,138 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stacks;
+using Swarm.Chaos.Stores;
+
+namespace Swarm.Chaos.Tests.Stores;
+
+/// <summary>Runs real commands, programs and requests, on this machine instead of in a lab.</summary>
+public sealed class StoreClientTests : IDisposable
+{
+    private static readonly StoreRequest Add = new(StoreRequest.Add, "s1", "70000001");
+    private readonly StackFolder _folder = new("services: { db: { image: db } }");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("read line; [ \"$line\" = 'add s1 70000001' ] && echo ok", Outcome.Ok, "")]
+    [InlineData("read _; printf 'ok\\r\\n'", Outcome.Ok, "")]
+    [InlineData("read _; echo fail read-only", Outcome.Failed, "read-only")]
+    [InlineData("read _; echo unknown timeout", Outcome.Unknown, "timeout")]
+    [InlineData("read _; echo okay", Outcome.Unknown, "does not begin with ok, fail or unknown")]
+    [InlineData("read _; printf 'ok\\nok\\n'", Outcome.Unknown, "several lines")]
+    [InlineData("read _; printf ok", Outcome.Unknown, "ended with exit status 0")]
+    [InlineData("echo no module >&2; exit 3", Outcome.Unknown, "ended with exit status 3: no module")]
+    public async Task Line_of_a_program_gives_the_outcome(string script, Outcome outcome, string error)
+    {
+        _folder.Write("client", script);
+        var operation = await CallAsync("kind: set, program: [sh, client]", Add);
+        Assert.Equal(outcome, operation.Outcome);
+        Assert.Contains(error, operation.Error ?? "", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("'test {value} = 70000001'", Outcome.Ok)]
+    [InlineData("'test {value} = 2'", Outcome.Unknown)]
+    [InlineData("{ command: 'echo ERR {value}', expect: OK }", Outcome.Unknown)]
+    [InlineData("{ command: 'echo READONLY {value} >&2; false', refused: READONLY }", Outcome.Failed)]
+    [InlineData("'tail -f /dev/null {value}', timeout: 50ms", Outcome.Unknown)]
+    public async Task Command_is_refused_only_by_its_text(string add, Outcome outcome) =>
+        Assert.Equal(outcome, (await CallAsync($"kind: set, list: 'true', add: {add}", Add)).Outcome);
+
+    [Theory]
+    [InlineData("201 Created", Outcome.Ok)]
+    [InlineData("409 Conflict", Outcome.Failed)]
+    [InlineData("408 Request Timeout", Outcome.Unknown)]
+    [InlineData("302 Found", Outcome.Unknown)]
+    [InlineData("503 Service Unavailable", Outcome.Unknown)]
+    public async Task Status_of_a_request_gives_the_outcome(string status, Outcome outcome)
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var call = CallAsync(
+            $"kind: set, list: 'true', add: {{ http: 'http://{server.LocalEndpoint}/{{key}}', body: '[{{value}}]' }}",
+            Add
+        );
+        using var socket = await server.AcceptSocketAsync();
+        var (request, buffer) = ("", new byte[1024]);
+        while (!request.EndsWith(']') && await socket.ReceiveAsync(buffer) is > 0 and var count)
+        {
+            request += Encoding.ASCII.GetString(buffer, 0, count);
+        }
+
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n"));
+        Assert.Equal(outcome, (await call).Outcome);
+        Assert.Matches(@"(?s)^POST /s1 .*Content-Type: application/json.*\[70000001\]$", request);
+    }
+
+    [Fact]
+    public async Task Long_list_is_read_whole() =>
+        Assert.Equal(
+            50_000,
+            (await CallAsync("kind: set, add: ': {value}', list: seq 70000001 70050000", new(StoreRequest.List))).Values!.Count
+        );
+
+    [Fact]
+    public async Task Error_text_is_not_taken_for_an_empty_register() =>
+        Assert.Equal(
+            Outcome.Unknown,
+            (await CallAsync("kind: register, write: ': {value}', read: echo LOADING", new(StoreRequest.Read))).Outcome
+        );
+
+    [Fact]
+    public async Task Operations_that_do_not_fit_together_fail_before_the_faults()
+    {
+        using var workload = Workload("kind: set, add: 'echo {value} >> one', list: 'true'");
+        Assert.Contains("it lacks the value of", Assert.Single(await workload.TryAsync(CancellationToken.None)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Store_that_is_emptied_has_lost_its_write()
+    {
+        using var workload = Workload("kind: set, add: 'echo {value} >> data', list: cat data");
+        Assert.Empty(await workload.TryAsync(CancellationToken.None));
+        _folder.Write("data", "");
+        var (finding, operations) = await workload.FinishAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
+        Assert.Equal((Verdict.Violated, "lost"), (finding.Verdict, operations[0].Anomaly));
+    }
+
+    private StoreSpec Spec(string workload) =>
+        _folder.With(workload.Contains("timeout", StringComparison.Ordinal) ? workload : workload + ", timeout: 1m").Stack!.Stores[0];
+
+    private StoreWorkload Workload(string workload) => new(Spec(workload), [new ThisMachine(Spec(workload))], TimeProvider.System);
+
+    private async Task<Operation> CallAsync(string workload, StoreRequest request)
+    {
+        var spec = Spec(workload);
+        using var client = new StoreClient(spec, 1, new ThisMachine(spec), new HistoryRecorder(TimeProvider.System), TimeProvider.System);
+        return await client.CallAsync(request, CancellationToken.None);
+    }
+
+    private sealed class ThisMachine(StoreSpec spec) : IClientPlace
+    {
+        public string Member => "";
+        public bool IsAlive => true;
+
+        public Task<IStoreConnection> OpenAsync(CancellationToken cancellation) =>
+            Task.FromResult<IStoreConnection>(
+                spec.Program is null
+                    ? new CallConnection(spec.Calls, ConnectAsync, (command, token) =>
+                        LocalCommand.RunAsync(null, command, spec.Variables, token, HttpCall.MaxAnswer)
+                    )
+                    : new ProgramConnection(LocalCommand.Start(null, spec.Program, spec.Variables))
+            );
+
+        public void Dispose() { }
+
+        private static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
+        {
+            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(host, port, cancellation);
+            return socket;
+        }
+    }
+}

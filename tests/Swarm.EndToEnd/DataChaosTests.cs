@@ -1,0 +1,109 @@
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Reports;
+using Swarm.Chaos.Running;
+using Swarm.Chaos.Scenarios;
+using Swarm.Lab;
+
+namespace Swarm.EndToEnd;
+
+/// <summary>Lets chaos runs judge data: that of a real PostgreSQL, and a file under the faults that PostgreSQL's example lacks.</summary>
+[Collection(nameof(Alone))]
+[Trait(Needs.Name, Needs.Native)]
+public sealed class DataChaosTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-data-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task Power_cuts_lose_commits_of_postgres_only_without_synchronous_commit()
+    {
+        var example = Path.GetFullPath("../../../../../chaos/examples/postgres", AppContext.BaseDirectory);
+        var reports = await Task.WhenAll(
+            RunAsync($"{example}/chaos.yaml", "e2e-lossy"),
+            RunAsync($"{example}/repaired.yaml", "e2e-synced")
+        );
+        var (lossy, synced) = (reports[0], reports[1]);
+        Assert.True(synced.Verdict == Verdict.Held, Text(synced));
+        Assert.DoesNotContain(synced.Findings, finding => finding.Property == OneLeaderPerTerm.Property);
+        Assert.Matches(@"VIOLATED  set in db: \d+ of \d+ acknowledged writes are lost", Text(lossy));
+        Assert.Contains("automatic recovery in progress", HtmlReport.Write(lossy), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Faults_add_up_and_damaged_or_abandoned_data_is_found()
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder.FullName, "compose.yaml"),
+            """
+            services:
+              db:
+                image: busybox
+                command: httpd -f -h /data
+                stop_signal: SIGKILL
+                volumes: ["data:/data"]
+                deploy: { restart_policy: { delay: 100ms }, placement: { constraints: [node.labels.db == true] } }
+              shared: { image: busybox, command: httpd -f, stop_signal: SIGKILL, volumes: ["shared:/data"], deploy: { replicas: 2 } }
+            volumes: { data: {}, shared: {} }
+            """
+        );
+        var file = Path.Combine(_folder.FullName, "chaos.yaml");
+        await File.WriteAllTextAsync(
+            file,
+            """
+            name: file
+            stack: compose.yaml
+            cluster: { managers: 1, workers: 1, labels: { m1: { db: true }, w1: { db: true } } }
+            duration: 12s
+            at-once: 4
+            setup: [{ command: "echo hello > /data/index.html", in: db }, { command: "echo $CHAOS_SEED > $CHAOS_DIR/seed" }]
+            workloads:
+              - { kind: set, in: db, clients: 1, add: "printf ' {value}' >> /data/{key}", list: { http: "http://localhost/{key}" } }
+            probes: [{ http: ["http://nowhere/", "http://db/"], expect: hello, errors: 100%, longest-gap: 1m, p99: 1m }]
+            invariant: { command: "grep -x 1 $CHAOS_DIR/seed" }
+            faults:
+              - { kind: slow, target: service db, delay: 100ms, at: 0s, for: 3s }
+              - { kind: slow, target: service db, delay: 150ms, at: 0s, for: 3s }
+              - { kind: cut, target: service db, to: [shared, db], at: 0s, for: 3s }
+              - { kind: command, in: db, command: touch /x, undo: rm /x, at: 0s, for: 1s }
+              - { kind: update, target: service db, at: 4s }
+              - { kind: drain, target: node, which: { command: hostname, in: db }, at: 5s, for: 4s }
+              - { kind: truncate, target: task of db, file: s1, at: 10s }
+              - { kind: kill, target: task, which: { command: echo nobody }, at: 10s }
+            """
+        );
+        var report = await RunAsync(file, "e2e-file");
+        var text = Text(report);
+        Assert.Matches("VIOLATED  set in db: .* lost", text);
+        Assert.Matches(@"VIOLATED  tasks keep their volumes.*\n +shared.\d moved .* left app_shared \(/data\) behind\n  held", text);
+        Assert.Matches("held +invariant grep", text);
+        Assert.Matches("UNKNOWN +the faults happened: 1 of 8 .*\n.*'which' failed", text);
+
+        // The container answers twice: it accepts the connection, and sends the page.
+        var slowed = report.Probes[0].Samples.Where(sample => sample.IsGood && sample.Completed < report.Faults[0].End);
+        Assert.Contains(slowed, sample => sample.Latency >= TimeSpan.FromMilliseconds(495));
+    }
+
+    private static string Text(RunReport report)
+    {
+        using var text = new StringWriter();
+        TextReport.Write(report, text);
+        return text.ToString();
+    }
+
+    private static async Task<RunReport> RunAsync(string file, string lab)
+    {
+        var options = new RunOptions
+        {
+            Host = LabHost.Default(TimeProvider.System),
+            Lab = lab,
+            Binary = LabFixture.Binary,
+            Offline = true,
+            ScenarioPath = file,
+            Say = Console.WriteLine,
+        };
+        var report = await new ChaosRun(ScenarioReader.Load(file), seed: 1, options, TimeProvider.System).RunAsync(CancellationToken.None);
+        Console.WriteLine(Text(report));
+        return report;
+    }
+}
