@@ -194,9 +194,14 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             return _ofCluster;
         }
 
+        // A busy machine explains an outage, but never a loss of data.
+        var onData = scenario.Stack!.Stores.Select(store => store.Name).Append(VolumesKept.Property);
+        var isAllWell = _ofApplication
+            .Concat(_ofCluster)
+            .All(finding => finding.Verdict == Verdict.Held || onData.Contains(finding.Property));
         var others = _ofCluster
             .Select(finding => finding with { Summary = $"{finding.Summary} (this is about Swarm itself)" })
-            .Append(machine.Judge(isAllWell: _ofApplication.Concat(_ofCluster).All(finding => finding.Verdict == Verdict.Held)));
+            .Append(machine.Judge(isAllWell));
         return _ofApplication.Concat(others.Where(finding => finding.Verdict != Verdict.Held || scenario.Workloads.Count > 0));
     }
 
