@@ -40,6 +40,10 @@ public sealed record ClusterProxy : VersionedRecord
     [Key(8)]
     public AcmeBinding? AcmeBinding { get; init; }
 
+    /// <summary>The networks, as CIDR, of load balancers that may tell a client's address and scheme.</summary>
+    [Key(9)]
+    public ImmutableArray<string> TrustedProxies { get; init; } = [];
+
     public override string ToString() => $"ClusterProxy {{ HttpPort = {HttpPort}, HttpsPort = {HttpsPort} }}";
 }
 

@@ -31,4 +31,8 @@ public sealed record ProxyConfiguration : VersionedRecord
     /// <summary>They also exist without sites, for published ports.</summary>
     [Key(5)]
     public ImmutableArray<string> FloatingAddresses { get; init; } = [];
+
+    /// <inheritdoc cref="ClusterProxy.TrustedProxies"/>
+    [Key(6)]
+    public ImmutableArray<string> TrustedProxies { get; init; } = [];
 }

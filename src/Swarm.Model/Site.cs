@@ -39,6 +39,10 @@ public sealed record Site : VersionedRecord
     [Key(8)]
     public byte[] UnavailablePage { get; init; } = [];
 
+    /// <summary>Whether the tasks expect TLS on <see cref="Port"/>.</summary>
+    [Key(9)]
+    public bool UsesTls { get; init; }
+
     [IgnoreMember]
     public IEnumerable<SiteAddress> AllAddresses => Addresses.Concat(Redirects);
 }

@@ -7,6 +7,7 @@ public static class SiteLabels
 {
     public const string Name = "swarm.http";
     public const string Port = Name + ".port";
+    public const string Scheme = Name + ".scheme";
     public const string Redirect = Name + ".redirect";
     public const string StripPrefix = Name + ".strip-prefix";
     public const string Sticky = Name + ".sticky";
@@ -22,7 +23,7 @@ public static class SiteLabels
     private const int MaxHostLength = 253,
         MaxLabelLength = 63;
 
-    private static readonly string[] Options = [Port, Redirect, StripPrefix, Sticky, Unavailable, Share, ShareKey];
+    private static readonly string[] Options = [Port, Scheme, Redirect, StripPrefix, Sticky, Unavailable, Share, ShareKey];
 
     /// <summary>Returns the site of a spec, without a service id. Returns <c>null</c> if the service is no site.</summary>
     /// <exception cref="FormatException">A label is invalid.</exception>
@@ -39,12 +40,19 @@ public static class SiteLabels
             throw new FormatException($"unknown label {other}: use {string.Join(", ", Options)}");
         }
 
+        var usesTls = labels.GetValueOrDefault(Scheme, "http") switch
+        {
+            "http" => false,
+            "https" => true,
+            _ => throw Invalid(Scheme, "expected http or https"),
+        };
         var site = new Site
         {
             ServiceName = spec.Annotations.Name,
             Addresses = ParseAddresses(Name, addresses),
             Redirects = labels.TryGetValue(Redirect, out var redirects) ? ParseAddresses(Redirect, redirects) : [],
-            Port = labels.TryGetValue(Port, out var port) ? ParsePort(port) : new Site().Port,
+            Port = ParsePort(labels.GetValueOrDefault(Port, usesTls ? "443" : "80")),
+            UsesTls = usesTls,
             StripsPrefix = ParseSwitch(labels, StripPrefix),
             IsSticky = ParseSwitch(labels, Sticky),
             UnavailableConfig = labels.GetValueOrDefault(Unavailable, ""),

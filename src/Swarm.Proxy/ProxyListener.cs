@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Proxy.Tls;
+using Swarm.Proxy.Visitors;
 using Swarm.Rpc.Hosting;
 using Swarm.Security.Strangers;
 
@@ -29,6 +31,7 @@ internal delegate ValueTask<SslServerAuthenticationOptions> TlsChoice(string hos
 internal sealed partial class ProxyListener(
     IPAddress address,
     ListenerGuard guard,
+    TrustedProxies proxies,
     RequestDelegate respond,
     TlsChoice? tls,
     ConditionBoard conditions,
@@ -36,9 +39,6 @@ internal sealed partial class ProxyListener(
     ILogger logger
 )
 {
-    /// <summary>Time for a client to begin its handshake.</summary>
-    private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Time for open requests to finish when the port closes.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
 
@@ -111,59 +111,76 @@ internal sealed partial class ProxyListener(
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
             {
-                kestrel.AddServerHeader = false;
-                kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
-                kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
-                kestrel.Limits.MaxRequestBodySize = null;
+                ServerLimits.Apply(kestrel);
                 kestrel.Listen(address, port, Configure);
             });
         guard.CountBuffers(builder);
         var server = builder.Build();
-        server.Run(ListenerGuard.CountRequests(respond));
+        server.Run(ListenerGuard.CountRequests(RespondAsync));
         return server;
+    }
+
+    private Task RespondAsync(HttpContext context)
+    {
+        proxies.Identify(context, isTls: tls is not null);
+        return respond(context);
     }
 
     private void Configure(ListenOptions listen)
     {
-        listen.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
+        listen.Protocols = HttpProtocols.Http1AndHttp2;
+        ReadFirst(listen, proxies.ReadHeaderAsync, ServerLimits.IdleTimeout);
         guard.CountConnections(listen);
-        if (tls is not null)
+        if (tls is null)
         {
-            listen.Use(next => connection => ReadHelloAsync(connection, next));
+            ReadFirst(listen, PlainHttp2.DetectAsync, ServerLimits.IdleTimeout);
+        }
+        else
+        {
+            ReadFirst(listen, ReadHelloAsync, ServerLimits.HeadTimeout);
             listen.UseHttps(
                 new TlsHandshakeCallbackOptions
                 {
+                    HandshakeTimeout = ServerLimits.HeadTimeout,
                     OnConnection = context =>
                         tls(
-                            context.ClientHelloInfo.ServerName.ToLowerInvariant(),
-                            context.Connection.Items.ContainsKey(ClientHello.AcmeProtocol),
+                            HostNames.OfHandshake(context.ClientHelloInfo.ServerName),
+                            context.Connection.Items[ClientHello.AcmeProtocol] is true,
                             context.CancellationToken
                         ),
                 }
             );
         }
+
+        listen.Use(next => connection => HalfClose.OfferAsync(connection, next));
     }
 
-    private async Task ReadHelloAsync(ConnectionContext connection, ConnectionDelegate next)
-    {
-        using (var timeout = new CancellationTokenSource(HelloTimeout, time))
-        {
-            try
+    private static async Task ReadHelloAsync(ConnectionContext connection, CancellationToken cancellation) =>
+        connection.Items[ClientHello.AcmeProtocol] = await ClientHello.IsAcmeAsync(connection.Transport.Input, cancellation);
+
+    /// <summary>Adds a step that reads the beginning of each connection.</summary>
+    private void ReadFirst(ListenOptions listen, Func<ConnectionContext, CancellationToken, Task> read, TimeSpan limit) =>
+        listen.Use(next =>
+            async connection =>
             {
-                if (await ClientHello.IsAcmeAsync(connection.Transport.Input, timeout.Token))
+                try
                 {
-                    connection.Items[ClientHello.AcmeProtocol] = true;
+                    var stopping = connection
+                        .Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
+                        .ConnectionClosedRequested;
+                    using var timeout = new CancellationTokenSource(limit, time);
+                    await using var stop = stopping.Register(timeout.Cancel);
+                    await read(connection, timeout.Token);
                 }
-            }
-            catch (Exception e) when (e is OperationCanceledException or IOException)
-            {
-                // The client is silent or gone. Returning closes the connection.
-                return;
-            }
-        }
+                catch (Exception e) when (e is OperationCanceledException or IOException)
+                {
+                    // The client is silent, gone, or speaks something else. Returning closes the connection.
+                    return;
+                }
 
-        await next(connection);
-    }
+                await next(connection);
+            }
+        );
 
     [LoggerMessage(8010, LogLevel.Information, "Serving sites on port {Port}")]
     private partial void LogStarted(int port);

@@ -1,25 +1,24 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Forwarding;
 using Swarm.Proxy.Tls;
+using Swarm.Proxy.Visitors;
 using Swarm.Security.Strangers;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Swarm.Proxy;
 
 /// <summary>The parts of the proxy that exist only while the cluster has a site. One loop updates it.</summary>
 internal sealed partial class RunningProxy : IAsyncDisposable
 {
-    private readonly ServiceProvider _yarp = new ServiceCollection().AddLogging().AddHttpForwarder().BuildServiceProvider();
+    private readonly TrustedProxies _proxies = new();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
     private readonly ConditionBoard _conditions;
-    private readonly BackendClients _clients;
+    private readonly SiteForwarder _forwarder;
     private readonly SiteHandler _sites;
     private readonly HookHandler? _hooks;
     private readonly CertificateTable _certificates;
@@ -32,17 +31,16 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     {
         (_host, _logger, _conditions) = (host, logger, host.Conditions.OpenSection());
         Pools = new BackendPools(host.Tables, time);
-        _clients = new BackendClients(host.BindToIngress, time);
-        var forwarder = new SiteForwarder(_yarp.GetRequiredService<IHttpForwarder>(), Pools, _clients, time, logger);
-        _sites = new SiteHandler(forwarder, host.Traffic, time);
+        _forwarder = new SiteForwarder(Pools, new TaskDialer(host.BindToIngress, time), time, logger);
+        _sites = new SiteHandler(_forwarder, host.Traffic, time);
         _hooks = host.Hooks is { } managers ? new HookHandler(managers) : null;
         _certificates = new CertificateTable(time);
         _challenges = new Challenges(time);
 
         // Browsers and load balancers open connections before they need them.
         var guard = new ListenerGuard(host.Share, time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
-        _http = new ProxyListener(host.Address, guard, RespondAsync, tls: null, _conditions, time, logger);
-        _https = new ProxyListener(host.Address, guard, RespondAsync, ChooseTlsAsync, _conditions, time, logger);
+        _http = new ProxyListener(host.Address, guard, _proxies, RespondAsync, tls: null, _conditions, time, logger);
+        _https = new ProxyListener(host.Address, guard, _proxies, RespondAsync, ChooseTlsAsync, _conditions, time, logger);
     }
 
     internal BackendPools Pools { get; }
@@ -54,6 +52,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         Pools.SetServices(services);
         _host.Traffic.Retain(services);
         _certificates.Update(configuration);
+        _proxies.Update(configuration.TrustedProxies);
         _state = new State(configuration);
         _challenges.Update(configuration.Challenges);
         var needsTls = configuration.Sites.SelectMany(site => site.AllAddresses).Any(address => !address.IsPlain);
@@ -65,9 +64,8 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     {
         await Task.WhenAll(_http.CloseAsync(), _https.CloseAsync());
         _conditions.Close();
-        _clients.Dispose();
+        _forwarder.Dispose();
         _hooks?.Dispose();
-        await _yarp.DisposeAsync();
         _host.Traffic.Retain(new HashSet<string>());
     }
 
@@ -98,9 +96,10 @@ internal sealed partial class RunningProxy : IAsyncDisposable
 
     /// <summary>Requests for other tokens go to the site, which may run an ACME client of its own.</summary>
     private ValueTask<string?> FindChallengeAsync(HttpContext context) =>
-        context.Request is { IsHttps: false, Path.Value: { } path }
+        context.Request.Path.Value is { } path
         && path.StartsWith(Challenges.Path, StringComparison.Ordinal)
-        && context.Request.Host.Host.ToLowerInvariant() is var host
+        && (!context.Request.IsHttps || TrustedProxies.HasForwarded(context))
+        && HostNames.Of(context.Request) is var host
         && _state.Routes.FindSecureHost(host) == host
             ? new(_challenges.FindAsync(host, path[Challenges.Path.Length..], context.RequestAborted))
             : default;

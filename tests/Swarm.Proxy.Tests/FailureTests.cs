@@ -88,16 +88,20 @@ public sealed class FailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Task_that_causes_502_is_logged_once_a_minute()
+    public async Task Each_502_is_logged_up_to_a_limit_for_each_minute()
     {
         await _rig.StartTaskAsync("shop.1", context => Task.Run(context.Abort));
-        for (var request = 0; request < 3; request++)
+        for (var request = 0; request < 100; request++)
         {
             Assert.Equal(HttpStatusCode.BadGateway, (await _rig.Client.PostAsync(Url, null)).StatusCode);
-            _time.Advance(TimeSpan.FromSeconds(30));
         }
 
-        Assert.Equal(2, _rig.Log.Count(line => line.StartsWith("Task shop.1 of service shop did not answer", StringComparison.Ordinal)));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        await _rig.Client.PostAsync(Url, null);
+        Assert.Equal(
+            SiteForwarder.MaxLogLines + 1,
+            _rig.Log.Count(line => line.StartsWith("Task shop.1 of service shop did not answer", StringComparison.Ordinal))
+        );
     }
 
     [Fact]

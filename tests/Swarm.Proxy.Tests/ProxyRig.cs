@@ -128,16 +128,29 @@ internal sealed class ProxyRig : IAsyncDisposable
 
     /// <summary>Starts a task and adds it to the ingress network.</summary>
     /// <param name="task">SERVICE.NUMBER. Without <paramref name="respond"/>, it is also the response.</param>
-    internal async Task StartTaskAsync(string task, RequestDelegate? respond = null, HttpProtocols protocols = HttpProtocols.Http1)
+    internal async Task StartTaskAsync(
+        string task,
+        RequestDelegate? respond = null,
+        HttpProtocols protocols = HttpProtocols.Http1,
+        bool isTls = false
+    )
     {
         var address = NextAddress();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder
-            .WebHost.UseKestrelCore()
+            .WebHost.UseKestrel()
             .ConfigureKestrel(kestrel =>
             {
-                kestrel.Limits.MaxRequestBodySize = null;
-                kestrel.Listen(address, TaskPort, listen => listen.Protocols = protocols);
+                (kestrel.Limits.MaxRequestBodySize, kestrel.Limits.MinRequestBodyDataRate) = (null, null);
+                kestrel.Listen(address, TaskPort, listen =>
+                {
+                    listen.Protocols = protocols;
+                    if (isTls)
+                    {
+                        var pem = Certificates.Pem(task, "localhost", DateTimeOffset.UnixEpoch);
+                        listen.UseHttps(X509Certificate2.CreateFromPem(pem, pem));
+                    }
+                });
             });
         var server = _tasks[task] = builder.Build();
         server.UseWebSockets().Run(respond ?? (context => context.Response.WriteAsync(task)));

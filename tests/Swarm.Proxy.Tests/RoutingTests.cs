@@ -66,6 +66,7 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/kept/x/%2e%2E/a", "/kept/a")]
     [InlineData("http://shop.test/kept/a?b", "/kept/a?b")]
     [InlineData("/cut/a%2Fb?c", "/a%2Fb?c")]
+    [InlineData("/kept/./%252e%252e/a/.", "/kept/%252e%252e/a/")]
     [InlineData("/cut?c", "/?c")]
     [InlineData("/c%75t/a", "/a")]
     public async Task Task_gets_the_target_as_the_client_wrote_it(string sent, string received)
@@ -182,24 +183,61 @@ public sealed class RoutingTests : IAsyncLifetime
         Assert.Equal("hello"u8, echo);
     }
 
-    [Fact]
-    public async Task Grpc_reaches_the_task_over_HTTP_2_and_keeps_its_trailers()
+    [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task Grpc_reaches_the_task_over_HTTP_2_with_early_headers_and_trailers(string scheme)
     {
-        await _rig.ServeAsync(SiteOf("rpc", "rpc.test"));
+        await _rig.ServeAsync(SiteOf("rpc", $"{scheme}://rpc.test", $"scheme={scheme}"));
+        var headSeen = new TaskCompletionSource();
         await _rig.StartTaskAsync(
             "rpc.1",
             async context =>
             {
+                await context.Response.Body.FlushAsync();
+                await headSeen.Task;
                 await context.Response.WriteAsync($"{context.Request.Protocol} {context.Request.Headers.TE}");
                 context.Response.AppendTrailer("grpc-status", "5");
             },
-            HttpProtocols.Http2
+            HttpProtocols.Http2,
+            isTls: scheme == "https"
         );
-        var request = Post("https://rpc.test/a.B/C", 2, new ByteArrayContent([0]) { Headers = { ContentType = new("application/grpc") } });
+        var request = Post(
+            $"{scheme}://rpc.test/a.B/C",
+            2,
+            new ByteArrayContent([0]) { Headers = { ContentType = new("application/grpc") } }
+        );
         request.Headers.TE.Add(new("trailers"));
-        var response = await _rig.Client.SendAsync(request);
+        var response = await _rig.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        headSeen.SetResult();
         Assert.Equal("HTTP/2 trailers", await response.Content.ReadAsStringAsync());
         Assert.Equal(["5"], response.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    [Theory]
+    [InlineData(true, HttpStatusCode.OK, "^Serving")]
+    [InlineData(false, HttpStatusCode.BadGateway, "^Task shop.1 ")]
+    public async Task Task_may_speak_HTTPS(bool isTls, HttpStatusCode status, string log)
+    {
+        await _rig.ServeAsync(SiteOf("shop", "shop.test", "scheme=https"));
+        await _rig.StartTaskAsync("shop.1", isTls: isTls);
+        for (var request = 0; request < 2; request++)
+        {
+            Assert.Equal(status, (await _rig.Client.PostAsync("https://shop.test/", new StringContent("order"))).StatusCode);
+        }
+
+        Assert.Matches(log, _rig.Log.Last());
+    }
+
+    [Theory]
+    [InlineData("xn--bcher-kva.test")]
+    [InlineData("xn--fa-hia.xn--p1ai.test")]
+    public async Task International_name_is_served_and_redirected(string host)
+    {
+        await _rig.ServeAsync(SiteOf("shop", host));
+        await _rig.StartTaskAsync("shop.1", context => context.Response.WriteAsync($"{context.Request.Headers.Host}"));
+        Assert.Equal(host, await _rig.Client.GetStringAsync($"https://{host}/"));
+        Assert.Equal($"https://{host}:{HttpsPort}/", (await _rig.Client.GetAsync($"http://{host}/")).Headers.Location?.OriginalString);
     }
 
     private static HttpRequestMessage Post(string url, int version, HttpContent content) =>

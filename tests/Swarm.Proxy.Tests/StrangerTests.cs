@@ -15,6 +15,7 @@ public sealed class StrangerTests
     [Theory]
     [InlineData("", 85)]
     [InlineData("GET / HTTP/1.1\r\nHost: sh", 85)]
+    [InlineData("GET / HTTP/1.1\r\nHEADERS", 33)]
     [InlineData("GET /large HTTP/1.1\r\nHost: shop.test\r\nConnection: close\r\n\r\n", 28)]
     [InlineData("POST /slow HTTP/1.1\r\nHost: shop.test\r\nContent-Length: 999999999\r\n\r\n", 28)]
     public async Task Visitor_keeps_its_connection_during_a_flood(string request, int fitting)
@@ -34,7 +35,8 @@ public sealed class StrangerTests
         for (var i = 0; i < Connections; i++)
         {
             flood.Add(await rig.ConnectAsync(HttpPort, stranger));
-            await flood[^1].WriteAsync(Encoding.ASCII.GetBytes(request));
+            await flood[^1]
+                .WriteAsync(Encoding.ASCII.GetBytes(request.Replace("HEADERS", string.Concat(Enumerable.Repeat("a:b\r\n", 900)))));
         }
 
         await UntilAsync(() => flood.Count(IsOpen) <= fitting, () => $"{flood.Count(IsOpen)} connections are open");

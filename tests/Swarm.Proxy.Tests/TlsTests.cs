@@ -1,6 +1,8 @@
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Swarm.Proxy.Tls;
 using static Swarm.Proxy.Tests.ProxyRig;
 
@@ -83,6 +85,37 @@ public sealed class TlsTests : IAsyncLifetime
 
         Assert.Equal(isAcme, await reading);
         Assert.True(pipe.Reader.TryRead(out var left) && left.Buffer.Length == written.Length);
+    }
+
+    /// <summary>The chain ends as Let's Encrypt's does: with a root that this machine trusts, signed by an older one.</summary>
+    [Fact]
+    public async Task Cross_signed_root_is_sent_although_the_node_trusts_that_root()
+    {
+        using var machine = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        var root = machine.Certificates.First(one => one.GetECDsaPublicKey() is not null && one.NotAfter > Now.AddDays(2));
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var pem = Issue(new("CN=leaf"), new PublicKey(key), root.SubjectName) + Issue(root.SubjectName, root.PublicKey, new("CN=old root"));
+        var secret = Certificates.SecretOf("own", "shop.test", Now) with
+        {
+            Data = System.Text.Encoding.ASCII.GetBytes(pem + key.ExportPkcs8PrivateKeyPem()),
+        };
+        await _rig.ApplyAsync(ConfigurationOf(SiteOf("shop", "shop.test")) with { Certificates = [secret] });
+        await SubjectAsync("shop.test");
+        Assert.Equal([root.Subject, "CN=old root"], _rig.Presented.Select(one => one.Issuer));
+
+        string Issue(X500DistinguishedName subject, PublicKey publicKey, X500DistinguishedName issuer)
+        {
+            var (request, names) = (
+                new CertificateRequest(subject, publicKey, HashAlgorithmName.SHA256),
+                new SubjectAlternativeNameBuilder()
+            );
+            names.AddDnsName("shop.test");
+            request.CertificateExtensions.Add(names.Build());
+            request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+            return request
+                    .Create(issuer, X509SignatureGenerator.CreateForECDsa(key), Now.AddDays(-1), Now.AddDays(1), [1])
+                    .ExportCertificatePem() + "\n";
+        }
     }
 
     private async Task<string> SubjectAsync(string host)

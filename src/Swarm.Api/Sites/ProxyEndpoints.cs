@@ -31,7 +31,7 @@ internal static class ProxyEndpoints
             var floating = spec.FloatingAddresses is { } texts
                 ? await access.Tasks.Floating.CheckAsync(texts, context.RequestAborted)
                 : null;
-            await new ProxyControl(access.Store, time).UpdateAsync(Read(spec), floating, context.RequestAborted);
+            await new ProxyControl(access.Store, time).UpdateAsync(Read(spec), floating, spec.TrustedProxies, context.RequestAborted);
             await context.SendEmptyAsync();
         });
         routes.MapPost("/proxy/certificates/{host}/renew", async context =>
@@ -62,6 +62,7 @@ internal static class ProxyEndpoints
             AcmeRoots = settings.AcmeRoots,
             AcmeEabId = settings.AcmeBinding?.KeyId ?? "",
             FloatingAddresses = settings.FloatingAddresses,
+            TrustedProxies = settings.TrustedProxies,
         };
 
     private static ProxyFloatingAddress Describe(FloatingStatus status) =>

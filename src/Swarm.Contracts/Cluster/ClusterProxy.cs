@@ -25,6 +25,9 @@ public sealed record ProxySpec
 
     /// <summary>IP addresses of which each is held by one live node. An update without this field keeps them.</summary>
     public IReadOnlyList<string>? FloatingAddresses { get; set; }
+
+    /// <summary>The addresses or networks of load balancers that may name a client. An update without this field keeps them.</summary>
+    public IReadOnlyList<string>? TrustedProxies { get; set; }
 }
 
 public sealed record ProxyInfo

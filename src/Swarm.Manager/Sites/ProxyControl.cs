@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -13,20 +14,33 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
 {
     private const int MaxRootsLength = 64 << 10,
         MaxUrlLength = 2048,
-        MaxBindingLength = 1024;
+        MaxBindingLength = 1024,
+        MaxTrustedProxies = 256;
 
     /// <summary>Changes the settings. If those of ACME change, failed certificates are requested again at once.</summary>
     /// <param name="wanted">
-    /// The new settings. Its account key, orders and floating addresses are ignored. Without a binding, the current one stays as long
-    /// as the CA does. An empty binding removes it.
+    /// The new settings. Its account key, orders, floating addresses and trusted proxies are ignored. Without a binding, the current one
+    /// stays as long as the CA does. An empty binding removes it.
     /// </param>
     /// <exception cref="ControlException">400: a setting is invalid, or a service publishes one of the ports.</exception>
     public Task UpdateAsync(ClusterProxy wanted, CancellationToken cancellation) => UpdateAsync(wanted, floating: null, cancellation);
 
     /// <inheritdoc cref="UpdateAsync(ClusterProxy, CancellationToken)"/>
     /// <param name="floating">The result of <see cref="FloatingControl.CheckAsync"/>, or <c>null</c> to keep the addresses.</param>
-    public Task UpdateAsync(ClusterProxy wanted, IReadOnlyList<IPAddress>? floating, CancellationToken cancellation)
+    public Task UpdateAsync(ClusterProxy wanted, IReadOnlyList<IPAddress>? floating, CancellationToken cancellation) =>
+        UpdateAsync(wanted, floating, trusted: null, cancellation);
+
+    /// <inheritdoc cref="UpdateAsync(ClusterProxy, IReadOnlyList{IPAddress}, CancellationToken)"/>
+    /// <param name="trusted">The addresses or networks of load balancers, or <c>null</c> to keep them.</param>
+    public Task UpdateAsync(
+        ClusterProxy wanted,
+        IReadOnlyList<IPAddress>? floating,
+        IReadOnlyList<string>? trusted,
+        CancellationToken cancellation
+    )
     {
+        Check(trusted is not { Count: > MaxTrustedProxies }, $"at most {MaxTrustedProxies} networks of proxies can be trusted");
+        var networks = trusted?.Select(NetworkOf).Distinct().ToImmutableArray();
         Check(wanted is { HttpPort: > 0 and <= ushort.MaxValue, HttpsPort: > 0 and <= ushort.MaxValue }, "ports must be from 1 to 65535");
         Check(wanted.HttpPort != wanted.HttpsPort, "HTTP and HTTPS need different ports");
         Check(wanted.AcmeDirectory.Length == 0 || IsHttps(wanted.AcmeDirectory), "the ACME directory must be an https URL");
@@ -70,6 +84,7 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                     AcmeRoots = roots,
                     AcmeBinding = binding,
                     FloatingAddresses = floating is null ? current.FloatingAddresses : [.. floating.Select(one => one.ToString())],
+                    TrustedProxies = networks ?? current.TrustedProxies,
                     AccountKey = isSameAccount ? current.AccountKey : [],
                     Orders = isSameAccount && roots == current.AcmeRoots ? current.Orders : [],
                 };
@@ -117,6 +132,23 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
             nameTaken: null,
             cancellation
         );
+
+    /// <summary>Returns a trusted proxy as it is stored, or <c>null</c> if the text is no address and no network.</summary>
+    public static string? TryReadNetwork(string? text)
+    {
+        if (text?.Split('/') is not [var first, .. var length] || !IPAddress.TryParse(first, out var address))
+        {
+            return null;
+        }
+
+        // .NET also reads "10" and "10.1" as addresses.
+        var isPlain = first.Contains(':', StringComparison.Ordinal) ? !address.IsIPv4MappedToIPv6 : $"{address}" == first;
+        var cidr = length is [] ? $"{address}/{address.GetAddressBytes().Length * 8}" : text;
+        return isPlain && IPNetwork.TryParse(cidr, out var network) ? $"{network}" : null;
+    }
+
+    private static string NetworkOf(string text) =>
+        TryReadNetwork(text) ?? throw new ControlException(400, $"\"{text}\" is no IP address, and no network such as 10.0.0.0/24");
 
     private static bool IsHttps(string url) =>
         url.Length <= MaxUrlLength && Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri is { Scheme: "https", UserInfo: "" };

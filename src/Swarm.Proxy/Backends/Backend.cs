@@ -12,14 +12,14 @@ internal sealed class Backend(string taskId, string nodeId, IPAddress address)
     /// <summary>The task's address on the ingress network.</summary>
     internal IPAddress Address { get; } = address;
 
-    /// <summary>Number of requests in flight, without WebSockets.</summary>
+    /// <summary>Number of requests in flight, without upgrades.</summary>
     internal int Requests { get; set; }
 
     /// <summary>Timestamp of the last failed request.</summary>
     internal long? FailedAt { get; set; }
 
-    /// <summary>Timestamp of the last log line about a request that the task dropped.</summary>
-    internal long? LoggedAt { get; set; }
+    /// <summary>The requests that the task has dropped in the minute that began at a timestamp.</summary>
+    internal (long Since, int Count) Drops { get; set; }
 
     /// <summary>Completes after the last request. Set when the task no longer serves.</summary>
     internal TaskCompletionSource? Drained { get; set; }

@@ -88,18 +88,14 @@ internal sealed class BackendPool(TimeProvider time)
         }
     }
 
-    /// <summary>Returns true at most once in an interval for each task, so that visitors cannot fill the log.</summary>
-    internal bool MayLog(Backend backend, TimeSpan interval)
+    /// <summary>Counts a request that a task has dropped. Returns how many there were in the current minute.</summary>
+    internal int CountDrop(Backend backend)
     {
         lock (_lock)
         {
-            if (backend.LoggedAt is { } last && time.GetElapsedTime(last) < interval)
-            {
-                return false;
-            }
-
-            backend.LoggedAt = time.GetTimestamp();
-            return true;
+            var (since, count) = backend.Drops;
+            backend.Drops = count > 0 && time.GetElapsedTime(since).TotalMinutes < 1 ? (since, count + 1) : (time.GetTimestamp(), 1);
+            return backend.Drops.Count;
         }
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Swarm.Proxy.Visitors;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;
 using Swarm.Security.Strangers;
@@ -20,7 +21,7 @@ internal sealed class HookHandler(IUpdateHooks managers) : IDisposable
     internal static bool IsHook(HttpRequest request, RouteTable routes) =>
         request.Path.Value is { } path
         && path.StartsWith(Path, StringComparison.Ordinal)
-        && (request.IsHttps || routes.Find(request.Host.Host, path) is { Address.IsPlain: true });
+        && (request.IsHttps || routes.Find(HostNames.Of(request), path) is { Address.IsPlain: true });
 
     internal async Task RespondAsync(HttpContext context)
     {

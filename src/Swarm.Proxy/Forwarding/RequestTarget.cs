@@ -7,11 +7,10 @@ namespace Swarm.Proxy.Forwarding;
 internal static class RequestTarget
 {
     /// <summary>
-    /// Returns the client's own bytes, because decoding and encoding a path does not restore it. Paths with dot segments are
-    /// normalized instead, so that the task sees the path that was routed. Returns <c>null</c> if the target has invalid characters.
+    /// Returns the client's own bytes, because decoding and encoding a path does not restore it. Where the path chooses the site, dot
+    /// segments are resolved, so that the task sees the path that was routed. Returns <c>null</c> if the target is invalid.
     /// </summary>
-    /// <param name="prefix">A prefix of the decoded path to remove, or empty.</param>
-    internal static string? Of(HttpContext context, string prefix)
+    internal static string? Of(HttpContext context, Route route, bool removesPrefix)
     {
         var raw = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (raw.AsSpan().ContainsAnyExceptInRange('!', '~'))
@@ -19,24 +18,53 @@ internal static class RequestTarget
             return null;
         }
 
-        var path = raw.AsSpan(0, raw.IndexOf('?', StringComparison.Ordinal) is >= 0 and var query ? query : raw.Length);
-        var target =
-            path.StartsWith('/') && path.StartsWith(prefix) && !HasDotSegment(path)
-                ? raw[prefix.Length..]
-                : new PathString(context.Request.Path.Value?[prefix.Length..]).ToUriComponent() + context.Request.QueryString;
-        return target.StartsWith('/') ? target : "/" + target;
+        var target = raw is "*" or ['/', ..] ? raw : WithoutHost(raw);
+        if (route.HasWholeHost || target == "*")
+        {
+            return target;
+        }
+
+        var query = target.IndexOf('?', StringComparison.Ordinal) is >= 0 and var mark ? mark : target.Length;
+        var segments = Resolve(target[1..query].Split('/'));
+        var prefix = route.Address.Prefix.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (!segments.Take(prefix.Length).Select(Uri.UnescapeDataString).SequenceEqual(prefix))
+        {
+            return null;
+        }
+
+        return $"/{string.Join('/', segments.Skip(removesPrefix ? prefix.Length : 0))}{target[query..]}";
     }
 
-    private static bool HasDotSegment(ReadOnlySpan<char> path)
+    /// <summary>A client may send a whole URL (RFC 9112, section 3.2.2).</summary>
+    private static string WithoutHost(string url)
     {
-        foreach (var range in path.Split('/'))
+        var end = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) + 2);
+        var rest = end < 0 ? "" : url[end..];
+        return rest.StartsWith('/') ? rest : "/" + rest;
+    }
+
+    /// <summary>Removes dot segments (RFC 3986, section 5.2.4), also percent-encoded ones.</summary>
+    private static List<string> Resolve(string[] segments)
+    {
+        List<string> kept = [];
+        foreach (var (index, segment) in segments.Index())
         {
-            if (path[range] is ['.' or '%', ..] segment && Uri.UnescapeDataString(segment) is "." or "..")
+            var decoded = Uri.UnescapeDataString(segment);
+            if (decoded == ".." && kept.Count > 0)
             {
-                return true;
+                kept.RemoveAt(kept.Count - 1);
+            }
+
+            if (decoded is not ("." or ".."))
+            {
+                kept.Add(segment);
+            }
+            else if (index == segments.Length - 1)
+            {
+                kept.Add("");
             }
         }
 
-        return false;
+        return kept;
     }
 }

@@ -4,7 +4,11 @@ namespace Swarm.Proxy.Forwarding;
 
 /// <summary>An address of a site.</summary>
 /// <param name="IsRedirect">Whether the address redirects to the site's first one.</param>
-internal sealed record Route(Site Site, SiteAddress Address, bool IsRedirect);
+internal sealed record Route(Site Site, SiteAddress Address, bool IsRedirect)
+{
+    /// <summary>Whether all paths of the host lead here.</summary>
+    internal bool HasWholeHost { get; init; }
+}
 
 /// <summary>Finds the site of a request. Immutable.</summary>
 internal sealed class RouteTable(IEnumerable<Site> sites)
@@ -13,17 +17,13 @@ internal sealed class RouteTable(IEnumerable<Site> sites)
     private readonly Dictionary<string, Route[]> _byHost = sites
         .SelectMany(site => site.AllAddresses.Select(address => new Route(site, address, site.Redirects.Contains(address))))
         .GroupBy(route => route.Address.Host)
-        .ToDictionary(
-            routes => routes.Key,
-            routes => routes.OrderByDescending(route => route.Address.Prefix.Length).ToArray(),
-            StringComparer.OrdinalIgnoreCase
-        );
+        .ToDictionary(routes => routes.Key, Arrange, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the route with the longest matching prefix. A host's own routes come before those of a wildcard.</summary>
     internal Route? Find(string host, string path)
     {
         host = host.TrimEnd('.');
-        return Match(host, path) ?? Match(SiteAddress.WildcardOf(host), path);
+        return Match(host, path) ?? MatchWildcard(host, path);
     }
 
     /// <summary>Returns the host or wildcard with which a site accepts HTTPS for a host name, or <c>null</c> if none does.</summary>
@@ -32,7 +32,19 @@ internal sealed class RouteTable(IEnumerable<Site> sites)
         : SiteAddress.WildcardOf(host) is { } any && IsSecure(any) ? any
         : null;
 
+    private static Route[] Arrange(IEnumerable<Route> ofHost)
+    {
+        Route[] routes = [.. ofHost.OrderByDescending(route => route.Address.Prefix.Length)];
+        return routes is [{ Address.Prefix: "" } only] ? [only with { HasWholeHost = true }] : routes;
+    }
+
     private bool IsSecure(string host) => _byHost.TryGetValue(host, out var routes) && routes.Any(route => !route.Address.IsPlain);
+
+    private Route? MatchWildcard(string host, string path)
+    {
+        var route = Match(SiteAddress.WildcardOf(host), path);
+        return route is not null && _byHost.ContainsKey(host) ? route with { HasWholeHost = false } : route;
+    }
 
     private Route? Match(string? host, string path)
     {

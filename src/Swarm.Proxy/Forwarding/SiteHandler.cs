@@ -1,5 +1,8 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Swarm.Model;
+using Swarm.Proxy.Http1;
+using Swarm.Proxy.Visitors;
 
 namespace Swarm.Proxy.Forwarding;
 
@@ -24,7 +27,7 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
 
     internal async Task RespondAsync(HttpContext context, ProxyConfiguration configuration, RouteTable routes)
     {
-        if (routes.Find(context.Request.Host.Host, context.Request.Path.Value ?? "") is not { } route)
+        if (routes.Find(HostNames.Of(context.Request), context.Request.Path.Value ?? "") is not { } route)
         {
             await RefuseAsync(context, StatusCodes.Status404NotFound, "No site has this address.\n");
             return;
@@ -35,7 +38,12 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         {
             await RespondAsync(context, configuration, route);
         }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        catch (BadHttpRequestException) when (!context.Response.HasStarted)
+        {
+            context.Response.Clear();
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+        }
+        catch (Exception e) when (e is OperationCanceledException or BadHttpRequestException)
         {
             context.Abort();
         }
@@ -50,21 +58,25 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
     private async Task RespondAsync(HttpContext context, ProxyConfiguration configuration, Route route)
     {
         var needsTls = !route.Address.IsPlain && !context.Request.IsHttps;
-        var removed = route.IsRedirect || (route.Site.StripsPrefix && !needsTls) ? route.Address.Prefix : "";
-        if (RequestTarget.Of(context, removed) is not { } target)
+        var removesPrefix = route.IsRedirect || (route.Site.StripsPrefix && !needsTls);
+        if (!IsSupported(context))
+        {
+            await RefuseAsync(context, StatusCodes.Status501NotImplemented, "The method or the transfer coding is not supported.\n");
+        }
+        else if (RequestTarget.Of(context, route, removesPrefix) is not { } target)
         {
             await RefuseAsync(context, StatusCodes.Status400BadRequest, "The path has characters that must be percent-encoded.\n");
         }
         else if (route.IsRedirect)
         {
             var first = route.Site.Addresses[0];
-            Redirect(context, configuration, first.IsPlain, first.Host, first.Prefix + target);
+            Redirect(context, configuration, first.IsPlain, first.Host, first.Prefix + target.TrimStart('*'));
         }
         else if (needsTls)
         {
-            Redirect(context, configuration, isPlain: false, context.Request.Host.Host, target);
+            Redirect(context, configuration, isPlain: false, HostNames.Of(context.Request), target.TrimStart('*'));
         }
-        else if (!await forwarder.TryForwardAsync(context, route, target))
+        else if (!await forwarder.TryForwardAsync(new TaskRequest(context, target, removesPrefix ? route.Address.Prefix : ""), route.Site))
         {
             var page = route.Site.UnavailablePage.Length > 0 ? route.Site.UnavailablePage : DefaultUnavailablePage;
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
@@ -75,13 +87,24 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         }
     }
 
+    /// <summary>A task could find the end of any other request elsewhere than the proxy does.</summary>
+    private static bool IsSupported(HttpContext context) =>
+        context.Request is var request
+        && Fields.IsToken(request.Method)
+        && (request.Method == "HEAD" || !request.Method.Is("HEAD"))
+        && (!request.Method.Is("CONNECT") || context.Features.Get<IHttpExtendedConnectFeature>() is { IsExtendedConnect: true })
+        && (request.Headers.TransferEncoding.Count == 0 || request.Headers.TransferEncoding.ToString().Is("chunked"));
+
     /// <summary>Status 308 keeps the method and the body of the request.</summary>
     private static void Redirect(HttpContext context, ProxyConfiguration configuration, bool isPlain, string host, string target)
     {
         var (scheme, port, usual) = isPlain
             ? ("http", configuration.HttpPort, DefaultHttpPort)
             : ("https", configuration.HttpsPort, DefaultHttpsPort);
-        context.Response.Redirect($"{scheme}://{host}{(port == usual ? "" : $":{port}")}{target}", permanent: true, preserveMethod: true);
+
+        // A load balancer has ports of its own.
+        var isUsual = port == usual || (TrustedProxies.HasForwarded(context) && HostNames.AuthorityOf(context.Request).Port is null);
+        context.Response.Redirect($"{scheme}://{host}{(isUsual ? "" : $":{port}")}{target}", permanent: true, preserveMethod: true);
     }
 
     private static Task RefuseAsync(HttpContext context, int status, string text)

@@ -60,6 +60,8 @@ internal sealed class CertificateTable(TimeProvider time)
     private static SslStreamCertificateContext Prepare(SiteCertificate stored)
     {
         var (certificate, chain) = stored.Load();
-        return SslStreamCertificateContext.Create(certificate, chain, offline: true);
+
+        // With the machine's roots, .NET would end the chain at the first one of them, and drop a cross-signed root that old clients need.
+        return SslStreamCertificateContext.Create(certificate, chain, offline: true, SslCertificateTrust.CreateForX509Collection(chain));
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -18,6 +19,8 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
     private const int ConnectionBytes = 48 << 10,
         RequestBytes = 96 << 10;
 
+    private static readonly AsyncLocal<CountedHeaders> HeadersOfConnection = new();
+
     /// <summary>Bytes that a connection reads ahead of its requests.</summary>
     public int ReadAhead { get; init; } = 64 << 10;
 
@@ -34,13 +37,17 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
         }
     }
 
+    /// <summary>The <see cref="KestrelServerOptions.RequestHeaderEncodingSelector"/> of a server that allows large headers.</summary>
+    public static Encoding CountHeader(string name) => HeadersOfConnection.Value?.For(name) ?? Encoding.Latin1;
+
     /// <summary>Counts a request against the share of its connection. Must be the first middleware.</summary>
     public static RequestDelegate CountRequests(RequestDelegate next) =>
         async context =>
         {
             var visit = context.Features.GetRequiredFeature<Visit>();
             visit.Silence.Dispose();
-            visit.Place.Charge(RequestBytes);
+            var bytes = RequestBytes + visit.Headers.Take();
+            visit.Place.Charge(bytes);
             try
             {
                 var responding = next(context);
@@ -54,7 +61,7 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
             }
             finally
             {
-                visit.Place.Charge(-RequestBytes);
+                visit.Place.Charge(-bytes);
             }
         };
 
@@ -73,12 +80,13 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
         var client = ClientAddress.Key((connection.RemoteEndPoint as IPEndPoint)?.Address);
         using var place = share.Enter(client, ConnectionBytes, connection.Abort);
         await using var silence = time.CreateTimer(_ => connection.Abort(), null, FirstRequestTimeout, Timeout.InfiniteTimeSpan);
-        connection.Features.Set(new Visit(place, silence));
+        HeadersOfConnection.Value = new CountedHeaders(place);
+        connection.Features.Set(new Visit(place, silence, HeadersOfConnection.Value));
         await next(connection);
 
         // This waits until the client has read the last response, which it may never do. It keeps its place meanwhile.
         await connection.DisposeAsync();
     }
 
-    private sealed record Visit(FairShare.Place Place, ITimer Silence);
+    private sealed record Visit(FairShare.Place Place, ITimer Silence, CountedHeaders Headers);
 }

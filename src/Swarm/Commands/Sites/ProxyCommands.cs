@@ -106,6 +106,12 @@ internal static class ProxyCommands
             HelpName = "ip",
         };
         var remove = new Option<string[]>("--floating-address-rm") { Description = "Remove a floating address", HelpName = "ip" };
+        var trust = new Option<string[]>("--trusted-proxy")
+        {
+            Description = "Add a load balancer whose X-Forwarded headers or PROXY protocol name the client",
+            HelpName = "ip|cidr",
+        };
+        var distrust = new Option<string[]>("--trusted-proxy-rm") { Description = "Remove a trusted load balancer", HelpName = "ip|cidr" };
         var command = new Command("update", "Change the given settings, and print all")
         {
             http,
@@ -117,6 +123,8 @@ internal static class ProxyCommands
             eabKey,
             add,
             remove,
+            trust,
+            distrust,
         };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
@@ -141,9 +149,22 @@ internal static class ProxyCommands
                     : "",
                 AcmeEabId = parsed.GetValue(eabId) ?? (directory == current.AcmeDirectory ? current.AcmeEabId : ""),
                 AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile ? TextFile.Read(keyFile).Trim() : parsed.GetValue(eabId),
-                FloatingAddresses = Change(current.FloatingAddresses, parsed.GetValue(add) ?? [], parsed.GetValue(remove) ?? []),
+                FloatingAddresses = Change(
+                    "floating address",
+                    current.FloatingAddresses,
+                    parsed.GetValue(add) ?? [],
+                    parsed.GetValue(remove) ?? [],
+                    text => IPAddress.TryParse(text, out var address) ? $"{address}" : null
+                ),
+                TrustedProxies = Change(
+                    "trusted proxy",
+                    current.TrustedProxies,
+                    parsed.GetValue(trust) ?? [],
+                    parsed.GetValue(distrust) ?? [],
+                    Manager.Sites.ProxyControl.TryReadNetwork
+                ),
             };
-            if (spec != current with { FloatingAddresses = null })
+            if (spec != current with { FloatingAddresses = null, TrustedProxies = null })
             {
                 await client.UpdateProxyAsync(spec, cancellation);
             }
@@ -158,11 +179,22 @@ internal static class ProxyCommands
 
             var floating = spec.FloatingAddresses ?? current.FloatingAddresses ?? [];
             await cli.Out.WriteLineAsync($"Floating:   {string.Join(", ", floating.DefaultIfEmpty("none"))}");
+            if ((spec.TrustedProxies ?? current.TrustedProxies) is { Count: > 0 } trusted)
+            {
+                await cli.Out.WriteLineAsync($"Trusted:    {string.Join(", ", trusted)}");
+            }
         });
     }
 
-    /// <summary>Returns the new floating addresses, or <c>null</c> to keep them.</summary>
-    private static List<string>? Change(IReadOnlyList<string>? current, string[] added, string[] removed)
+    /// <summary>Returns the new content of a list, or <c>null</c> to keep it.</summary>
+    /// <param name="stored">Returns an item as the engine lists it, or <c>null</c> if it is invalid.</param>
+    private static List<string>? Change(
+        string item,
+        IReadOnlyList<string>? current,
+        string[] added,
+        string[] removed,
+        Func<string, string?> stored
+    )
     {
         if (added.Length + removed.Length == 0)
         {
@@ -171,13 +203,16 @@ internal static class ProxyCommands
 
         if (current is null)
         {
-            throw new CommandException("this engine is too old for floating addresses: upgrade it");
+            throw new CommandException($"this engine is too old for a {item}: upgrade it");
         }
 
-        var unwanted = removed.Select(text => IPAddress.TryParse(text, out var address) ? address.ToString() : text).ToList();
-        return unwanted.Except(current).FirstOrDefault() is { } unknown
-            ? throw new CommandException($"{unknown} is no floating address of this cluster")
-            : [.. current.Except(unwanted).Union(added)];
+        var unwanted = removed.Select(text => stored(text) ?? text).ToList();
+        if (unwanted.Except(current).FirstOrDefault() is { } unknown)
+        {
+            throw new CommandException($"{unknown} is no {item} of this cluster");
+        }
+
+        return [.. current.Except(unwanted).Union(added)];
     }
 
     private static Command Renew(Cli cli)
