@@ -118,6 +118,11 @@ internal sealed class CronPass
     /// <summary>Starts or queues a run by the overlap rule. A skipped run is returned, but not recorded.</summary>
     internal CronRun Request(CronRun run)
     {
+        if (CronSettings.WhyEmpty(Service.Spec) is { } reason)
+        {
+            return run with { State = CronRunState.Skipped, Message = reason };
+        }
+
         if (Obstacle is not { } obstacle)
         {
             return Start(run);

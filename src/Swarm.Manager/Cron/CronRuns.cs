@@ -64,6 +64,9 @@ internal static class CronRuns
                 status.Message
             ),
             var status when status?.StartedAt != run.StartedAt => (CronRunState.Replaced, "another update took over"),
+            { State: UpdateState.Completed }
+                when !view.TasksOfService(service.Id).Any(task => task.Spec.ForceUpdate == service.Spec.Task.ForceUpdate) =>
+                OutcomeWithoutTasks(service),
             { State: UpdateState.Completed, Message: RollingUpdate.CompletedMessage } => (CronRunState.Succeeded, ""),
             { State: UpdateState.Completed or UpdateState.Paused } status => (CronRunState.Failed, status.Message),
             _ => null,
@@ -85,10 +88,20 @@ internal static class CronRuns
         var slots = TasksOf(view, service).GroupBy(task => SlotKey.Of(task, service.Spec.Mode)).ToList();
         var complete = (ulong)slots.Count(slot => slot.Any(task => task.Status.State == TaskState.Complete));
         var wanted = service.Spec.Mode.IsPerNode() ? (ulong)slots.Count : service.Spec.TotalCompletions;
-        return service.Spec.Mode.IsPerNode() && wanted == 0 ? (CronRunState.Failed, "no node is suitable")
-            : complete >= wanted ? (CronRunState.Succeeded, "")
+        if (wanted == 0)
+        {
+            return OutcomeWithoutTasks(service);
+        }
+
+        return complete >= wanted
+            ? (CronRunState.Succeeded, "")
             : (CronRunState.Failed, $"{complete} of {wanted} tasks completed: {LastError(view, service) ?? "the others lost their node"}");
     }
+
+    private static (CronRunState, string) OutcomeWithoutTasks(Service service) =>
+        Timing.CronSettings.WhyEmpty(service.Spec) is { } reason
+            ? (CronRunState.Skipped, reason)
+            : (CronRunState.Failed, "no node is suitable");
 
     private static IEnumerable<SwarmTask> TasksOf(StoreView view, Service service) =>
         view.TasksOfService(service.Id).Where(task => task.JobIteration == service.Job?.Iteration);

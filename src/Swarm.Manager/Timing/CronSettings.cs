@@ -68,9 +68,20 @@ public sealed class CronSettings
             ? new CronSettings(expression.Trim(), new LabelGroup(spec.Annotations.Labels, CronLabel.Name))
             : null;
 
-    /// <summary>Returns a warning if one failing run could prevent all later ones, otherwise <c>null</c>.</summary>
+    /// <summary>Returns why a run would start no task, or <c>null</c>.</summary>
+    internal static string? WhyEmpty(ServiceSpec spec) =>
+        spec is { Mode: ServiceMode.Replicated, Replicas: 0 } or { Mode: ServiceMode.ReplicatedJob, TotalCompletions: 0 }
+            ? "the service has 0 replicas; a job that runs only by its schedule needs the mode replicated-job and at least 1"
+            : null;
+
+    /// <summary>Returns a warning if no run does anything, or one failing run could prevent all later ones. Otherwise <c>null</c>.</summary>
     public static string? WarningOf(ServiceSpec spec)
     {
+        if (IsScheduled(spec) && WhyEmpty(spec) is { } reason)
+        {
+            return $"every run will be skipped: {reason}";
+        }
+
         var labels = new LabelGroup(spec.Annotations.Labels, CronLabel.Name);
         return
             IsScheduled(spec)

@@ -263,5 +263,28 @@ public sealed class CronTests
         Assert.Contains($"label {labels[^1].Split('=')[0]}:", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(ServiceMode.Replicated)]
+    [InlineData(ServiceMode.ReplicatedJob)]
+    public async Task Run_without_replicas_is_skipped_and_announced(ServiceMode mode)
+    {
+        var spec = LabelledCluster.Spec(mode, "app", Hourly) with { Replicas = 0, TotalCompletions = 0 };
+        await _cluster.CreateAsync(spec);
+        _cluster.Advance(Hour);
+        _cluster.Advance(10);
+        Assert.Equal([Skipped], States);
+        Assert.Contains("0 replicas", CronSettings.WarningOf(spec));
+    }
+
+    [Fact]
+    public async Task Restart_of_a_global_service_without_a_suitable_node_fails()
+    {
+        var spec = LabelledCluster.Spec(ServiceMode.Global, "app", Hourly);
+        await _cluster.CreateAsync(spec with { Task = spec.Task with { Placement = new() { Constraints = ["node.hostname==none"] } } });
+        _cluster.Advance(Hour);
+        _cluster.Advance(10);
+        Assert.Equal([Failed], States);
+    }
+
     private Task JobAsync(params string[] labels) => _cluster.CreateAsync(LabelledCluster.Spec(ServiceMode.ReplicatedJob, "app", labels));
 }
