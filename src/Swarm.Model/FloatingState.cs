@@ -26,4 +26,8 @@ public sealed record FloatingState : VersionedRecord
     /// <summary>Why the node is unable, or the other use of the address, such as "gateway".</summary>
     [Key(1)]
     public string Reason { get; init; } = "";
+
+    /// <summary>Whether another machine, which may be a node, answers for the address.</summary>
+    [Key(2)]
+    public bool IsElsewhere { get; init; }
 }

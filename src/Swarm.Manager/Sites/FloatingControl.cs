@@ -48,6 +48,11 @@ public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, 
                 throw new ControlException(400, $"{conflict}: a floating address must be unused");
             }
 
+            if (status.Holders.Count == 0 && status.Nodes.Any(one => one.State is { IsElsewhere: true }))
+            {
+                throw new ControlException(400, $"another machine has {status.Address}: {FloatingStatus.FreeIt}");
+            }
+
             if (status.Nodes.Count > 0 && status.Nodes.All(one => one.State?.Role == FloatingRole.Unable))
             {
                 throw new ControlException(400, $"no node can hold the floating address {status.Address}{status.Reasons}");

@@ -11,6 +11,8 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
 
     internal const string Topic = "floating address";
 
+    internal const string FreeIt = "remove it there, for example by stopping keepalived";
+
     private const string Advice = "at least two nodes need an interface in its subnet, and free ports for the proxy";
 
     /// <summary>Host names. There are several if the nodes do not hear each other.</summary>
@@ -32,6 +34,7 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
                 $"{string.Join(", ", Holders)} all hold {Address}, because they do not hear each other",
                 "let VRRP (IP protocol 112, multicast) pass between the nodes"
             ),
+            _ when IsShared => Finding.Failure(Topic, $"{Holders[0]} holds {Address}, and another machine has it too", FreeIt),
             (0, 0) => Finding.Failure(Topic, $"no node can hold {Address}{Reasons}", Advice),
             (0, _) => Finding.Warning(Topic, $"no node holds {Address} yet", "if this lasts, another machine holds it by VRRP"),
             (_, 0) => Finding.Warning(Topic, $"only {Holders[0]} can hold {Address}{Reasons}", Advice),
@@ -58,6 +61,10 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
             is { Count: > 0 } reasons
             ? $" ({string.Join("; ", reasons)})"
             : "";
+
+    /// <summary>A node that does not answer may be the last holder, whose kernel keeps the address for a moment.</summary>
+    private bool IsShared =>
+        Nodes.All(one => one.State is not null) && Nodes.Any(one => one.State is { Role: FloatingRole.Holder, IsElsewhere: true });
 
     private List<string> NamesOf(FloatingRole role) =>
         [.. Nodes.Where(one => one.State?.Role == role).Select(one => one.Node.Description.Hostname)];

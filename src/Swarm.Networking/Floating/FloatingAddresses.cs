@@ -54,13 +54,29 @@ public sealed class FloatingAddresses(string bridge, Random random, TimeProvider
 
         try
         {
-            FloatingPlace.Find(route, address, bridge);
+            var (place, state) = (FloatingPlace.Find(route, address, bridge), RoleOf(address));
+            return state with
+            {
+                IsElsewhere = !IsWaiting(address) && AddressProbe.IsAnswered(address, place, route.Links().Select(link => link.Mac), time),
+            };
         }
-        catch (NetworkFault fault)
+        catch (Exception fault) when (fault is NetworkFault or IOException)
         {
             return new FloatingState { Role = FloatingRole.Unable, Reason = fault.Message };
         }
+    }
 
+    /// <summary>A node that waits for its turn would only find the holder.</summary>
+    private bool IsWaiting(IPAddress address)
+    {
+        lock (_lock)
+        {
+            return _running.GetValueOrDefault(address) is { IsHeld: false };
+        }
+    }
+
+    private FloatingState RoleOf(IPAddress address)
+    {
         lock (_lock)
         {
             return _running.GetValueOrDefault(address) switch

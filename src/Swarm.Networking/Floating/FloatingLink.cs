@@ -27,7 +27,7 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
         Join6 = 20,
         HopsOffset6 = 7;
 
-    private const ushort Arp = 0x0806;
+    public const ushort Arp = 0x0806;
 
     private static readonly IPAddress AllNodes = IPAddress.Parse("ff02::1");
 
@@ -58,6 +58,14 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
 
     /// <summary>Receives the advertisements of other machines.</summary>
     public RawSocket Socket { get; }
+
+    public static RawSocket OpenNeighbourDiscovery(FloatingPlace place)
+    {
+        var socket = RawSocket.ForProtocol(AddressFamily.InterNetworkV6, (int)ProtocolType.IcmpV6, place.Link.Index);
+        socket.SetOption(Ip6, MulticastHops6, Hops);
+        socket.SetOption(Ip6, MulticastLoop6, 0);
+        return socket;
+    }
 
     public void Send(Advertisement advertisement) =>
         Socket.Send(advertisement.ToBytes(), _address.IsIPv6() ? Advertisement.Group6 : Advertisement.Group);
@@ -98,9 +106,7 @@ internal sealed class FloatingLink : IFloatingLink, IDisposable
         if (_address.IsIPv6())
         {
             // A neighbour advertisement with the flag Override and the target's hardware address (RFC 4861, section 4.4).
-            using var socket = RawSocket.ForProtocol(AddressFamily.InterNetworkV6, (int)ProtocolType.IcmpV6, Place.Link.Index);
-            socket.SetOption(Ip6, MulticastHops6, Hops);
-            socket.SetOption(Ip6, MulticastLoop6, 0);
+            using var socket = OpenNeighbourDiscovery(Place);
             socket.Send([136, 0, 0, 0, 0x20, 0, 0, 0, .. address, 2, 1, .. mac], AllNodes);
         }
         else

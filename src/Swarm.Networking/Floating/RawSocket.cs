@@ -40,8 +40,9 @@ internal sealed unsafe partial class RawSocket : IDisposable
     public static RawSocket ForProtocol(AddressFamily family, int protocol, int link) =>
         new(family == AddressFamily.InterNetworkV6 ? Inet6 : Inet, Raw, protocol, link);
 
-    /// <summary>Opens a socket for <see cref="Broadcast"/>. It receives nothing.</summary>
-    public static RawSocket ForFrames(int link) => new(Packet, Datagram, 0, link);
+    /// <summary>Opens a socket for <see cref="Broadcast"/>. It receives the frames of one type, and by default none.</summary>
+    public static RawSocket ForFrames(int link, ushort etherType = 0) =>
+        new(Packet, Datagram, (ushort)IPAddress.HostToNetworkOrder((short)etherType), link);
 
     public void SetOption(int level, int name, ReadOnlySpan<byte> value) =>
         Check(setsockopt(_handle, level, name, value, value.Length), $"set option {level}/{name} of a raw socket");
@@ -111,7 +112,7 @@ internal sealed unsafe partial class RawSocket : IDisposable
 
     /// <summary>Reads a packet.</summary>
     /// <param name="payload">The part of the buffer after the IP header.</param>
-    /// <returns>The sender, or <c>null</c> if no packet waits.</returns>
+    /// <returns>The sender, which has no meaning for a frame, or <c>null</c> if no packet waits.</returns>
     public IPAddress? Receive(Span<byte> buffer, out ReadOnlySpan<byte> payload)
     {
         Span<byte> sender = stackalloc byte[AddressBytes];

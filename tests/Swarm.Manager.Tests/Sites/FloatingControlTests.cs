@@ -96,6 +96,17 @@ public sealed class FloatingControlTests : IAsyncLifetime
         Assert.StartsWith(text, found.finding.Text);
     }
 
+    [Fact]
+    public async Task Address_of_another_machine_is_refused_and_reported_if_it_appears_there_later()
+    {
+        await SetAsync(Address);
+        _nodes.Floating = _ => new FloatingState { Role = FloatingRole.Standby, IsElsewhere = true };
+        await RefusedAsync("192.0.2.101", "another machine has 192.0.2.101");
+        _nodes.Floating = node => new FloatingState { Role = node == "a" ? FloatingRole.Holder : FloatingRole.Standby, IsElsewhere = true };
+        var status = await new FloatingControl(_store, _nodes, TimeProvider.System).StatusAsync(_store.View, default);
+        Assert.Contains("another machine has it too", status[0].Problem);
+    }
+
     /// <summary>A node without a role does not answer.</summary>
     private void Answer(FloatingRole a, FloatingRole? b) =>
         _nodes.Floating = node => new FloatingState

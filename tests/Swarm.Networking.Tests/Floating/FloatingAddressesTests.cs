@@ -107,6 +107,19 @@ public sealed class FloatingAddressesTests : IDisposable
         Assert.Equal(new FloatingState { Role = role, Reason = reason }, _nodes[0].StateOf(address));
     }
 
+    [Theory]
+    [InlineData("192.0.2.100", "/24")]
+    [InlineData("2001:db8::100", "/64 nodad")]
+    public async Task Holder_notices_a_machine_that_has_the_address_without_VRRP(string address, string options)
+    {
+        var node = _nodes[0];
+        node.Space.Run(() => node.Floating.Set([IPAddress.Parse(address)], isServing: true));
+        await Waiting.UntilAsync("the node holds the address", () => node.Has(IPAddress.Parse(address)));
+        Assert.False(node.StateOf(address).IsElsewhere);
+        Ip($"address add {address}{options} dev switch");
+        await Waiting.UntilAsync("the node sees the other machine", () => node.StateOf(address).IsElsewhere);
+    }
+
     private static string SourceTowards(IPAddress target)
     {
         using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
