@@ -32,6 +32,9 @@ public sealed partial class RegistryApplication : IAsyncDisposable
 {
     private const int MaxConnections = 4096;
 
+    /// <summary>Kestrel's rate with a long grace, because a client may pause while it compresses or unpacks a layer.</summary>
+    private static readonly MinDataRate MinRate = new(bytesPerSecond: 240, TimeSpan.FromMinutes(10));
+
     private readonly WebApplication _application;
     private readonly ILogger _logger;
     private readonly Uploads _uploads;
@@ -80,6 +83,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
             {
                 kestrel.AddServerHeader = false;
                 kestrel.Limits.MaxRequestBodySize = null;
+                (kestrel.Limits.MinRequestBodyDataRate, kestrel.Limits.MinResponseDataRate) = (MinRate, MinRate);
                 kestrel.Listen(endpoint, listen =>
                 {
                     // Blobs take up to twice as long over HTTP/2, which splits them into small frames.

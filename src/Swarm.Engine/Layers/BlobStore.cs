@@ -93,14 +93,17 @@ public sealed class BlobStore
     public string PartialPath(Digest digest) => Path.Combine(_ingest, digest.Hex + Partial);
 
     /// <summary>Moves a finished download into the store. The caller has verified its digest.</summary>
-    public void CommitPartial(Digest digest)
+    public void CommitPartial(Digest digest) => CommitPartial(digest, PartialPath(digest));
+
+    /// <inheritdoc cref="CommitPartial(Digest)"/>
+    public void CommitPartial(Digest digest, string path)
     {
-        using (var file = File.OpenHandle(PartialPath(digest), FileMode.Open, FileAccess.ReadWrite))
+        using (var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite))
         {
             DurableFile.Sync(file);
         }
 
-        Place(PartialPath(digest), PathOf(digest));
+        Place(path, PathOf(digest));
     }
 
     /// <summary>

@@ -25,8 +25,9 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, AuditTrail audi
     }
 
     /// <summary>Requires access to a repository. Requests that anonymous clients may make need no token.</summary>
+    /// <param name="source">A repository that the request also reads, if it may. The challenge names it.</param>
     /// <exception cref="RegistryError">401: the token is missing or insufficient. 403: the repository mirrors another registry.</exception>
-    internal void Authorize(HttpContext context, string repository, RegistryAccess needed)
+    internal void Authorize(HttpContext context, string repository, RegistryAccess needed, string? source = null)
     {
         if (needed == RegistryAccess.Push && RegistryMirror.Contains(repository))
         {
@@ -36,7 +37,8 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, AuditTrail audi
         if (!IsAllowed(context, repository, needed))
         {
             var scope = new Scope(Scope.Repository, repository, Scope.ActionsOf(needed));
-            throw Challenge(context, scope, $"access to repository {repository} denied");
+            var also = source is null ? "" : $" {new Scope(Scope.Repository, source, Scope.ActionsOf(RegistryAccess.Pull))}";
+            throw Challenge(context, scope + also, $"access to repository {repository} denied");
         }
     }
 
@@ -64,16 +66,16 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, AuditTrail audi
             }
         );
 
-    /// <summary>Requires access to the list of all repositories.</summary>
-    internal void AuthorizeCatalog(HttpContext context)
+    /// <summary>Requires a token for the catalog. Returns which repositories its user may see.</summary>
+    internal Func<string, bool> AuthorizeCatalog(HttpContext context)
     {
-        if (
-            !TokenAllows(context, Scope.Registry, Scope.Catalog, Scope.Any)
-            || RegistryRights.Of(registry(), UserOf(context), "*") == RegistryAccess.None
-        )
+        if (!TokenAllows(context, Scope.Registry, Scope.Catalog, Scope.Any))
         {
-            throw Challenge(context, new Scope(Scope.Registry, Scope.Catalog, [Scope.Any]), "access to the catalog denied");
+            throw Challenge(context, $"{new Scope(Scope.Registry, Scope.Catalog, [Scope.Any])}", "access to the catalog denied");
         }
+
+        var (current, user) = (registry(), UserOf(context));
+        return repository => RegistryRights.Of(current, user, repository) >= RegistryAccess.Pull;
     }
 
     private bool TokenAllows(HttpContext context, string type, string name, string action) =>
@@ -93,7 +95,7 @@ internal sealed class AccessGate(Func<ClusterRegistry> registry, AuditTrail audi
         return context.Features.Get<TokenClaims>();
     }
 
-    private static RegistryError Challenge(HttpContext context, Scope? scope, string message)
+    private static RegistryError Challenge(HttpContext context, string? scope, string message)
     {
         var hasToken = context.Request.Headers.Authorization.Count > 0;
         context.Response.Headers.WWWAuthenticate =

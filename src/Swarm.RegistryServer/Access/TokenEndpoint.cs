@@ -153,8 +153,8 @@ internal sealed class TokenEndpoint(Func<ClusterRegistry> registry, AuditTrail a
         var current = registry();
         if (scope is { Type: Scope.Registry, Name: Scope.Catalog })
         {
-            // A pattern for all repositories also matches this name, which no repository has.
-            return RegistryRights.Of(current, user, "*") > RegistryAccess.None ? [.. scope.Actions] : [];
+            // The catalog lists only what the user may pull.
+            return [.. scope.Actions];
         }
 
         var actions = scope.Type == Scope.Repository ? Scope.ActionsOf(RegistryRights.Of(current, user, scope.Name)) : [];

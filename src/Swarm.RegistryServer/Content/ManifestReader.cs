@@ -8,7 +8,8 @@ using Swarm.RegistryServer.Http;
 namespace Swarm.RegistryServer.Content;
 
 /// <param name="Images">The digests of an index that clients may take for manifests. An index of a build cache also lists layers.</param>
-internal sealed record ReadManifest(RegistryManifest Record, IReadOnlyList<string> Images);
+/// <param name="Parts">What the manifest says about its references.</param>
+internal sealed record ReadManifest(RegistryManifest Record, IReadOnlyList<string> Images, IReadOnlyList<ContentDescriptor> Parts);
 
 /// <summary>Validates a pushed manifest and derives its record.</summary>
 internal static partial class ManifestReader
@@ -46,10 +47,8 @@ internal static partial class ManifestReader
 
         // Only a layer may be stored elsewhere.
         var layers = document.Layers ?? [];
-        var references = (document.Manifests ?? [document.Config, .. layers.Where(one => one?.Urls is not { Count: > 0 })])
-            .Select(DigestOf)
-            .Distinct(StringComparer.Ordinal)
-            .ToImmutableArray();
+        var parts = document.Manifests ?? [document.Config, .. layers.Where(one => one?.Urls is not { Count: > 0 })];
+        var references = parts.Select(DigestOf).Distinct(StringComparer.Ordinal).ToImmutableArray();
         var limit = document.Manifests is null ? MaxLayers : MaxManifests;
         if (Math.Max(references.Length, layers.Count) > limit)
         {
@@ -71,7 +70,11 @@ internal static partial class ManifestReader
                 ? annotations.ToImmutableSortedDictionary(StringComparer.Ordinal)
                 : new RegistryManifest().Annotations,
         };
-        return new ReadManifest(record, [.. (document.Manifests ?? []).Where(MayBeImage).Select(DigestOf)]);
+        return new ReadManifest(
+            record,
+            [.. (document.Manifests ?? []).Where(MayBeImage).Select(DigestOf)],
+            [.. parts.OfType<ContentDescriptor>()]
+        );
     }
 
     /// <summary>Returns whether a type can be sent as a header, and does not make a browser run the manifest.</summary>

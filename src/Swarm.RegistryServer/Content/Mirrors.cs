@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -30,6 +32,8 @@ internal sealed partial class Mirrors(
     /// <summary>Anonymous clients may ask for manifests, and each is held in memory while it arrives.</summary>
     private readonly Turns _lookups = new(perClient: 4, total: 8);
 
+    private readonly SharedDownloads _downloads = new(concurrent: 32);
+
     /// <summary>Fetches a manifest if it is not cached, or if its tag may have moved.</summary>
     /// <exception cref="RegistryError">
     /// There is no cached copy, and the upstream registry returned an error or did not respond.
@@ -50,8 +54,10 @@ internal sealed partial class Mirrors(
 
         try
         {
-            var fetched = await _lookups.RunAsync(client, LookUpAsync, cancellation);
-            await AddAsync(repository, reference, fetched, cancellation);
+            if (await _lookups.RunAsync(client, LookUpAsync, cancellation) is { } fetched)
+            {
+                await AddAsync(repository, reference, fetched, cancellation);
+            }
         }
         catch (RegistryException e)
         {
@@ -62,9 +68,20 @@ internal sealed partial class Mirrors(
             }
         }
 
-        async Task<FetchedManifest> LookUpAsync()
+        // Docker Hub counts a GET as a pull, and a HEAD not.
+        async Task<FetchedManifest?> LookUpAsync()
         {
             var upstream = await ConnectAsync(repository, cancellation);
+            if (
+                cached is not null
+                && !RegistryCatalog.IsDigest(reference)
+                && $"{await upstream.ResolveAsync(reference, cancellation)}" == cached.Digest
+                && await catalog.PutManifestAsync(cached, reference, cancellation, refreshesTag: true) is null
+            )
+            {
+                return null;
+            }
+
             return await upstream.GetManifestAsync(reference, cancellation);
         }
     }
@@ -72,35 +89,44 @@ internal sealed partial class Mirrors(
     public void Dispose() => _lookups.Dispose();
 
     /// <summary>Fetches a blob that a cached manifest refers to, if it has not been fetched for this repository yet.</summary>
+    /// <returns>Whether the client has got the blob meanwhile. Otherwise it is stored now.</returns>
     /// <inheritdoc cref="RefreshAsync"/>
-    internal async Task<RegistryBlob> FetchAsync(string repository, RegistryBlob blob, CancellationToken cancellation)
+    internal async Task<bool> TryRelayAsync(HttpContext context, string repository, RegistryBlob blob)
     {
         if (!RegistryMirror.Contains(repository) || IsFetched())
         {
-            return blob;
+            return false;
         }
 
-        var digest = Digest.Parse(blob.Id);
-        storage.Blobs.Lease([digest]);
+        // Each repository has its own download and file. Bytes that are here already may belong to a private one.
+        var (digest, key) = (Digest.Parse(blob.Id), Digest.Of(Encoding.UTF8.GetBytes($"{repository}@{blob.Id}")));
+        var (path, size) = (storage.Blobs.PartialPath(key), blob.SizeIn(repository));
+        storage.Blobs.Lease([digest, key]);
         try
         {
-            var wanted = new Descriptor { Digest = blob.Id, Size = blob.SizeIn(repository) };
-            await storage.DownloadAsync(
-                await ConnectAsync(repository, cancellation),
-                wanted,
-                stop => catalog.AddBlobAsync(repository, blob.Id, wanted.Size, [nodeId], stop),
-                IsFetched,
-                cancellation
-            );
-            return store.View.RegistryBlobs.Find(blob.Id) ?? blob;
+            var arriving = new ArrivingBlob(path, size);
+            return await arriving.TrySendAsync(context, _downloads.RunAsync(key, DownloadAsync, arriving.Report, context.RequestAborted));
         }
         catch (RegistryException e)
         {
+            LogNotFetched(repository, blob.Id, e.Message);
             throw Translate(e);
         }
         finally
         {
-            storage.Blobs.Release([digest]);
+            storage.Blobs.Release([digest, key]);
+        }
+
+        async Task DownloadAsync(Action<long> progress, CancellationToken stop)
+        {
+            if (!IsFetched())
+            {
+                storage.Reserve().Take(size);
+                var upstream = await ConnectAsync(repository, stop);
+                await upstream.DownloadBlobAsync(new Descriptor { Digest = blob.Id, Size = size }, path, progress, stop);
+                storage.Blobs.CommitPartial(digest, path);
+                await catalog.AddBlobAsync(repository, blob.Id, size, [nodeId], stop);
+            }
         }
 
         bool IsFetched() => RegistryCatalog.IsReadable(store.View, repository, blob.Id);
@@ -146,4 +172,7 @@ internal sealed partial class Mirrors(
 
     [LoggerMessage(3373, LogLevel.Warning, "Could not look up {Repository}:{Reference} in the registry that it mirrors: {Reason}")]
     private partial void LogNotRefreshed(string repository, string reference, string reason);
+
+    [LoggerMessage(3379, LogLevel.Warning, "Could not fetch {Repository}@{Digest} from the registry that it mirrors: {Reason}")]
+    private partial void LogNotFetched(string repository, string digest, string reason);
 }

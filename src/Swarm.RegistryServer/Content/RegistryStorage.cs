@@ -145,35 +145,6 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     /// <summary>Returns a repository of another registry.</summary>
     internal RegistryRepository Upstream(string host, string path) => client.Repository(host, path, credentials: null);
 
-    /// <summary>
-    /// Downloads a blob of another registry. A file that is already here does not count, because it may belong to a private repository.
-    /// </summary>
-    /// <param name="record">Records the download. Concurrent calls for the blob wait for it.</param>
-    /// <param name="isRecorded">Returns whether this or a concurrent call has downloaded the blob from <paramref name="source"/>.</param>
-    /// <exception cref="RegistryException">The other registry does not provide it.</exception>
-    internal async Task DownloadAsync(
-        RegistryRepository source,
-        Descriptor blob,
-        Func<CancellationToken, Task> record,
-        Func<bool> isRecorded,
-        CancellationToken cancellation
-    )
-    {
-        var digest = Digest.Parse(blob.Digest);
-        while (!isRecorded())
-        {
-            await _copies.RunAsync(digest, DownloadOnceAsync, progress: null, cancellation);
-        }
-
-        async Task DownloadOnceAsync(Action<long> progress, CancellationToken stop)
-        {
-            Reserve().Take(blob.Size);
-            await source.DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress, stop);
-            Blobs.CommitPartial(digest);
-            await record(stop);
-        }
-    }
-
     /// <summary>Verifies the digests of the next files, and deletes damaged ones. Repeated calls verify all files in turn.</summary>
     /// <param name="maxBytes">Number of bytes after which no further file is begun.</param>
     /// <returns>The digests of the deleted files.</returns>

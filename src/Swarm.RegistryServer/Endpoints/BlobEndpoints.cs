@@ -33,7 +33,11 @@ internal sealed class BlobEndpoints(IObjectStore store, RegistryCatalog catalog,
         context.Response.Headers.ETag = $"\"{blob.Id}\"";
         if (!HttpMethods.IsHead(context.Request.Method))
         {
-            await reader.SendAsync(context, await mirrors.FetchAsync(path.Repository, blob, context.RequestAborted));
+            if (!await mirrors.TryRelayAsync(context, path.Repository, blob))
+            {
+                await reader.SendAsync(context, store.View.RegistryBlobs.Find(blob.Id) ?? blob);
+            }
+
             return;
         }
 

@@ -64,9 +64,12 @@ internal sealed class ListEndpoints(IObjectStore store, AccessGate gate)
     /// <summary>GET /v2/_catalog.</summary>
     internal async Task CatalogAsync(HttpContext context)
     {
-        gate.AuthorizeCatalog(context);
+        var mayPull = gate.AuthorizeCatalog(context);
         var view = await store.ReadAsync(context.RequestAborted);
-        await context.WriteAsync(new RepositoryList(context.TakePage(Repositories(view))), RegistryJson.Default.RepositoryList);
+        await context.WriteAsync(
+            new RepositoryList(context.TakePage(Repositories(view).Where(mayPull))),
+            RegistryJson.Default.RepositoryList
+        );
     }
 
     internal static IEnumerable<string> Repositories(StoreView view) =>

@@ -71,7 +71,7 @@ internal sealed class ManifestEndpoints(
         gate.Authorize(context, path.Repository, RegistryAccess.Push);
         var content = await ReadBodyAsync(context);
         var mediaType = context.Request.ContentType?.Split(';')[0].Trim() ?? "";
-        var (manifest, images) = ManifestReader.Read(path.Repository, content, mediaType);
+        var (manifest, images, parts) = ManifestReader.Read(path.Repository, content, mediaType);
         var tag = RegistryCatalog.IsDigest(path.Reference) ? null : path.Reference;
         if (tag is null && manifest.Digest != path.Reference)
         {
@@ -89,6 +89,7 @@ internal sealed class ManifestEndpoints(
             EnsureNoneMissing(path, FindMissing(await store.ReadAsync(context.RequestAborted), manifest, images));
         }
 
+        EnsureSizes(path.Repository, parts);
         await writer.WriteAsync(path.Repository, content, context.RequestAborted);
         EnsureNoneMissing(path, await catalog.PutManifestAsync(manifest, tag, context.RequestAborted));
         gate.Record(context, "registry push", $"image={path.Repository}{(tag is null ? "" : $":{tag}")}@{manifest.Digest}");
@@ -105,6 +106,18 @@ internal sealed class ManifestEndpoints(
     private static string? FindMissing(StoreView view, RegistryManifest manifest, IReadOnlyList<string> images) =>
         manifest.References.FirstOrDefault(digest => !RegistryCatalog.Contains(view, manifest.Repository, digest))
         ?? images.FirstOrDefault(digest => RegistryCatalog.FindManifest(view, manifest.Repository, digest) is null);
+
+    /// <summary>No client could pull an image with a wrong size.</summary>
+    private void EnsureSizes(string repository, IReadOnlyList<ContentDescriptor> parts)
+    {
+        foreach (var part in parts)
+        {
+            if (store.View.RegistryBlobs.Find(part.Digest!)?.SizeIn(repository) is { } size && size != part.Size)
+            {
+                throw RegistryError.ManifestInvalid($"{part.Digest} has {size} bytes, not {part.Size}");
+            }
+        }
+    }
 
     private static void EnsureNoneMissing(RegistryPath path, string? missing)
     {

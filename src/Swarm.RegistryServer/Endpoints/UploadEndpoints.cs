@@ -32,12 +32,15 @@ internal sealed class UploadEndpoints(
             throw new RegistryError(StatusCodes.Status405MethodNotAllowed, "UNSUPPORTED", "use POST to begin an upload");
         }
 
-        gate.Authorize(context, path.Repository, RegistryAccess.Push);
         var query = context.Request.Query;
-        if (
-            query.TryGetValue("mount", out var mount)
-            && await TryMountAsync(context, path.Repository, mount.ToString(), query["from"].ToString())
-        )
+        var from = query["from"].ToString();
+        gate.Authorize(context, path.Repository, RegistryAccess.Push, source: RepositoryName.IsValid(from) ? from : null);
+        if (query["digest-algorithm"].ToString() is not ("" or "sha256"))
+        {
+            throw RegistryError.DigestInvalid("only the digest algorithm sha256 is supported");
+        }
+
+        if (query.TryGetValue("mount", out var mount) && await TryMountAsync(context, path.Repository, mount.ToString(), from))
         {
             SendCreated(context, path.Repository, mount.ToString());
             return;
