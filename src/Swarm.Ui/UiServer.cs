@@ -137,6 +137,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
                 kestrel.AddServerHeader = false;
                 kestrel.Limits.KeepAliveTimeout = IdleTimeout;
                 kestrel.Limits.MaxRequestBodySize = MaxBodySize;
+                kestrel.Limits.MinResponseDataRate = null; // a tab that follows logs may be frozen
                 var tls = new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.Options()) };
                 foreach (var address in settings.Addresses.Select(IPAddress.Parse).DefaultIfEmpty(Address))
                 {

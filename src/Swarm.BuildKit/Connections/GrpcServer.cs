@@ -37,6 +37,7 @@ internal sealed class GrpcServer : IAsyncDisposable
                 kestrel.Limits.MaxRequestBodySize = null;
                 kestrel.Limits.MinRequestBodyDataRate = null;
                 kestrel.Limits.MinResponseDataRate = null;
+                kestrel.Limits.KeepAliveTimeout = Timeout.InfiniteTimeSpan; // a session is idle during a long step, and cannot reconnect
                 kestrel.Listen(_connections.EndPoint, static listen => listen.Protocols = HttpProtocols.Http2);
             });
         _application = builder.Build();
