@@ -44,6 +44,9 @@ public sealed record ClusterProxy : VersionedRecord
     [Key(9)]
     public ImmutableArray<string> TrustedProxies { get; init; } = [];
 
+    [Key(10)]
+    public ImmutableArray<RenewalAdvice> Renewals { get; init; } = [];
+
     public override string ToString() => $"ClusterProxy {{ HttpPort = {HttpPort}, HttpsPort = {HttpsPort} }}";
 }
 
@@ -86,4 +89,30 @@ public sealed record CertificateOrder : VersionedRecord
     /// <summary>Whether a user asked for a new certificate, although the current one may be good.</summary>
     [Key(5)]
     public bool IsForced { get; init; }
+
+    /// <summary>The order at the CA that the next attempt continues, or <c>null</c>.</summary>
+    [Key(6)]
+    public PlacedOrder? Placed { get; init; }
+}
+
+[MessagePackObject]
+public sealed record PlacedOrder : VersionedRecord
+{
+    [Key(0)]
+    public string Url { get; init; } = "";
+
+    /// <summary>The key of the new certificate as PKCS#8. Never logged or returned by the API.</summary>
+    [Key(1)]
+    public byte[] Key { get; init; } = [];
+}
+
+/// <summary>The time at which a certificate is renewed, chosen from the window that its CA suggests (RFC 9773).</summary>
+[MessagePackObject]
+public sealed record RenewalAdvice : VersionedRecord
+{
+    [Key(0)]
+    public string SecretId { get; init; } = "";
+
+    [Key(1)]
+    public DateTimeOffset At { get; init; }
 }

@@ -35,4 +35,8 @@ public sealed record ProxyConfiguration : VersionedRecord
     /// <inheritdoc cref="ClusterProxy.TrustedProxies"/>
     [Key(6)]
     public ImmutableArray<string> TrustedProxies { get; init; } = [];
+
+    /// <summary>The cluster's CA, whose certificates are preferred to those of earlier ones.</summary>
+    [Key(7)]
+    public string AcmeDirectory { get; init; } = "";
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Store;
@@ -10,11 +11,14 @@ namespace Swarm.Proxy.Tests;
 public sealed class AcmeTests : IAsyncLifetime
 {
     private const int ClosedPort = 18001;
+    private const string Key = "c2VjcmV0IG9mIHRoZSBjdXN0b21lciB3aXRoIGVub3VnaCBiaXRzPz8_";
 
     private readonly ProxyRig _rig = new(TimeProvider.System);
-    private readonly MemoryStore _store = new(TimeProvider.System);
-    private readonly CancellationTokenSource _stop = new();
+    private readonly MemoryStore _store = new(new FakeTimeProvider(Now.AddDays(-1)));
+    private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
+
+    private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
     private SiteStatus Status => SiteStatus.Of(_store.View, TimeProvider.System.GetUtcNow()).Single();
 
@@ -27,8 +31,7 @@ public sealed class AcmeTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await _stop.CancelAsync();
-        Assert.True(await Record.ExceptionAsync(() => _running) is null or OperationCanceledException);
+        await StopAsync();
         await _rig.DisposeAsync();
     }
 
@@ -84,13 +87,12 @@ public sealed class AcmeTests : IAsyncLifetime
     [Fact]
     public async Task CA_that_requires_an_account_binding_issues_once_it_is_right()
     {
-        const string key = "c2VjcmV0IG9mIHRoZSBjdXN0b21lciB3aXRoIGVub3VnaCBiaXRzPz8_";
-        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort, key);
+        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort, Key);
         await StartAsync(pebble.Directory, pebble.Roots);
         await UntilAsync(() => Status.Problem.Contains("--acme-eab-id"), () => Status.Problem);
-        await BindAsync(key.Replace('c', 'd'));
+        await BindAsync(Key.Replace('c', 'd'));
         await UntilAsync(() => Status.Problem.Contains("(unauthorized)"), () => Status.Problem);
-        await BindAsync(key);
+        await BindAsync(Key);
         await UntilAsync(() => Status.Expires is not null, () => Status.Problem);
 
         Task BindAsync(string text) =>
@@ -101,6 +103,85 @@ public sealed class AcmeTests : IAsyncLifetime
                 },
                 default
             );
+    }
+
+    [Fact]
+    public async Task Certificate_whose_download_failed_is_fetched_by_the_next_leader_without_a_new_order()
+    {
+        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort);
+        await using var ca = new CaFilter(pebble) { Refuse = line => line.StartsWith("/certZ", StringComparison.Ordinal) ? 503 : null };
+        await ca.StartAsync();
+        await StartAsync(ca.Directory, pebble.Roots);
+        await UntilAsync(() => Status.Problem.Contains("503"), () => Status.Problem);
+        await StopAsync();
+        ca.Refuse = _ => null;
+        await new ProxyControl(_store, TimeProvider.System).RenewAsync("shop.test", default);
+        await StartAsync(ca.Directory, pebble.Roots);
+        await UntilPresentedAsync(pebble);
+        Assert.Single(ca.Requests, line => line.Contains("\"csr\""));
+    }
+
+    [Fact]
+    public async Task Account_with_a_used_binding_survives_a_new_address_and_a_visit_to_another_CA()
+    {
+        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort, Key);
+        await using var ca = new CaFilter(pebble);
+        await ca.StartAsync();
+        await StartAsync(ca.Directory, pebble.Roots);
+        var (control, settings) = (new ProxyControl(_store, TimeProvider.System), _store.View.Cluster!.Proxy!);
+        await control.UpdateAsync(
+            settings with
+            {
+                AcmeBinding = new AcmeBinding { KeyId = "ann", Key = Key },
+            },
+            default
+        );
+        await UntilAsync(() => Status.Expires is not null, () => Status.Problem);
+        ca.Refuse = line => line.Contains("externalAccountBinding") ? 403 : null;
+        foreach (var between in (string[])[ca.Directory, ""])
+        {
+            var old = _store.View.Secrets.Single().Id;
+            await control.UpdateAsync(settings with { AcmeDirectory = between }, default);
+            await control.UpdateAsync(settings with { AcmeEmail = "ops@shop.test" }, default);
+            await control.RenewAsync("shop.test", default);
+            await UntilReplacedAsync(old);
+        }
+
+        Assert.Contains(ca.Requests, line => line.EndsWith("""{"contact":["mailto:ops@shop.test"]}""", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Certificate_is_renewed_when_the_CA_advises_it(bool isAlreadyReplaced)
+    {
+        var later = (Start: Now.AddDays(10), End: Now.AddDays(12));
+        using var pebble = await Pebble.StartAsync(_rig.Host.Address, HttpPort, HttpsPort);
+        await using var ca = new CaFilter(pebble) { Window = later };
+        await ca.StartAsync();
+        await StartAsync(ca.Directory, pebble.Roots);
+        await UntilAsync(() => Status.NextRequest >= later.Start && Status.NextRequest <= later.End, () => $"{Status}");
+        await StopAsync();
+
+        var (old, id) = (_store.View.Secrets.Single().Id, ca.Requests.Last()["/advice/".Length..].Trim());
+        ca.Refuse = line =>
+        {
+            ca.Window = line.Contains(id) ? (Now.AddHours(-2), Now.AddHours(-1)) : later;
+            return isAlreadyReplaced && line.Contains("replaces") ? 409 : null;
+        };
+        await StartAsync(ca.Directory, pebble.Roots);
+        await UntilReplacedAsync(old);
+        Assert.Equal(!isAlreadyReplaced, ca.Requests.Any(line => line.Contains($"\"replaces\":\"{id}\"")));
+    }
+
+    private Task UntilReplacedAsync(string secretId) =>
+        UntilAsync(() => _store.View.Secrets.ToList() is [var only] && only.Id != secretId, () => Status.Problem);
+
+    private async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        Assert.True(await Record.ExceptionAsync(() => _running) is null or OperationCanceledException);
+        _stop = new();
     }
 
     private async Task StartAsync(string directory, string roots)
@@ -115,7 +196,7 @@ public sealed class AcmeTests : IAsyncLifetime
         };
         await new ProxyControl(_store, TimeProvider.System).UpdateAsync(settings, default);
         await _rig.ApplyAsync(SiteCatalog.ConfigurationOf(_store.View));
-        var loop = new CertificateLoop(_store, TimeProvider.System, new Random(1), NullLogger.Instance);
+        var loop = new CertificateLoop(_store, TimeProvider.System, new Random((int)_store.View.Index), NullLogger.Instance);
         _running = Task.WhenAll(FeedAsync(), loop.RunAsync(_stop.Token));
     }
 

@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Sites;
+using Swarm.Manager.Sites.Acme;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -105,6 +108,80 @@ public sealed class CertificatePlanTests
         );
         Assert.Equal((Host, later), Plan.Next);
         Assert.Equal("gone.example.com", Assert.Single(Plan.AbandonedOrders).Host);
+    }
+
+    [Theory]
+    [InlineData("https://acme-staging.test/", "real")]
+    [InlineData("https://other.test/", "other")]
+    public async Task Certificate_outlives_a_change_of_the_CA_and_serves_again_after_a_return(string directory, string presented)
+    {
+        var control = new ProxyControl(_store, _time);
+        await AddAsync(new Cluster { Id = "c" }, ServiceOf(Host), Certificates.SecretOf("real", Host, Start, Ours));
+        await control.UpdateAsync(new ClusterProxy { AcmeDirectory = directory }, default);
+        await AddAsync(Certificates.SecretOf("other", Host, Start, directory));
+        Assert.Equal((presented, 0), (Plan.PresentedFor(Host)!.Secret.Id, Plan.Garbage.Count));
+        await control.UpdateAsync(new ClusterProxy(), default);
+        Assert.Equal(("real", Start.AddDays(60)), (Plan.PresentedFor(Host)!.Secret.Id, Plan.DueAt(Host)));
+        _time.Advance(TimeSpan.FromDays(90));
+        await AddAsync(Certificates.SecretOf("new", Host, _time.GetUtcNow(), Ours));
+        Assert.Equal(["other", "real"], Plan.Garbage.Select(secret => secret.Id).Order());
+    }
+
+    [Theory]
+    [InlineData(-5, 1)]
+    [InlineData(70, 70 * 24)]
+    [InlineData(200, 81 * 24)]
+    public async Task Advice_of_the_CA_is_followed_within_reason(int advisedDays, int dueHours)
+    {
+        var settings = new ClusterProxy { Renewals = [new() { SecretId = "one", At = Start.AddDays(advisedDays) }] };
+        await AddAsync(new Cluster { Id = "c", Proxy = settings }, ServiceOf(Host), Certificates.SecretOf("one", Host, Start, Ours));
+        Assert.Equal(Start.AddHours(dueHours), Plan.DueAt(Host));
+    }
+
+    [Theory]
+    [InlineData(null, 60, "^$")]
+    [InlineData(null, 70, "expires at 2030-04-01")]
+    [InlineData("https://earlier.test/", 90, "expired")]
+    [InlineData(Ours, 70, "^$")]
+    public async Task Certificate_that_nothing_renews_is_reported(string? directory, int days, string message)
+    {
+        await AddAsync(ServiceOf(Host), Certificates.SecretOf("one", Host, Start, directory));
+        _time.Advance(TimeSpan.FromDays(days));
+        Assert.Matches(message, CertificateExpiry.Of(Plan, _time.GetUtcNow()).SingleOrDefault()?.Message ?? "");
+    }
+
+    [Fact]
+    public void Years_of_failures_stay_within_the_limits_of_Lets_Encrypt()
+    {
+        var (expiry, days) = (TimeSpan.FromDays(30), 3650);
+        List<TimeSpan> attempts = [TimeSpan.Zero];
+        while (attempts[^1].TotalDays < days)
+        {
+            attempts.Add(attempts[^1] + RetryDelays.After(attempts.Count, expiry - attempts[^1], new AcmeException("refused")));
+        }
+
+        Assert.All(attempts.Zip(attempts.Skip(4)), pair => Assert.True((pair.Second - pair.First).TotalHours > 1));
+        Assert.InRange(attempts.Count - days, 0, 20);
+        Assert.Contains(attempts, at => at < expiry && (expiry - at).TotalHours <= 1);
+    }
+
+    /// <summary>The example of RFC 9773, section 4.1.</summary>
+    [Fact]
+    public void Certificate_is_named_by_the_key_of_its_issuer_and_its_serial_number()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(
+                Convert.FromHexString("69885B6B87464041E1B37B847BA0AE2CDE01C8D4")
+            )
+        );
+        using var issued = request.Create(new("CN=b"), X509SignatureGenerator.CreateForECDsa(key), Start, Start, [0x87, 0x65, 0x43, 0x21]);
+        var secret = new Secret
+        {
+            Data = System.Text.Encoding.ASCII.GetBytes($"{issued.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}"),
+        };
+        Assert.Equal("aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE", RenewalWindow.IdOf(new(secret, [], "", Start, Start)));
     }
 
     private static Service ServiceOf(string address) => new() { Id = "shop", Spec = ProxyRig.SpecOf("shop", address) };

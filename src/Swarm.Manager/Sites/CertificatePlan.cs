@@ -10,6 +10,9 @@ internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)
     /// <summary>Top-level domains that public CAs never certify (RFC 6761, 6762 and 8375, and ICANN's .internal).</summary>
     private static readonly string[] ReservedDomains = [".test", ".example", ".invalid", ".localhost", ".local", ".internal", ".arpa"];
 
+    /// <summary>A CA that calls each new certificate due must not cause a flood of orders.</summary>
+    private static readonly TimeSpan MinAge = TimeSpan.FromHours(1);
+
     internal ClusterProxy Settings { get; } = SiteCatalog.SettingsOf(view);
 
     internal List<string> Hosts { get; } = [.. SiteCatalog.SecureHostsOf(view)];
@@ -23,8 +26,8 @@ internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)
             : null;
 
     /// <summary>
-    /// Certificates from ACME that are expired or replaced, and that no service uses as a secret. Those of removed sites stay until
-    /// they expire, because CAs limit how often they issue for one name.
+    /// Certificates from ACME that are expired or replaced, and that no service uses as a secret. Those of removed sites and of earlier
+    /// CAs stay until they expire, because CAs limit how often they issue for one name.
     /// </summary>
     internal List<Secret> Garbage =>
         [
@@ -37,6 +40,26 @@ internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)
     /// <summary>Orders for hosts that no longer need a certificate.</summary>
     internal List<CertificateOrder> AbandonedOrders =>
         [.. Settings.Orders.Where(order => !Hosts.Contains(order.Host) || WhyNotRequested(order.Host) is not null)];
+
+    /// <summary>The valid certificates that the cluster's CA will be asked to renew.</summary>
+    internal List<SiteCertificate> Renewable =>
+        field ??= [
+            .. Hosts
+                .Where(host => WhyNotRequested(host) is null)
+                .Select(CurrentOf)
+                .OfType<SiteCertificate>()
+                .Where(one => one.NotAfter > now)
+                .Distinct(),
+        ];
+
+    internal SiteCertificate? PresentedFor(string host) => SiteCertificate.Best(Certificates, host, now, Settings.AcmeDirectory);
+
+    /// <summary>Returns the last certificate that the cluster's CA has issued for a host.</summary>
+    internal SiteCertificate? CurrentOf(string host) =>
+        Certificates.Where(one => one.Covers(host) && one.Directory == Settings.AcmeDirectory).MaxBy(one => one.Secret.Meta.Version);
+
+    internal DateTimeOffset? AdviceFor(SiteCertificate certificate) =>
+        Settings.Renewals.FirstOrDefault(one => one.SecretId == certificate.Secret.Id)?.At;
 
     internal CertificateOrder? OrderOf(string host) => Settings.Orders.FirstOrDefault(order => order.Host == host);
 
@@ -52,14 +75,30 @@ internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)
     internal DateTimeOffset DueAt(string host)
     {
         var order = OrderOf(host);
-        var current = Certificates.Where(one => one.Directory == Settings.AcmeDirectory && one.Covers(host)).MaxBy(one => one.RenewAt);
-        var renewal = order is { IsForced: true } || current is null ? now : current.RenewAt;
+        var renewal =
+            order is not ({ IsForced: true } or { Placed: not null }) && CurrentOf(host) is { } current ? RenewalOf(current) : now;
         return order?.NextAttempt > renewal ? order.NextAttempt : renewal;
+    }
+
+    /// <summary>Follows the CA's advice, as long as a tenth of the lifetime remains for failures.</summary>
+    private DateTimeOffset RenewalOf(SiteCertificate certificate)
+    {
+        if (AdviceFor(certificate) is not { } advice)
+        {
+            return certificate.RenewAt;
+        }
+
+        var (earliest, latest) = (
+            certificate.Secret.Meta.CreatedAt + MinAge,
+            certificate.NotAfter - ((certificate.NotAfter - certificate.NotBefore) / 10)
+        );
+        return new[] { advice > earliest ? advice : earliest, latest }.Min();
     }
 
     private bool IsReplaced(SiteCertificate old) =>
         Certificates.Any(one =>
             one.Directory is not null
+            && (one.Directory == old.Directory || old.NotAfter <= now)
             && one.Secret.Meta.Version > old.Secret.Meta.Version
             && one.NotBefore <= now
             && old.Hosts.All(one.Covers)

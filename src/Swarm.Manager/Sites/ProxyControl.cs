@@ -72,9 +72,10 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                 var binding = wanted.AcmeBinding ?? (wanted.AcmeDirectory == current.AcmeDirectory ? current.AcmeBinding : null);
                 binding = binding is { KeyId.Length: > 0 } ? binding : null;
 
-                // An account belongs to one CA, and keeps the contact and the binding with which it was created.
-                var isSameAccount =
-                    (wanted.AcmeDirectory, wanted.AcmeEmail, binding) == (current.AcmeDirectory, current.AcmeEmail, current.AcmeBinding);
+                // A binding may serve only one key, once. So the key stays, also for a return to its CA, until a new binding is given.
+                var keepsKey = binding is null || binding == current.AcmeBinding;
+                var orders = keepsKey && wanted.AcmeDirectory == current.AcmeDirectory ? current.Orders : [];
+                var isUnchanged = (wanted.AcmeEmail, roots, binding) == (current.AcmeEmail, current.AcmeRoots, current.AcmeBinding);
                 return current with
                 {
                     HttpPort = wanted.HttpPort,
@@ -85,8 +86,8 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                     AcmeBinding = binding,
                     FloatingAddresses = floating is null ? current.FloatingAddresses : [.. floating.Select(one => one.ToString())],
                     TrustedProxies = networks ?? current.TrustedProxies,
-                    AccountKey = isSameAccount ? current.AccountKey : [],
-                    Orders = isSameAccount && roots == current.AcmeRoots ? current.Orders : [],
+                    AccountKey = keepsKey ? current.AccountKey : [],
+                    Orders = isUnchanged ? orders : [.. orders.Select(Restarted)],
                 };
             },
             cancellation
@@ -110,17 +111,14 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
                     throw new ControlException(409, $"no certificate is requested for {host}: {reason}");
                 }
 
-                // An attempt in progress keeps its challenge.
-                var order = new CertificateOrder
-                {
-                    Host = host,
-                    IsForced = true,
-                    KeyAuthorization = plan.OrderOf(host)?.KeyAuthorization ?? "",
-                };
+                var order = Restarted(plan.OrderOf(host) ?? new CertificateOrder { Host = host }) with { IsForced = true };
                 return current with { Orders = current.Orders.RemoveAll(one => one.Host == host).Add(order) };
             },
             cancellation
         );
+
+    /// <summary>Ends the wait of an order. An attempt in progress keeps its challenge, and its order at the CA.</summary>
+    private static CertificateOrder Restarted(CertificateOrder order) => order with { Attempts = 0, NextAttempt = default, Error = "" };
 
     private Task ChangeAsync(Func<StoreView, ClusterProxy, ClusterProxy> change, CancellationToken cancellation) =>
         store.CommitAsync(

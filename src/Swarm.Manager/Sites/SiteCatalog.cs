@@ -39,6 +39,7 @@ internal static class SiteCatalog
                 HttpPort = settings.HttpPort,
                 HttpsPort = settings.HttpsPort,
                 Sites = sites,
+                AcmeDirectory = settings.AcmeDirectory,
                 TrustedProxies = settings.TrustedProxies,
                 Certificates = [.. view.Secrets.Where(SiteCertificate.IsLabelled)],
                 Challenges = settings

@@ -1,5 +1,4 @@
 using Swarm.Model;
-using Swarm.Security;
 using Swarm.Store;
 
 namespace Swarm.Manager.Sites;
@@ -44,7 +43,7 @@ public sealed record SiteStatus(SiteAddress Address, Site Site, int Tasks)
 
     private SiteStatus WithCertificate(CertificatePlan plan, DateTimeOffset now)
     {
-        var certificate = SiteCertificate.Best(plan.Certificates, Address.Host, now);
+        var certificate = plan.PresentedFor(Address.Host);
         var refusal = plan.WhyNotRequested(Address.Host);
         return this with
         {

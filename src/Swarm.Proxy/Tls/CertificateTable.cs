@@ -17,9 +17,11 @@ internal sealed class CertificateTable(TimeProvider time)
     /// <summary>Prepared certificates, by secret id or, for self-signed ones, by host.</summary>
     private readonly ConcurrentDictionary<string, SslStreamCertificateContext> _prepared = new(StringComparer.Ordinal);
     private volatile List<SiteCertificate> _certificates = [];
+    private volatile string _directory = "";
 
     internal void Update(ProxyConfiguration configuration)
     {
+        _directory = configuration.AcmeDirectory;
         var known = _certificates.ToDictionary(one => one.Secret.Id);
         _certificates =
         [
@@ -37,7 +39,7 @@ internal sealed class CertificateTable(TimeProvider time)
     /// <summary>Returns the best certificate for a host name, or a self-signed one while there is none.</summary>
     /// <param name="siteHost">The host or wildcard of the site.</param>
     internal SslStreamCertificateContext For(string host, string siteHost) =>
-        SiteCertificate.Best(_certificates, host, time.GetUtcNow()) is { } best
+        SiteCertificate.Best(_certificates, host, time.GetUtcNow(), _directory) is { } best
             ? _prepared.GetOrAdd(best.Secret.Id, static (_, certificate) => Prepare(certificate), best)
             : _prepared.GetOrAdd(siteHost, name => SelfSigned(name, extension: null));
 

@@ -26,6 +26,10 @@ public sealed record SiteCertificate(
     /// <summary>When two thirds of the lifetime have passed, as Let's Encrypt recommends.</summary>
     public DateTimeOffset RenewAt => NotAfter - ((NotAfter - NotBefore) / 3);
 
+    /// <summary>Whether it is from a staging CA, such as those of Let's Encrypt and Google. No client trusts it.</summary>
+    private bool IsForTests =>
+        Directory is { } url && (url.Contains("staging", StringComparison.Ordinal) || url.Contains(".test-api.", StringComparison.Ordinal));
+
     public static bool IsLabelled(Secret secret) => secret.Annotations.Labels.ContainsKey(Label);
 
     /// <summary>Reads the labelled secrets. Leaves out invalid ones, which only older versions accepted.</summary>
@@ -64,9 +68,23 @@ public sealed record SiteCertificate(
 
     /// <summary>Returns the certificate to present for a host: a valid one if possible, and of those the last stored.</summary>
     public static SiteCertificate? Best(IEnumerable<SiteCertificate> certificates, string host, DateTimeOffset now) =>
+        Best(certificates, host, now, directory: "");
+
+    /// <inheritdoc cref="Best(IEnumerable{SiteCertificate}, string, DateTimeOffset)"/>
+    /// <param name="directory">The cluster's CA. Its certificates come before those of other CAs, unless it is one for tests.</param>
+    public static SiteCertificate? Best(IEnumerable<SiteCertificate> certificates, string host, DateTimeOffset now, string directory) =>
         certificates
             .Where(one => one.Covers(host))
-            .MaxBy(one => (one.NotAfter > now, one.NotBefore <= now, one.Secret.Meta.Version, one.NotAfter));
+            .MaxBy(one =>
+                (
+                    one.NotAfter > now,
+                    one.NotBefore <= now,
+                    !one.IsForTests,
+                    (one.Directory ?? directory) == directory,
+                    one.Secret.Meta.Version,
+                    one.NotAfter
+                )
+            );
 
     public bool Covers(string host) => Hosts.Contains(host) || (SiteAddress.WildcardOf(host) is { } wildcard && Hosts.Contains(wildcard));
 

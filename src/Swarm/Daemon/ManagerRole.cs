@@ -296,6 +296,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         var certificates = new CertificateLoop(store, parts.Time, NodeDaemon.Random, parts.Loggers.CreateLogger<CertificateLoop>())
         {
             Proxy = parts.Tasks.WebProxy,
+            Conditions = parts.Tasks.Conditions,
         };
         leading.Add(new("site certificates", certificates.RunAsync));
         var updates = new ImageUpdateLoop(store, follower, parts.Time, parts.Loggers.CreateLogger<ImageUpdateLoop>());

@@ -32,14 +32,13 @@ internal sealed class AcmeClient : IDisposable
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
     private readonly ECDsa _key = ECDsa.Create();
-    private JsonNode _directory = new JsonObject();
+    private JsonNode? _directory;
     private string? _nonce;
     private string? _account;
 
     internal AcmeClient(ClusterProxy settings, IWebProxy? proxy, TimeProvider time)
     {
         (_settings, _time) = (settings, time);
-        _key.ImportPkcs8PrivateKey(settings.AccountKey, out _);
         var handler = new SocketsHttpHandler
         {
             Proxy = proxy,
@@ -73,38 +72,49 @@ internal sealed class AcmeClient : IDisposable
     internal static string Describe(JsonNode? problem) =>
         $"{(string?)problem?["detail"]} ({((string?)problem?["type"])?.Replace(ErrorPrefix, "", StringComparison.Ordinal)})";
 
-    /// <summary>Reads the directory, and creates the account unless the key has one.</summary>
-    internal async Task OpenAsync(CancellationToken cancellation)
+    internal static byte[] NewKey()
     {
-        _directory = (await SendAsync(HttpMethod.Get, _settings.AcmeDirectory, null, cancellation)).Json;
-        var request = new JsonObject { ["termsOfServiceAgreed"] = true };
-        if (_settings.AcmeEmail.Length > 0)
-        {
-            request["contact"] = new JsonArray(JsonValue.Create("mailto:" + _settings.AcmeEmail));
-        }
-
-        if (_settings.AcmeBinding is { } binding)
-        {
-            // Section 7.3.4: the account's public key, signed with the key that the CA gave to its customer.
-            request["externalAccountBinding"] = Jws(
-                new JsonObject
-                {
-                    ["alg"] = "HS256",
-                    ["kid"] = binding.KeyId,
-                    ["url"] = UrlOf("newAccount"),
-                },
-                PublicKey(),
-                bytes => HMACSHA256.HashData(Base64Url.DecodeFromChars(binding.Key), bytes)
-            );
-        }
-        else if ((bool?)_directory["meta"]?["externalAccountRequired"] == true)
-        {
-            throw new AcmeException("the CA requires an external account binding: set it with `swarm proxy update --acme-eab-id`");
-        }
-
-        _account = (await PostAsync(UrlOf("newAccount"), request, cancellation)).Location
-            ?? throw new AcmeException("the CA named no account");
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return key.ExportPkcs8PrivateKey();
     }
+
+    internal async Task ReadDirectoryAsync(CancellationToken cancellation) =>
+        _directory ??= (await GetAsync(_settings.AcmeDirectory, cancellation)).Json;
+
+    /// <summary>Finds the account of the key, or creates it. The CA may refuse a binding that was used before.</summary>
+    /// <param name="contactRefused">Gets the reason if the contact cannot be changed, which must not stop renewals.</param>
+    internal async Task OpenAsync(Action<string> contactRefused, CancellationToken cancellation)
+    {
+        _key.ImportPkcs8PrivateKey(_settings.AccountKey, out _);
+        await ReadDirectoryAsync(cancellation);
+        AcmeResponse account;
+        try
+        {
+            account = await PostAsync(UrlOf("newAccount"), new JsonObject { ["onlyReturnExisting"] = true }, cancellation);
+        }
+        catch (AcmeException e) when (!e.IsTemporary)
+        {
+            // Some CAs ask for the binding before they say that the account does not exist.
+            account = await PostAsync(UrlOf("newAccount"), NewAccount(), cancellation);
+        }
+
+        _account = account.Location ?? throw new AcmeException("the CA named no account");
+        try
+        {
+            if (!JsonNode.DeepEquals(account.Json["contact"] ?? new JsonArray(), Contact()))
+            {
+                await PostAsync(_account, new JsonObject { ["contact"] = Contact() }, cancellation);
+            }
+        }
+        catch (AcmeException e)
+        {
+            contactRefused(e.Message);
+        }
+    }
+
+    internal bool Offers(string resource) => _directory?[resource] is not null;
+
+    internal Task<AcmeResponse> GetAsync(string url, CancellationToken cancellation) => SendAsync(HttpMethod.Get, url, null, cancellation);
 
     internal string UrlOf(string resource) => Member(_directory, resource);
 
@@ -122,7 +132,7 @@ internal sealed class AcmeClient : IDisposable
             {
                 return await SendAsync(HttpMethod.Post, url, Sign(url, payload), cancellation);
             }
-            catch (AcmeException e) when (attempt < MaxNonceAttempts && e.Message.EndsWith("(badNonce)", StringComparison.Ordinal))
+            catch (AcmeException e) when (attempt < MaxNonceAttempts && e.Is("badNonce"))
             {
                 // The next attempt uses the nonce of this response.
             }
@@ -133,6 +143,38 @@ internal sealed class AcmeClient : IDisposable
     {
         _http.Dispose();
         _key.Dispose();
+    }
+
+    private JsonArray Contact() => _settings.AcmeEmail.Length > 0 ? new(JsonValue.Create("mailto:" + _settings.AcmeEmail)) : [];
+
+    private JsonObject NewAccount()
+    {
+        var request = new JsonObject { ["termsOfServiceAgreed"] = true };
+        if (Contact() is { Count: > 0 } contact)
+        {
+            request["contact"] = contact;
+        }
+
+        if (_settings.AcmeBinding is { } binding)
+        {
+            // Section 7.3.4: the account's public key, signed with the key that the CA gave to its customer.
+            request["externalAccountBinding"] = Jws(
+                new JsonObject
+                {
+                    ["alg"] = "HS256",
+                    ["kid"] = binding.KeyId,
+                    ["url"] = UrlOf("newAccount"),
+                },
+                PublicKey(),
+                bytes => HMACSHA256.HashData(Base64Url.DecodeFromChars(binding.Key), bytes)
+            );
+        }
+        else if ((bool?)_directory?["meta"]?["externalAccountRequired"] == true)
+        {
+            throw new AcmeException("the CA requires an external account binding: set it with `swarm proxy update --acme-eab-id`");
+        }
+
+        return request;
     }
 
     private async Task<AcmeResponse> SendAsync(HttpMethod method, string url, HttpContent? content, CancellationToken cancellation)
@@ -153,20 +195,21 @@ internal sealed class AcmeClient : IDisposable
                 response.Headers.Location is { } location ? new Uri(uri, location).AbsoluteUri : null,
                 retry?.Delta ?? retry?.Date - _time.GetUtcNow() ?? TimeSpan.Zero
             );
-            return response.IsSuccessStatusCode
-                ? answer
-                : throw new AcmeException(
-                    response.Content.Headers.ContentType?.MediaType == "application/problem+json" && answer.Body.Length > 0
-                        ? Describe(answer.Json)
-                        : $"{uri.Host} answered with status {(int)response.StatusCode}"
-                )
-                {
-                    RetryAfter = answer.RetryAfter,
-                };
+            if (response.IsSuccessStatusCode)
+            {
+                return answer;
+            }
+
+            var isProblem = response.Content.Headers.ContentType?.MediaType == "application/problem+json" && answer.Body.Length > 0;
+            throw new AcmeException(isProblem ? Describe(answer.Json) : $"{uri.Host} answered with status {(int)response.StatusCode}")
+            {
+                RetryAfter = answer.RetryAfter,
+                IsTemporary = response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError,
+            };
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new AcmeException($"cannot reach {uri.Authority}: {e.GetBaseException().Message}", e);
+            throw new AcmeException($"cannot reach {uri.Authority}: {e.GetBaseException().Message}", e) { IsTemporary = true };
         }
     }
 

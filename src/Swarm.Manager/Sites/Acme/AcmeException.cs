@@ -5,4 +5,10 @@ internal sealed class AcmeException(string message, Exception? inner = null) : E
 {
     /// <summary>How long the CA asked to wait before the next attempt.</summary>
     internal TimeSpan RetryAfter { get; init; }
+
+    /// <summary>Whether the CA was unreachable, out of order or slow, so that the same request may succeed later.</summary>
+    internal bool IsTemporary { get; init; }
+
+    /// <summary>Returns whether the CA named this type of problem (RFC 8555, section 6.7).</summary>
+    internal bool Is(string type) => Message.EndsWith($"({type})", StringComparison.Ordinal);
 }

@@ -1,8 +1,9 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Swarm.Model;
+using Swarm.Security;
 
 namespace Swarm.Manager.Sites.Acme;
 
@@ -18,34 +19,60 @@ internal sealed class AcmeOrder(AcmeClient client, TimeProvider time)
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(250),
         MaxPoll = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the chain and its new private key as PEM.</summary>
-    /// <param name="preferred">The kind of challenge to use if the CA offers it.</param>
-    /// <param name="publish">Makes the nodes answer the challenge with this key authorization.</param>
-    /// <exception cref="AcmeException">No certificate was issued.</exception>
-    internal async Task<string> IssueAsync(string host, string preferred, Func<string, Task> publish, CancellationToken cancellation)
+    /// <param name="replaced">The certificate that is renewed, if any. Let's Encrypt exempts such an order from its limits.</param>
+    internal async Task<PlacedOrder> PlaceAsync(string host, SiteCertificate? replaced, CancellationToken cancellation)
     {
+        var request = new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) };
+        if (replaced is not null && client.Offers(RenewalWindow.Resource) && RenewalWindow.IdOf(replaced) is { } id)
+        {
+            request["replaces"] = id;
+        }
+
         try
         {
-            await client.OpenAsync(cancellation);
-            var identifiers = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host });
-            var created = await client.PostAsync(client.UrlOf("newOrder"), new JsonObject { ["identifiers"] = identifiers }, cancellation);
-            var order = created.Location ?? throw new AcmeException("the CA named no order");
-            foreach (var authorization in created.Json["authorizations"]?.AsArray() ?? [])
+            var created = await client.PostAsync(client.UrlOf("newOrder"), request, cancellation);
+            return new PlacedOrder
+            {
+                Url = created.Location ?? throw new AcmeException("the CA named no order"),
+                Key = AcmeClient.NewKey(),
+            };
+        }
+        catch (AcmeException e) when (request.ContainsKey("replaces") && e.RetryAfter <= TimeSpan.Zero)
+        {
+            // Another order has replaced it, or it belongs to another account (RFC 9773, section 5).
+            return await PlaceAsync(host, replaced: null, cancellation);
+        }
+    }
+
+    /// <summary>Continues an order from whatever state it has. Returns the chain and its private key as PEM.</summary>
+    /// <param name="preferred">The kind of challenge to use if the CA offers it.</param>
+    /// <param name="publish">Makes the nodes answer the challenge with this key authorization.</param>
+    /// <exception cref="AcmeException">No certificate was received.</exception>
+    internal async Task<string> CompleteAsync(
+        string host,
+        PlacedOrder placed,
+        string preferred,
+        Func<string, Task> publish,
+        CancellationToken cancellation
+    )
+    {
+        using var key = ECDsa.Create();
+        key.ImportPkcs8PrivateKey(placed.Key, out _);
+        var order = (await client.PostAsync(placed.Url, null, cancellation)).Json;
+        if (AcmeClient.Member(order, "status") is not ("processing" or "valid"))
+        {
+            foreach (var authorization in order["authorizations"]?.AsArray() ?? [])
             {
                 await AuthorizeAsync((string?)authorization ?? "", preferred, publish, cancellation);
             }
 
-            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var ready = await WaitAsync(order, "ready", cancellation);
+            var ready = await WaitAsync(placed.Url, "ready", cancellation);
             await client.PostAsync(AcmeClient.Member(ready, "finalize"), new JsonObject { ["csr"] = RequestOf(host, key) }, cancellation);
-            var valid = await WaitAsync(order, "valid", cancellation);
-            var chain = await client.PostAsync(AcmeClient.Member(valid, "certificate"), null, cancellation);
-            return $"{chain.Body.Trim()}\n{key.ExportPkcs8PrivateKeyPem()}\n";
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            throw new AcmeException($"the server does not speak ACME: {e.Message}", e);
-        }
+
+        var valid = await WaitAsync(placed.Url, "valid", cancellation);
+        var chain = await client.PostAsync(AcmeClient.Member(valid, "certificate"), null, cancellation);
+        return $"{chain.Body.Trim()}\n{key.ExportPkcs8PrivateKeyPem()}\n";
     }
 
     private async Task AuthorizeAsync(string url, string preferred, Func<string, Task> publish, CancellationToken cancellation)
@@ -91,11 +118,15 @@ internal sealed class AcmeOrder(AcmeClient client, TimeProvider time)
             var wait = response.RetryAfter > pause ? response.RetryAfter : pause;
             if (time.GetElapsedTime(started) + wait > StepTimeout)
             {
-                throw new AcmeException($"the CA did not finish within {StepTimeout.TotalMinutes} minutes") { RetryAfter = wait };
+                throw new AcmeException($"the CA did not finish within {StepTimeout.TotalMinutes} minutes")
+                {
+                    RetryAfter = wait,
+                    IsTemporary = status == "processing",
+                };
             }
 
             await Task.Delay(wait, time, cancellation);
-            pause = Model.Backoff.Next(pause, MaxPoll);
+            pause = Backoff.Next(pause, MaxPoll);
         }
     }
 
