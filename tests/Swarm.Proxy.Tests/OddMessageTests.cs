@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Tests.Differential;
@@ -105,6 +107,21 @@ public sealed class OddMessageTests : IAsyncLifetime
     {
         using var task = Answering($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n", staysOpen: true);
         Assert.Equal(status, await AskAsync(Post + "Expect: 100-continue\r\nContent-Length: 9\r\n\r\n"));
+    }
+
+    [Fact]
+    public async Task Refusal_of_an_upload_may_end_with_a_reset()
+    {
+        using var task = new TcpListener(NextAddress(), TaskPort);
+        task.Start();
+        _rig.AddEndpoint("shop.1", ((IPEndPoint)task.LocalEndpoint).Address);
+        await _client.WriteAsync(Post + "Content-Length: 9\r\n\r\n");
+        using var accepted = await task.AcceptSocketAsync();
+        await accepted.SendAsync("HTTP/1.0 413 Large\r\n\r\ntoo large"u8.ToArray());
+        await _client.ReadHeadAsync(_seen);
+        accepted.Close(timeout: 0);
+        await _client.ReadBodyAsync(_seen, unframed: 0);
+        Assert.Equal(("413 Large", "too large"), (_seen.Line, _seen.Body));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
 using Swarm.Proxy.Backends;
 
@@ -75,9 +76,7 @@ internal sealed class Exchange(TaskRequest request, TaskConnection task, TimePro
         }
         else if (hasBody && head.Length != 0)
         {
-            await response.StartAsync();
-            await _reader.CopyAsync(response.BodyWriter, head.Length);
-            await response.BodyWriter.FlushAsync(task.Closed);
+            await CopyBodyAsync(head, response);
         }
 
         if (_upload is { Sent.IsCompleted: false })
@@ -90,6 +89,24 @@ internal sealed class Exchange(TaskRequest request, TaskConnection task, TimePro
     }
 
     private Task<bool> IsUploadedAsync(Upload upload) => upload.Sent.WaitAsync(task.Closed);
+
+    private async ValueTask CopyBodyAsync(ResponseHead head, HttpResponse response)
+    {
+        try
+        {
+            await response.StartAsync();
+            await _reader.CopyAsync(response.BodyWriter, head.Length);
+            await response.BodyWriter.FlushAsync(task.Closed);
+        }
+        catch (IOException)
+            when (head is { Length: null, Status: >= 300 }
+                && request.HasBody
+                && task.Failure is SocketException { SocketErrorCode: SocketError.ConnectionReset }
+            )
+        {
+            // A task that refuses an upload closes with unread bytes, so its kernel ends the answer with a reset.
+        }
+    }
 
     /// <summary>Over HTTP/1.1, Kestrel's own chunks cannot have trailers. It leaves the framing to whoever sets the header.</summary>
     private async ValueTask CopyChunksAsync(HttpResponse response)

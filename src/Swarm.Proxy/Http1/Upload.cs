@@ -41,7 +41,14 @@ internal sealed class Upload
         if (!Sent.IsCompleted)
         {
             _task.Dispose();
-            _request.Context.Request.BodyReader.CancelPendingRead();
+            try
+            {
+                _request.Context.Request.BodyReader.CancelPendingRead();
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                // The client has reset the request, which also ends the read.
+            }
         }
 
         return Sent;

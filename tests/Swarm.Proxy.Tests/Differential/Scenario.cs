@@ -159,7 +159,10 @@ internal sealed class Scenario
     private T Pick<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 
     private Message MessageOf(string line, string[] headers, Framing framing, bool hasTrailers) =>
-        new(line, headers, framing, framing == Framing.None ? "" : Bytes(), hasTrailers && Pick(true, false) ? ["Checksum: 7"] : []);
+        new(line, headers, framing, BodyOf(framing), hasTrailers && Pick(true, false) ? ["Checksum: 7"] : []);
+
+    /// <summary>HTTP/2 cannot tell an empty body of unknown length from none.</summary>
+    private string BodyOf(Framing framing) => framing == Framing.None ? "" : Bytes().PadRight(Version == "2" ? 1 : 0);
 
     /// <summary>The bodies of an early answer fit into the sockets, because neither end reads while it sends.</summary>
     private string Bytes()

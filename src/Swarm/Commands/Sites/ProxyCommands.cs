@@ -3,6 +3,7 @@ using System.Net;
 using Swarm.Api.Wire;
 using Swarm.Commands.Text;
 using Swarm.Engine.Configuration;
+using Swarm.Manager.Sites;
 
 namespace Swarm.Commands.Sites;
 
@@ -161,7 +162,7 @@ internal static class ProxyCommands
                     current.TrustedProxies,
                     parsed.GetValue(trust) ?? [],
                     parsed.GetValue(distrust) ?? [],
-                    Manager.Sites.ProxyControl.TryReadNetwork
+                    ProxyControl.TryReadNetwork
                 ),
             };
             if (spec != current with { FloatingAddresses = null, TrustedProxies = null })
@@ -181,7 +182,7 @@ internal static class ProxyCommands
             await cli.Out.WriteLineAsync($"Floating:   {string.Join(", ", floating.DefaultIfEmpty("none"))}");
             if ((spec.TrustedProxies ?? current.TrustedProxies) is { Count: > 0 } trusted)
             {
-                await cli.Out.WriteLineAsync($"Trusted:    {string.Join(", ", trusted)}");
+                await cli.Out.WriteLineAsync($"Trusted:    {string.Join(", ", trusted.Select(ProxyControl.TryReadNetwork).Distinct())}");
             }
         });
     }

@@ -36,6 +36,7 @@ internal static class Examples
         "swarm proxy ls",
         "swarm proxy update --acme-email ops@example.com",
         "swarm proxy update --floating-address 192.168.1.100",
+        "swarm proxy update --trusted-proxy 10.0.5.0/24",
         "swarm proxy renew shop.example.com",
         "swarm registry enable",
         "swarm registry enable --mirror docker.io --quota 20g",
