@@ -48,9 +48,10 @@ internal sealed class ReadAhead : ReadOnlyStream
             int count;
             do
             {
-                count = input.Read(_pipe.Writer.GetSpan(ReadSize));
+                // A decompressor returns a few KiB at a time, and each of these reads would take a buffer of its own.
+                count = input.ReadAtLeast(_pipe.Writer.GetSpan(ReadSize), ReadSize, throwOnEndOfStream: false);
                 _pipe.Writer.Advance(count);
-            } while (count > 0 && !(await _pipe.Writer.FlushAsync()).IsCompleted);
+            } while (count >= ReadSize && !(await _pipe.Writer.FlushAsync()).IsCompleted);
             await _pipe.Writer.CompleteAsync();
         }
         catch (Exception e)
