@@ -7,7 +7,8 @@ using Swarm.Benchmarks.Ingress;
 //
 // These groups require root and a built binary in SWARM_BINARY (./swarm native), and create and
 // remove their own labs: process, node, failover, services, snapshot, orchestration (also requires the docker command),
-// memory, million, ingress, backup (also requires zstd and GNU time), move (also requires rsync, socat and sshd).
+// memory, million, ingress, backup (also requires zstd and GNU time), move (also requires rsync, socat and sshd),
+// proxy (also requires wrk, nginx, traefik and caddy), spread (also requires docker-registry).
 // turns compares the labs of three managers listed in SWARM_LABS=A,B, which must already run (`swarm lab up A --workers
 // 0 --binary m1=...`).
 // convergence and apply require root and run in their own namespaces.
@@ -40,6 +41,8 @@ foreach (var group in groups)
                 or "ingress"
                 or "backup"
                 or "move"
+                or "proxy"
+                or "spread"
         && (string.IsNullOrEmpty(binary) || !File.Exists(binary) || File.Exists(binary + ".dll"))
     )
     {
@@ -78,6 +81,12 @@ foreach (var group in groups)
             break;
         case "move":
             await VolumeMoveBenchmark.MeasureAsync(binary!, runs, results);
+            break;
+        case "proxy":
+            await ProxyBenchmark.MeasureAsync(binary!, runs, results);
+            break;
+        case "spread":
+            await SpreadBenchmark.MeasureAsync(binary!, runs, results);
             break;
         case "memory":
             await MemoryBenchmark.MeasureAsync(binary!, 100, "", results);
