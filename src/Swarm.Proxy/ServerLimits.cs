@@ -5,7 +5,9 @@ using Swarm.Security.Strangers;
 
 namespace Swarm.Proxy;
 
-/// <summary>Kestrel's settings for a proxy of anybody's application (docs/limits.md). The <see cref="ListenerGuard"/> limits strangers.</summary>
+/// <summary>
+/// Kestrel's settings for a proxy of anybody's application (docs/limits.md). The <see cref="ListenerGuard"/> limits strangers.
+/// </summary>
 internal static class ServerLimits
 {
     /// <summary>Longer than the ten minutes for which Google's load balancers keep a connection, so that they close it first.</summary>

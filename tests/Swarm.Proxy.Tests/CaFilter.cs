@@ -10,7 +10,9 @@ using Swarm.Proxy.Backends;
 
 namespace Swarm.Proxy.Tests;
 
-/// <summary>Stands before pebble. It records requests, fails chosen ones, and adds the renewal information that Debian's pebble lacks.</summary>
+/// <summary>
+/// Stands before pebble. It records requests, fails chosen ones, and adds the renewal information that Debian's pebble lacks.
+/// </summary>
 internal sealed class CaFilter(Pebble pebble) : IAsyncDisposable
 {
     private const int Port = 14001;

@@ -10,7 +10,9 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Sites;
 
-/// <summary>One attempt to get a certificate for a host. Each step is stored, so that the next attempt, of any leader, continues it.</summary>
+/// <summary>
+/// One attempt to get a certificate for a host. Each step is stored, so that the next attempt, of any leader, continues it.
+/// </summary>
 internal sealed partial class CertificateAttempt(string host, IObjectStore store, TimeProvider time, Random random, ILogger logger)
 {
     /// <summary>Characters of the host name and of the id in the name of a secret, which has at most 64.</summary>

@@ -74,7 +74,9 @@ public sealed class CronSettings
             ? "the service has 0 replicas; a job that runs only by its schedule needs the mode replicated-job and at least 1"
             : null;
 
-    /// <summary>Returns a warning if no run does anything, or one failing run could prevent all later ones. Otherwise <c>null</c>.</summary>
+    /// <summary>
+    /// Returns a warning if no run does anything, or one failing run could prevent all later ones. Otherwise <c>null</c>.
+    /// </summary>
     public static string? WarningOf(ServiceSpec spec)
     {
         if (IsScheduled(spec) && WhyEmpty(spec) is { } reason)

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Swarm.Proxy.Backends;
 
-/// <summary>A connection to a task, with the bytes that were read from it. It has one reader and one writer. Anybody may close it.</summary>
+/// <summary>
+/// A connection to a task, with the bytes that were read from it. It has one reader and one writer. Anybody may close it.
+/// </summary>
 internal sealed class TaskConnection : IDisposable
 {
     /// <summary>How long a request or an upgraded connection may be silent in both directions.</summary>

@@ -30,7 +30,9 @@ internal static class Fields
 
     internal static bool IsToken(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExcept(TokenCharacters);
 
-    /// <summary>Returns whether a field is copied. The proxy writes those of the connection and the framing itself (section 7.6.1).</summary>
+    /// <summary>
+    /// Returns whether a field is copied. The proxy writes those of the connection and the framing itself (section 7.6.1).
+    /// </summary>
     internal static bool IsCopied(string name, StringValues connection) =>
         IsToken(name) && !OfOneHop.Contains(name) && (!connection.Lists(name) || name.Is("Host"));
 
