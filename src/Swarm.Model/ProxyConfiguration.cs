@@ -31,4 +31,12 @@ public sealed record ProxyConfiguration : VersionedRecord
     /// <summary>They also exist without sites, for published ports.</summary>
     [Key(5)]
     public ImmutableArray<string> FloatingAddresses { get; init; } = [];
+
+    /// <inheritdoc cref="ClusterProxy.TrustedProxies"/>
+    [Key(6)]
+    public ImmutableArray<string> TrustedProxies { get; init; } = [];
+
+    /// <summary>The cluster's CA, whose certificates are preferred to those of earlier ones.</summary>
+    [Key(7)]
+    public string AcmeDirectory { get; init; } = "";
 }

@@ -39,6 +39,8 @@ internal static class SiteCatalog
                 HttpPort = settings.HttpPort,
                 HttpsPort = settings.HttpsPort,
                 Sites = sites,
+                AcmeDirectory = settings.AcmeDirectory,
+                TrustedProxies = settings.TrustedProxies,
                 Certificates = [.. view.Secrets.Where(SiteCertificate.IsLabelled)],
                 Challenges = settings
                     .Orders.Where(order => order.KeyAuthorization.Length > 0)
