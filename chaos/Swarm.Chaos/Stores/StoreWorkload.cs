@@ -38,7 +38,7 @@ internal sealed class StoreWorkload : IDisposable
     private IEnumerable<StoreClient> Readers => _clients.DistinctBy(client => client.Member);
 
     /// <summary>
-    /// Writes each key, and reads it through each member. Returns what failed, and goes on from there in the next call. Without this
+    /// Writes each key, and reads it through each member. Returns what failed, and resumes there in the next call. Without this
     /// trial, a mistake in the operations would look like lost writes.
     /// </summary>
     public async Task<IReadOnlyList<string>> TryAsync(CancellationToken cancellation)

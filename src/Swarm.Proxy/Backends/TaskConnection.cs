@@ -74,7 +74,7 @@ internal sealed class TaskConnection : IDisposable
         return begun ?? FillAsync();
     }
 
-    /// <returns>False if the task reads no more. It may still have answered, so the reader reports the failure.</returns>
+    /// <returns>False if the task stopped reading. It may still have answered, so the reader reports the failure.</returns>
     internal async ValueTask<bool> TryWriteAsync(ReadOnlyMemory<byte> bytes)
     {
         try

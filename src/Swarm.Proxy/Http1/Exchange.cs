@@ -108,7 +108,7 @@ internal sealed class Exchange(TaskRequest request, TaskConnection task, TimePro
         }
     }
 
-    /// <summary>Over HTTP/1.1, Kestrel's own chunks cannot have trailers. It leaves the framing to whoever sets the header.</summary>
+    /// <summary>Over HTTP/1.1, Kestrel's own chunks cannot have trailers. Setting the header turns its framing off.</summary>
     private async ValueTask CopyChunksAsync(HttpResponse response)
     {
         var (isFramed, client) = (HttpProtocol.IsHttp11(request.Context.Request.Protocol), response.BodyWriter);

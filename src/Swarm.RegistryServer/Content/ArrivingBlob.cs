@@ -5,7 +5,7 @@ using Swarm.Model;
 namespace Swarm.RegistryServer.Content;
 
 /// <summary>
-/// Sends a blob to one client from the file into which it is being downloaded, so a slow client delays nobody. The last byte waits
+/// Sends a blob to one client from the file into which it is being downloaded, so a slow client delays no other. The last byte waits
 /// until the blob is verified and recorded.
 /// </summary>
 internal sealed class ArrivingBlob(string path, long size)
