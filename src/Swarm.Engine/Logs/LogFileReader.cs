@@ -3,7 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Swarm.Engine.Logs;
 
 /// <summary>Reads complete lines of one file from a given position. Incomplete lines are left for the next read.</summary>
-internal sealed class LogFileReader(SafeFileHandle file, long position) : IDisposable
+/// <param name="limit">The position at which reading ends, even if the file has grown.</param>
+internal sealed class LogFileReader(SafeFileHandle file, long position, long limit = long.MaxValue) : IDisposable
 {
     private const int InitialBufferSize = 64 * 1024;
 
@@ -63,7 +64,8 @@ internal sealed class LogFileReader(SafeFileHandle file, long position) : IDispo
             }
         }
 
-        var count = RandomAccess.Read(file, _buffer.AsSpan(_end), _position);
+        var wanted = (int)Math.Min(_buffer.Length - _end, limit - _position);
+        var count = RandomAccess.Read(file, _buffer.AsSpan(_end, wanted), _position);
         _position += count;
         _end += count;
         return count > 0;

@@ -19,7 +19,10 @@ public sealed class LogReader(string path, string bundle)
         // Connect before reading, so that lines written in between are announced.
         using var shim = request.Follow ? await ShimConnection.ConnectAsync(bundle, ShimInterest.Log, cancellation) : null;
         var (files, identity) = OpenAll();
-        var skip = request.Tail is { } tail ? SkipTo(files, tail) : (File: 0, Position: 0L);
+
+        // The container writes meanwhile. Without fixed ends, a tail would have too many lines, and a slow reader would never finish.
+        var ends = files.ConvertAll(file => RandomAccess.GetLength(file.Content));
+        var skip = request.Tail is { } tail ? SkipTo(files, ends, tail) : (File: 0, Position: 0L);
         LogFileReader? current = null;
         var last = DateTimeOffset.MinValue;
         try
@@ -27,7 +30,7 @@ public sealed class LogReader(string path, string bundle)
             for (var i = skip.File; i < files.Count; i++)
             {
                 current?.Dispose();
-                current = new LogFileReader(files[i].Content, i == skip.File ? skip.Position : 0);
+                current = new LogFileReader(files[i].Content, i == skip.File ? skip.Position : 0, request.Follow ? long.MaxValue : ends[i]);
                 while (current.TryRead(out var line))
                 {
                     if (IsPastEnd(line, request))
@@ -146,13 +149,13 @@ public sealed class LogReader(string path, string bundle)
     }
 
     /// <summary>Returns the start of the last <paramref name="lines"/> lines by searching backwards.</summary>
-    private static (int File, long Position) SkipTo(List<LogFile> files, int lines)
+    private static (int File, long Position) SkipTo(List<LogFile> files, List<long> ends, int lines)
     {
         var block = new byte[TailBlock];
         var found = 0L;
         for (var i = files.Count - 1; i >= 0; i--)
         {
-            var end = RandomAccess.GetLength(files[i].Content);
+            var end = ends[i];
             while (end > 0)
             {
                 var size = (int)Math.Min(TailBlock, end);

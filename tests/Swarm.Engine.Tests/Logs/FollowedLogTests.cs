@@ -64,4 +64,32 @@ public sealed class FollowedLogTests : IDisposable
             Assert.True(SpinWait.SpinUntil(() => compression?.IsRunning != true, EngineFixture.Deadline));
         }
     }
+
+    [Theory]
+    [InlineData(1, "b\n")]
+    [InlineData(null, "a\nb\n")]
+    public async Task Reader_that_does_not_follow_gets_no_line_written_after_it_began(int? tail, string expected)
+    {
+        var path = Path.Combine(_folder, "c-json.log");
+        var log = new JsonFileLog(path, maximumSize: 1000, maximumFiles: 1, new FakeTimeProvider(), [], null);
+        log.Open();
+        Write("a"u8);
+        Write("b"u8);
+
+        var read = "";
+        var request = Following with { Follow = false, Tail = tail };
+        await foreach (var line in new LogReader(path, _folder).ReadAsync(request, CancellationToken.None).Take(3))
+        {
+            read += Encoding.UTF8.GetString(line.Text.Span);
+            Write("later"u8);
+        }
+
+        Assert.Equal(expected, read);
+
+        void Write(ReadOnlySpan<byte> text)
+        {
+            log.Append(text, ended: true, ShimFrameKind.Stdout);
+            log.Flush();
+        }
+    }
 }
