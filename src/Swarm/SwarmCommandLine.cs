@@ -13,6 +13,7 @@ using Swarm.Commands.Text;
 using Swarm.Commands.Ui;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 using Command = System.CommandLine.Command;
 using CommandLine = Swarm.Cli.CommandLine;
 using HelpLayout = Swarm.Cli.HelpLayout;
@@ -63,7 +64,7 @@ public static class SwarmCommandLine
             ];
 
         Commands.Cli NewCli(Func<string?, EngineClient>? connect) =>
-            new(output ?? Console.Out, error ?? Console.Error, TimeProvider.System, connect);
+            new(output ?? Console.Out, error ?? Console.Error, TimeProvider.System, connect) { IsExpected = e => e is LabException };
     }
 
     /// <summary>Runs a command that docker's client does not have.</summary>

@@ -8,6 +8,7 @@ namespace Swarm.Architecture.Tests;
 public sealed class ArrowsTests
 {
     private static readonly string[] Client = ["Swarm.Contracts", "Swarm.Client"];
+    private static readonly string[] Engine = ["Swarm.Images", "Swarm.Builder", "Swarm.Engine"];
 
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
@@ -22,7 +23,9 @@ public sealed class ArrowsTests
         ["Swarm.Agent"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security", "Swarm.Rpc"],
         ["Swarm.Proxy"] = ["Swarm.Model", "Swarm.Security", "Swarm.Rpc", "Swarm.Agent"],
         ["Swarm.Registry"] = ["Swarm.Linux"],
-        ["Swarm.Engine"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry"],
+        ["Swarm.Images"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry"],
+        ["Swarm.Builder"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Images"],
+        ["Swarm.Engine"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Images", "Swarm.Builder"],
         ["Swarm.RegistryServer"] =
         [
             "Swarm.Model",
@@ -32,17 +35,37 @@ public sealed class ArrowsTests
             "Swarm.Security",
             "Swarm.Manager",
             "Swarm.Registry",
-            "Swarm.Engine",
+            .. Engine,
             "Swarm.Contracts",
         ],
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security"],
-        ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Security", "Swarm.Manager", "Swarm.Engine"],
+        ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Security", "Swarm.Manager", .. Engine],
         ["Swarm.Ui"] = [.. Client, "Swarm.Model", "Swarm.Store", "Swarm.Security", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
-        ["Swarm.BuildKit"] = [.. Client, "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.Api"],
-        ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Engine"],
-        ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Engine", "Swarm.BuildKit", "Swarm.Compose"],
-        ["Swarm.Lab"] = [.. Client, "Swarm.Linux", "Swarm.Networking", "Swarm.Engine"],
-        ["Swarm.Chaos"] = [.. Client, "Swarm.Linux", "Swarm.Engine", "Swarm.Compose", "Swarm.Lab"],
+        ["Swarm.BuildKit"] = [.. Client, "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Api"],
+        ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", .. Engine],
+        ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.BuildKit", "Swarm.Compose"],
+        ["Swarm.Daemon"] =
+        [
+            .. Client,
+            .. Engine,
+            "Swarm.Model",
+            "Swarm.Linux",
+            "Swarm.Store",
+            "Swarm.Security",
+            "Swarm.Rpc",
+            "Swarm.Manager",
+            "Swarm.Agent",
+            "Swarm.Proxy",
+            "Swarm.Registry",
+            "Swarm.RegistryServer",
+            "Swarm.Networking",
+            "Swarm.Api",
+            "Swarm.Ui",
+            "Swarm.BuildKit",
+            "Swarm.Compose",
+        ],
+        ["Swarm.Lab"] = [.. Client, "Swarm.Linux", "Swarm.Networking", .. Engine],
+        ["Swarm.Chaos"] = [.. Client, "Swarm.Linux", .. Engine, "Swarm.Compose", "Swarm.Lab"],
     };
 
     public static TheoryData<string> Projects => [.. Allowed.Keys];
@@ -77,6 +100,12 @@ public sealed class ArrowsTests
                 .Select(Path.GetFileNameWithoutExtension)
                 .Where(name => name != "Swarm.Architecture.Tests")
                 .Order(StringComparer.Ordinal)
+        );
+
+    [Fact]
+    public void Every_project_has_its_own_tests() =>
+        Assert.All(Names.Append("Swarm"), project =>
+            Assert.True(Directory.Exists(Path.Combine(Repository.Root, "tests", project + ".Tests")))
         );
 
     private static List<string> References(string project)

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests;
 

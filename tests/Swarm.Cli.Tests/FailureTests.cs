@@ -1,5 +1,4 @@
 using System.Text;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests;
 

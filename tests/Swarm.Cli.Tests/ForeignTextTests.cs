@@ -1,5 +1,3 @@
-using Swarm.Cli.Tests.Client;
-
 namespace Swarm.Cli.Tests;
 
 /// <summary>What an engine or its nodes have chosen does not drive the terminal.</summary>

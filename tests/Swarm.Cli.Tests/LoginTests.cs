@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests;
 

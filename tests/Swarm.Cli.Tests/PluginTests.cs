@@ -1,5 +1,3 @@
-using Swarm.Cli.Tests.Client;
-
 namespace Swarm.Cli.Tests;
 
 /// <summary>Runs a shell script as a plugin.</summary>

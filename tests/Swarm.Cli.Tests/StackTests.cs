@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests;
 

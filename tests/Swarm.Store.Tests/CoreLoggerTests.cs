@@ -10,40 +10,22 @@ public sealed class CoreLoggerTests
     public void Slow_member_is_reported_once_a_minute_and_everything_else_at_once()
     {
         var time = new FakeTimeProvider();
-        var written = new Messages();
+        var written = new LogLines();
         var logger = new CoreLogger(written, time);
         Report();
         Report();
         time.Advance(TimeSpan.FromSeconds(59));
         Report();
-        Assert.Equal(["slow", "other", "other", "other"], written.Texts);
+        Assert.Equal(["slow", "other", "other", "other"], written);
 
         time.Advance(TimeSpan.FromSeconds(1));
         Report();
-        Assert.Equal(["slow", "other"], written.Texts[4..]);
+        Assert.Equal(["slow", "other"], written.Skip(4));
 
         void Report()
         {
             logger.Log(LogLevel.Warning, new EventId(CoreLogger.SlowMember), "slow", null, (text, _) => text);
             logger.Log(LogLevel.Warning, new EventId(CoreLogger.SlowMember + 1), "other", null, (text, _) => text);
         }
-    }
-
-    private sealed class Messages : ILogger
-    {
-        public List<string> Texts { get; } = [];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => Texts.Add(formatter(state, exception));
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Host;
 

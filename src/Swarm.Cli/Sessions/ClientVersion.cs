@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
 

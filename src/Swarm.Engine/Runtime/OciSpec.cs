@@ -36,8 +36,6 @@ public sealed record OciProcess
 
 public sealed record OciConsoleSize(int Height, int Width);
 
-public sealed record OciUser(uint Uid, uint Gid, IReadOnlyList<uint> AdditionalGids);
-
 public sealed record OciCapabilities(IReadOnlyList<string> Bounding, IReadOnlyList<string> Effective, IReadOnlyList<string> Permitted);
 
 public sealed record OciRlimit(string Type, ulong Hard, ulong Soft);

@@ -170,38 +170,9 @@ public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, Secc
         return [.. Overlay(environment, config.Env ?? []).Where(entry => entry != "HOME=")];
     }
 
-    /// <summary>
-    /// Merges two environments. The upper one takes precedence, and a name without a value unsets the variable.
-    /// </summary>
-    public static IReadOnlyList<string> Overlay(IReadOnlyList<string> lower, IReadOnlyList<string> upper)
-    {
-        var result = new List<string>(lower);
-        foreach (var entry in upper)
-        {
-            var equals = entry.IndexOf('=', StringComparison.Ordinal);
-            var name = equals < 0 ? entry : entry[..equals];
-            var index = result.FindIndex(e =>
-                e.StartsWith(name, StringComparison.Ordinal) && (e.Length == name.Length || e[name.Length] == '=')
-            );
-            if (equals < 0)
-            {
-                if (index >= 0)
-                {
-                    result.RemoveAt(index);
-                }
-            }
-            else if (index >= 0)
-            {
-                result[index] = entry;
-            }
-            else
-            {
-                result.Add(entry);
-            }
-        }
-
-        return result;
-    }
+    /// <inheritdoc cref="Environments.Overlay"/>
+    public static IReadOnlyList<string> Overlay(IReadOnlyList<string> lower, IReadOnlyList<string> upper) =>
+        Environments.Overlay(lower, upper);
 
     private static List<OciIdMapping>? Mappings(SpecInput input, IEnumerable<IdRange> ranges) =>
         input.UserNamespace.Length > 0 && input.Runtime.NeedsIdMappings

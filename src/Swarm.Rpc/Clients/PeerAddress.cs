@@ -35,8 +35,7 @@ public static class PeerAddress
         return Join(host, port);
     }
 
-    public static string Join(string host, int port) =>
-        string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
+    public static string Join(string host, int port) => Model.NetworkText.WithPort(host, port);
 
     private static bool IsUnspecified(string host) =>
         host.Length == 0 || (IPAddress.TryParse(host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));

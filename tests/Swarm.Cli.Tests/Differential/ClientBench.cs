@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests.Differential;
 

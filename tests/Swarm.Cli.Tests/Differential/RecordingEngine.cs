@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Swarm.Cli.Tests.Client;
 
 namespace Swarm.Cli.Tests.Differential;
 

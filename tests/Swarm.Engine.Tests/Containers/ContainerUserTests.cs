@@ -1,5 +1,4 @@
 using Swarm.Engine.Runtime;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Containers;
 

@@ -1,7 +1,5 @@
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Tests.Archives;
-using Swarm.Engine.Tests.Layers;
 using Swarm.Engine.Volumes;
 
 namespace Swarm.Engine.Tests.Containers;

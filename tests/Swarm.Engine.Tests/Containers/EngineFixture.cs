@@ -126,13 +126,7 @@ public sealed class EngineFixture : IAsyncDisposable
         return (code, text.ToString());
     }
 
-    public static async Task UntilAsync(string what, Func<bool> holds)
-    {
-        for (var watch = Stopwatch.StartNew(); !holds(); await Task.Delay(10))
-        {
-            Assert.True(watch.Elapsed < Deadline, $"not within {Deadline}: {what}");
-        }
-    }
+    public static Task UntilAsync(string what, Func<bool> holds) => Eventually.HoldsAsync(what, holds);
 
     /// <summary>Returns all files and folders of the engine whose names contain the id.</summary>
     public IEnumerable<string> TracesOf(string id) =>

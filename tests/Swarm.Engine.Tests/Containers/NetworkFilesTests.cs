@@ -117,7 +117,7 @@ public sealed class NetworkFilesTests
     [Fact]
     public void Link_whose_target_is_gone_counts_as_an_empty_file()
     {
-        using var folder = new Layers.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(folder["resolv.conf"], folder["stopped/stub-resolv.conf"]);
         Assert.Empty(HostResolver.Read(folder["resolv.conf"], folder["other"]).Servers);
     }

@@ -210,7 +210,7 @@ public sealed class RequestTests
     [InlineData("/", "shared", null)]
     public void Bind_of_the_data_root_receives_unmounts(string place, string asked, string? propagation)
     {
-        using var folder = new Layers.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         var root = folder["root"];
         var source = Path.GetFullPath(Path.Combine(folder[""], place));
         Directory.CreateDirectory(source);

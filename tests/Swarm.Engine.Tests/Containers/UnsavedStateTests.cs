@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
-using Swarm.Engine.Tests.Archives;
 
 namespace Swarm.Engine.Tests.Containers;
 

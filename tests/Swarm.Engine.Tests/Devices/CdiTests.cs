@@ -3,7 +3,6 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Tests.Containers;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Devices;
 

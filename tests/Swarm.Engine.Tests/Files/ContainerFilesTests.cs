@@ -2,7 +2,6 @@ using System.Text;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Files;
-using Swarm.Engine.Tests.Archives;
 using Swarm.Engine.Tests.Containers;
 
 namespace Swarm.Engine.Tests.Files;

@@ -1,7 +1,6 @@
 using Swarm.Engine.Files;
 using Swarm.Engine.Layers;
 using Swarm.Engine.Tests.Containers;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Files;
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Time.Testing;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Shim;
 using Swarm.Engine.Tests.Containers;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Logs;
 

@@ -2,7 +2,6 @@ using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Tests.Containers;
-using Swarm.Engine.Tests.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Runtime;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Swarm.Engine.Runtime;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Security;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Swarm.Engine.Security;
-using Swarm.Engine.Tests.Layers;
 
 namespace Swarm.Engine.Tests.Security;
 

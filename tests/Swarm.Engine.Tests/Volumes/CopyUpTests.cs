@@ -1,7 +1,6 @@
 using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Events;
-using Swarm.Engine.Tests.Layers;
 using Swarm.Engine.Volumes;
 using Swarm.Linux;
 

@@ -2,7 +2,6 @@ using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Events;
 using Swarm.Engine.Layers;
-using Swarm.Engine.Tests.Layers;
 using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
 using Swarm.Linux;

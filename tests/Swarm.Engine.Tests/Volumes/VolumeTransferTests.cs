@@ -4,7 +4,6 @@ using System.Text;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Events;
-using Swarm.Engine.Tests.Layers;
 using Swarm.Engine.Volumes;
 using Swarm.Engine.Volumes.Transfer;
 

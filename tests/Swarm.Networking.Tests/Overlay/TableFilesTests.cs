@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Swarm.Agent.Tests;
 using Swarm.Model;
 using Swarm.Networking.Overlay;
 

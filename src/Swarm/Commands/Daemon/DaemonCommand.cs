@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Swarm.Cli;
+using Swarm.Linux;
 using Failures = Swarm.Cli.Sessions.Failures;
 
 namespace Swarm.Commands;
@@ -40,8 +41,7 @@ internal static class DaemonCommand
         var isRunning = false;
         try
         {
-            var reader = new DaemonOptionsReader(defaults, arguments);
-            var commandLine = reader.CommandLine();
+            var commandLine = new FlagReader(DaemonFlags.All).Read(arguments, defaults.Program);
             if (commandLine.Bool("help"))
             {
                 new HelpLayout(cli.Out, Swarm.Cli.Sessions.StandardStreams.ColumnsOfProcess).Write(defaults.Program, Manual(defaults));
@@ -50,14 +50,14 @@ internal static class DaemonCommand
 
             if (commandLine.Bool("version"))
             {
-                var build = Swarm.Cli.Sessions.ProgramVersion.Current.Commit;
+                var build = ProgramVersion.Current.Commit;
                 await cli.Out.WriteLineAsync(
                     defaults.Program == DaemonDefaults.Dockerd.Program ? $"Docker version {version}, build {build}" : version
                 );
                 return 0;
             }
 
-            var options = reader.Read();
+            var options = new DaemonOptionsReader(defaults, commandLine).Read();
             if (commandLine.Bool("validate"))
             {
                 await cli.Out.WriteLineAsync("configuration OK");

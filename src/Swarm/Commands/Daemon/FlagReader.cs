@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Net;
 using Swarm.Cli.Flags;
 
 namespace Swarm.Commands;
@@ -39,26 +37,13 @@ internal sealed class FlagReader(IReadOnlyList<DaemonFlag> flags)
         return values;
     }
 
-    /// <summary>Returns why the value is invalid for this flag, or `null` if it is valid.</summary>
-    internal static string? FindError(DaemonFlag flag, string value) =>
-        flag.Kind switch
-        {
-            FlagKind.Bool when GoBool.Parse(value) is null => $"strconv.ParseBool: parsing \"{value}\": invalid syntax",
-            FlagKind.Number when !long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _) =>
-                $"strconv.ParseInt: parsing \"{value}\": invalid syntax",
-            FlagKind.Address when value.Length > 0 && !IPAddress.TryParse(value, out _) => $"failed to parse IP: \"{value}\"",
-            FlagKind.Map when flag.Name != "feature" && value.IndexOf('=', StringComparison.Ordinal) <= 0 =>
-                $"invalid value '{value}': must be KEY=VALUE",
-            _ => flag.Check?.Invoke(value),
-        };
-
     /// <summary>Checks each value of a flag, and adds it to those of the command line.</summary>
     private sealed class Collected(DaemonFlag flag, FlagValues values)
         : Flag(flag.Name, flag.Short, flag.Kind == FlagKind.Bool ? "" : "value", flag.Help)
     {
         protected override void Read(string text)
         {
-            if (FindError(flag, text) is { } error)
+            if (flag.FindError(text) is { } error)
             {
                 throw new FormatException(error);
             }

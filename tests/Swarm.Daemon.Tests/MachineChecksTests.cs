@@ -1,0 +1,113 @@
+using Swarm.Checkups;
+using Swarm.Rpc.Work;
+
+namespace Swarm.Daemon.Tests;
+
+public sealed class MachineChecksTests
+{
+    private const long GiB = 1L << 30;
+
+    private static readonly Machine Good = new()
+    {
+        Kernel = "6.1.0-18-amd64",
+        Modules = null,
+        HasUnifiedGroups = true,
+        Controllers = new HashSet<string> { "cpu", "memory", "pids" },
+        Missing = [],
+        IsClockSynchronized = true,
+        Disk = new Disk("/data", 100 * GiB, 50 * GiB, 0, 0),
+        TakenPorts = new HashSet<string> { "22/tcp", "80/udp" },
+        Firewall = "",
+    };
+
+    [Fact]
+    public void Suitable_machine_has_no_problems() => Assert.Empty(Problems(Good));
+
+    [Theory]
+    [InlineData("5.4.0-150-generic", true)]
+    [InlineData("4.18.0-553.el8_10.x86_64", true)]
+    [InlineData("5.9.16", true)]
+    [InlineData("5.10.0", false)]
+    [InlineData("6.6.31+rpt-rpi-v8", false)]
+    public void Kernel_before_5_10_fails(string kernel, bool fails) =>
+        Assert.Equal(fails, Problems(Good with { Kernel = kernel }).Count > 0);
+
+    [Fact]
+    public void Each_problem_is_named_with_a_remedy()
+    {
+        var problems = Problems(
+            Good with
+            {
+                Modules = new HashSet<string> { "overlay", "bridge", "veth", "nf_tables", "nft_nat", "nft_masq" },
+                Controllers = new HashSet<string> { "cpu", "pids" },
+                Missing = ["/usr/bin/crun"],
+                NftVersion = new Version(0, 9, 3),
+                IsClockSynchronized = false,
+                TakenPorts = new HashSet<string> { "443/tcp" },
+            }
+        );
+
+        Assert.Equal(
+            [
+                "Linux 6.1.0-18-amd64 lacks vxlan",
+                "controllers are missing: memory",
+                "/usr/bin/crun is missing",
+                "nftables 0.9.3 is too old",
+                "nothing keeps the clock",
+                "another program listens on 443/tcp, which sites need",
+            ],
+            problems.Select(problem => problem.Text)
+        );
+        Assert.All(problems, problem => Assert.NotEmpty(problem.Advice));
+    }
+
+    [Theory]
+    [InlineData(GiB / 10, 500, FindingLevel.Failure)]
+    [InlineData(4 * GiB, 500, FindingLevel.Warning)]
+    [InlineData(50 * GiB, 10, FindingLevel.Warning)]
+    [InlineData(50 * GiB, 0, FindingLevel.Failure)]
+    public void Disk_needs_bytes_and_inodes(long bytes, ulong inodes, FindingLevel level) =>
+        Assert.Equal(level, Assert.Single(Problems(Good with { Disk = new Disk("/data", 100 * GiB, bytes, 1000, inodes) })).Level);
+
+    [Theory]
+    [InlineData("forward", "drop", "", "table ip filter drops forwarded")]
+    [InlineData("forward", "drop", "iifname \"swarm0\" accept", null)]
+    [InlineData("forward", "accept", "", null)]
+    [InlineData("input", "drop", "tcp dport 22 accept", "table ip filter drops incoming")]
+    [InlineData("input", "drop", "udp dport 4789 accept", null)]
+    public void Policies_of_other_tables_are_reported(string hook, string policy, string rule, string? expected)
+    {
+        var rules =
+            $"table ip filter {{\n\tchain c {{\n\t\ttype filter hook {hook} priority filter; policy {policy};\n\t\t{rule}\n\t}}\n}}\n"
+            + "table inet swarm_swarm0 {\n}\n";
+
+        Assert.Equal(expected, Problems(Good with { Firewall = rules }).SingleOrDefault()?.Text.Split(" packets")[0]);
+    }
+
+    [Theory]
+    [InlineData("inet firewalld", "filter_INPUT", "accept", "", "firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload")]
+    [InlineData("ip filter", "INPUT", "drop", "jump ufw-user-input", "ufw allow 4789/udp")]
+    [InlineData("ip6 filter", "INPUT", "drop", "counter packets 4789 bytes 4789", "ip6tables -I INPUT -p udp --dport 4789 -j ACCEPT")]
+    [InlineData("inet own", "in", "drop", "tcp dport 47890 accept", "nft insert rule inet own in udp dport 4789 accept")]
+    public void Closed_port_comes_with_the_command_of_its_firewall(string table, string chain, string policy, string rule, string command)
+    {
+        var rules =
+            $"table {table} {{\n\tchain {chain} {{\n\t\ttype filter hook input priority 0; policy {policy};\n\t\t{rule}\n\t}}\n}}\n";
+
+        Assert.Equal(command, Assert.Single(Problems(Good with { Firewall = rules })).Advice);
+    }
+
+    [Fact]
+    public void Only_listening_sockets_take_a_port() =>
+        Assert.Equal(
+            [(80, "1234")],
+            Machine.Listeners([
+                "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode",
+                "   0: 00000000:0050 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1234 1",
+                "   1: 0100007F:01BB 0100007F:9C40 06 00000000:00000000 03:00000A00 00000000     0        0 0 3",
+            ])
+        );
+
+    private static List<Finding> Problems(Machine machine) =>
+        [.. MachineChecks.Of(machine, ["4789/udp"], "swarm0").Where(finding => finding.Level != FindingLevel.Ok)];
+}

@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Time.Testing;
+using Swarm.Daemon;
+using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Daemon.Tests;
+
+public sealed class VolumeOffersTests
+{
+    private static readonly VolumeOffer Offer = new()
+    {
+        Name = "data",
+        CopyId = "copy",
+        TargetNodeId = "w1",
+    };
+
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void Node_sends_a_volume_only_to_the_target_of_its_offer()
+    {
+        var offers = new VolumeOffers(_time);
+        offers.Add(Offer, size: 1, uses: 0);
+
+        Assert.Equal("data", offers.VolumeFor("w1", "copy"));
+        Assert.Throws<RpcFault>(() => offers.VolumeFor("w2", "copy"));
+        Assert.Throws<RpcFault>(() => offers.VolumeFor("w1", "other"));
+        _time.Advance(VolumeOffers.Lifetime * 2);
+        Assert.Throws<RpcFault>(() => offers.VolumeFor("w1", "copy"));
+    }
+
+    [Fact]
+    public void A_use_of_the_volume_after_the_final_offer_ends_the_move()
+    {
+        var (offers, final) = (new VolumeOffers(_time), Offer with { IsFinal = true });
+        offers.Add(Offer, size: 1, uses: 0);
+        offers.Add(final, size: 1, uses: 1);
+        offers.Add(final, size: 1, uses: 1);
+
+        Assert.EndsWith("was used after its tasks had stopped", Assert.Throws<RpcFault>(() => offers.Add(final, size: 1, uses: 2)).Message);
+    }
+}

@@ -1,0 +1,18 @@
+using Swarm.Commands.Labs;
+
+namespace Swarm.Tests;
+
+public sealed class LostMajorityTests
+{
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(1, 1)]
+    [InlineData(5, 3)]
+    public void Majority_needs_no_warning(int managers, int running) => Assert.Null(LabCommands.LostMajority(managers, running));
+
+    [Theory]
+    [InlineData(3, 1, "1 of 3 managers is running: the cluster cannot accept changes until 1 more runs")]
+    [InlineData(5, 0, "0 of 5 managers are running: the cluster cannot accept changes until 3 more run")]
+    public void Warning_says_how_many_managers_must_return(int managers, int running, string warning) =>
+        Assert.Equal(warning, LabCommands.LostMajority(managers, running));
+}
