@@ -88,7 +88,8 @@ publish_quick() {
 # publish_native FOLDER [FLAG...]
 publish_native() {
     say "building the native binary (five to ten minutes on two cores)"
-    publish Swarm "$@"
+    # The value is hexadecimal, and matches the compiler's --parallelism in Swarm.csproj.
+    DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@"
     # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
     publish Swarm.Shim "$@"
 }

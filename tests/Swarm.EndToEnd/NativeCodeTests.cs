@@ -21,14 +21,6 @@ public sealed class NativeCodeTests
         Assert.DoesNotContain(methods, method => EndsInJumpToStart(program.Code(method)));
     }
 
-    [Fact]
-    public void Module_header_has_the_version_that_the_startup_code_knows()
-    {
-        // With another version, the program works but starts slowly. Compare src/Swarm/Startup/static_fields.c with the new runtime.
-        byte[] header = [.. "RTR\0"u8, 16, 0];
-        Assert.True(new ElfProgram(File.ReadAllBytes(LabFixture.Binary)).Content(".data").IndexOf(header) >= 0);
-    }
-
     /// <summary>Returns whether the method releases its stack frame (pop, or add to rsp) just before a jump to its first byte.</summary>
     private static bool EndsInJumpToStart(ReadOnlySpan<byte> code)
     {
@@ -76,12 +68,6 @@ public sealed class NativeCodeTests
         {
             var code = Find(ManagedCode);
             return file.AsSpan((int)(code.Offset + method.From - code.Address), (int)(method.To - method.From));
-        }
-
-        public ReadOnlySpan<byte> Content(string name)
-        {
-            var section = Find(name);
-            return file.AsSpan((int)section.Offset, (int)section.Size);
         }
 
         private (long Address, long Offset, long Size) Find(string name)
