@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Chaos.Yaml;
 
 namespace Swarm.Chaos.Probes;
 
@@ -6,6 +7,13 @@ namespace Swarm.Chaos.Probes;
 internal sealed class CommandQuestion(RunCommand run, ProbeSpec spec) : IQuestion
 {
     public static string Failure(int status, string output) => $"exit status {status}{LastLine(output)}";
+
+    public static List<ProbeSpec> Read(YamlMap map, CallReader calls)
+    {
+        var command = calls.Command(map);
+        var name = command.In is { } service ? $"{command} in {service}" : $"{command}";
+        return [ProbeLimits.Process.Read(map, name) with { Command = command, Expect = map.TextOrNull("expect") }];
+    }
 
     public async Task<string?> AskAsync(CancellationToken cancellation)
     {

@@ -1,3 +1,5 @@
+using Swarm.Chaos.Yaml;
+
 namespace Swarm.Chaos.Probes;
 
 /// <summary>Sends an HTTP request, whose status and text are the answer.</summary>
@@ -6,6 +8,8 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
     private const int FirstError = 400;
 
     private readonly HttpCall _call = new(connect);
+
+    public static List<ProbeSpec> Read(YamlMap map) => [.. map.TextsOrNull("http")!.Select(text => Read(map, text))];
 
     public async Task<string?> AskAsync(CancellationToken cancellation)
     {
@@ -23,4 +27,12 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
     }
 
     public void Dispose() => _call.Dispose();
+
+    private static ProbeSpec Read(YamlMap map, string text)
+    {
+        var (request, address) = (CallReader.Request(map), CallReader.Address(map, text));
+        var method = request.Method == HttpOptions.Get.Method ? "" : request.Method + " ";
+        var probe = ProbeLimits.Request.Read(map, $"http {method}{address.Authority}{address.PathAndQuery.TrimEnd('/')}");
+        return probe with { Http = address, Request = request, Expect = map.TextOrNull("expect") };
+    }
 }

@@ -13,13 +13,4 @@ internal interface IQuestion
 {
     /// <summary>Returns the reason why there was no good answer, or <c>null</c> if there was one.</summary>
     Task<string?> AskAsync(CancellationToken cancellation);
-
-    static IQuestion Of(ProbeSpec spec, Connect connect, RunCommand run) =>
-        spec switch
-        {
-            { AnyOf: [_, ..] members } => new AnyQuestion([.. members.Select(member => Of(member, connect, run))]),
-            { Http: not null } => new HttpQuestion(connect, spec),
-            { Tcp: var (host, port) } => new TcpQuestion(connect, host, port),
-            _ => new CommandQuestion(run, spec),
-        };
 }

@@ -31,7 +31,11 @@ internal sealed class StackTest : IDisposable
         _journal = new TaskJournal(shell.Cluster, shell.Stack);
         _probes =
         [
-            .. spec.Probes.Select(probe => new ProbeRun(probe, IQuestion.Of(probe, shell.Network.ConnectAsync, shell.RunAsync), _time)),
+            .. spec.Probes.Select(probe => new ProbeRun(
+                probe,
+                ProbeCatalog.Question(probe, shell.Network.ConnectAsync, shell.RunAsync),
+                _time
+            )),
         ];
     }
 

@@ -1,4 +1,6 @@
 using Swarm.Chaos.Faults;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Yaml;
 using Swarm.Lab;
 using Swarm.Lab.Network;
 
@@ -33,12 +35,12 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
             At = at,
             Every =
                 at is not null ? default
-                : stack is null ? map.Read("every", Units.Span, Units.ASpan)
-                : map.Read("every", Units.Span, Units.ASpan, DefaultPause),
+                : stack is null ? map.Read("every", ReadSpan, Units.ASpan)
+                : map.Read("every", ReadSpan, Units.ASpan, DefaultPause),
             For =
                 !fault.Lasts || (Takes(FaultOptions.Command) && !map.Has("undo")) ? default
-                : stack is null ? map.Read("for", Units.Span, Units.ASpan)
-                : map.Read("for", Units.Span, Units.ASpan, DefaultLength),
+                : stack is null ? map.Read("for", ReadSpan, Units.ASpan)
+                : map.Read("for", ReadSpan, Units.ASpan, DefaultLength),
             From = at is null ? map.Read("from", Units.Duration, Units.ADuration, TimeSpan.Zero) : default,
             Until =
                 at is null
@@ -49,8 +51,8 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
             Chance = at is null ? map.Read("chance", Units.Share, Units.AShare, 1) : 1,
             Ratio = fault.HasRatio || Takes(FaultOptions.Ratio) ? map.Read("ratio", Units.Share, Units.AShare) : 0,
             By =
-                fault.HasAmount ? map.Read("by", Units.Span, Units.ASpan)
-                : Takes(FaultOptions.Delay) ? map.Read("delay", Units.Span, Units.ASpan)
+                fault.HasAmount ? map.Read("by", ReadSpan, Units.ASpan)
+                : Takes(FaultOptions.Delay) ? map.Read("delay", ReadSpan, Units.ASpan)
                 : default,
             To = Takes(FaultOptions.To) && stack!.Services(map, "to") is [_, ..] peers ? string.Join(", ", peers) : null,
             File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
@@ -181,5 +183,13 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
         {
             return null;
         }
+    }
+
+    private static Span? ReadSpan(string text)
+    {
+        var parts = text.Split("..");
+        return parts.Length is 1 or 2 && Units.Duration(parts[0]) is { } low && Units.Duration(parts[^1]) is { } high && low <= high
+            ? new Span(low, high)
+            : null;
     }
 }

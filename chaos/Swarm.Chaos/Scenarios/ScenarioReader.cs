@@ -1,4 +1,7 @@
 using Swarm.Chaos.Faults;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stores;
+using Swarm.Chaos.Yaml;
 using Swarm.Engine.Configuration;
 
 namespace Swarm.Chaos.Scenarios;
@@ -9,7 +12,7 @@ public static class ScenarioReader
     private const int MaxManagers = 9;
     private const int MaxWorkers = 20;
     private const int MaxAtOnce = 1000;
-    internal const int MaxClients = 64;
+
     private static readonly TimeSpan DefaultConverge = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(30);
     private static readonly ClusterShape DefaultCluster = new(3, 2, null);
@@ -35,7 +38,18 @@ public static class ScenarioReader
     /// <param name="path">Used in messages. The scenario's name must match the file name.</param>
     public static Scenario Read(string path, TextReader text)
     {
-        var map = YamlMap.Parse(path, text);
+        try
+        {
+            return Read(path, YamlMap.Parse(path, text));
+        }
+        catch (YamlMapException e)
+        {
+            throw new ScenarioException(e.Message, e.InnerException);
+        }
+    }
+
+    private static Scenario Read(string path, YamlMap map)
+    {
         var name = map.Text("name");
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
         if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
@@ -89,7 +103,7 @@ public static class ScenarioReader
         var duration = map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
         var calls = new CallReader(names, folder);
-        var running = new RunningSpec(names, StackReader.Probes(map, calls));
+        var running = new RunningSpec(names, ProbeCatalog.ReadAll(map, calls));
         var reader = new FaultReader(DefaultCluster, duration, calls);
         var faults = map.Maps("faults")
             .Select(fault =>
@@ -143,7 +157,7 @@ public static class ScenarioReader
         );
         var spec = new WorkloadSpec(
             kind,
-            map.Number("clients", 1, MaxClients),
+            map.Number("clients", 1, StoreReader.MaxClients),
             kind == WorkloadKind.Set ? 0 : map.Number("objects", 1, 100),
             kind is WorkloadKind.Services or WorkloadKind.Networks ? map.Number("replicas", 1, 100) : 0,
             kind == WorkloadKind.Networks ? map.TextOrNull("subnet") : null

@@ -1,5 +1,6 @@
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
+using Swarm.Chaos.Yaml;
 
 namespace Swarm.Chaos.Stores;
 
@@ -9,8 +10,25 @@ internal sealed class RegisterModel(IReadOnlyList<string> keys, bool canSwap) : 
 {
     private const double SwapsAfterRead = 0.3;
     private const double Reads = 0.7;
+    private const int DefaultRegisters = 3,
+        MaxRegisters = 100;
 
     public IReadOnlyList<string> Keys => keys;
+
+    public static RegisterModel FromYaml(YamlMap map, int index, Dictionary<string, CallSpec> operations)
+    {
+        var hasKeys = operations.Values.All(call => call.Uses(StoreRequest.KeyMark));
+        var count = map.Number("objects", 1, MaxRegisters, hasKeys ? DefaultRegisters : 1);
+        if (!hasKeys && (count > 1 || operations.Values.Any(call => call.Uses(StoreRequest.KeyMark))))
+        {
+            throw map.Wrong(null, $"each operation needs {StoreRequest.KeyMark} to tell the registers apart");
+        }
+
+        return new RegisterModel(
+            [.. Enumerable.Range(1, count).Select(key => $"r{index + 1}k{key}")],
+            canSwap: operations.Count == 0 || operations.ContainsKey(StoreRequest.Swap)
+        );
+    }
 
     public StoreRequest Write(string key, string value) => new(StoreRequest.Write, key, value);
 

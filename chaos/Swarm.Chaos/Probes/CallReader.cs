@@ -1,6 +1,6 @@
-using Swarm.Chaos.Probes;
+using Swarm.Chaos.Yaml;
 
-namespace Swarm.Chaos.Scenarios;
+namespace Swarm.Chaos.Probes;
 
 /// <summary>Reads what probes, workloads and faults have in common: commands, HTTP requests and names of services.</summary>
 /// <param name="folder">The folder of the scenario's file, in which commands on this machine run.</param>

@@ -2,7 +2,7 @@ using System.Globalization;
 using Swarm.Compose;
 using Swarm.Compose.Tree;
 
-namespace Swarm.Chaos.Scenarios;
+namespace Swarm.Chaos.Yaml;
 
 /// <summary>
 /// A YAML mapping that is read key by key. <see cref="End"/> rejects keys that were not read, except extensions (`x-...`), which
@@ -12,7 +12,7 @@ internal sealed class YamlMap(ComposeMap map)
 {
     private readonly List<string> _read = [];
 
-    /// <exception cref="ScenarioException">The text is not a single YAML document with a mapping.</exception>
+    /// <exception cref="YamlMapException">The text is not a single YAML document with a mapping.</exception>
     public static YamlMap Parse(string file, TextReader text)
     {
         IReadOnlyList<ComposeMap> documents;
@@ -22,12 +22,12 @@ internal sealed class YamlMap(ComposeMap map)
         }
         catch (ComposeException e)
         {
-            throw new ScenarioException(e.Message, e);
+            throw new YamlMapException(e.Message, e);
         }
 
         if (documents is not [var root])
         {
-            throw new ScenarioException($"{file}: expected a single YAML document with a mapping");
+            throw new YamlMapException($"{file}: expected a single YAML document with a mapping");
         }
 
         return new YamlMap(root);
@@ -125,7 +125,7 @@ internal sealed class YamlMap(ComposeMap map)
         Read(key, text => ParseInt(text, least, most), $"a number from {least} to {most}", otherwise);
 
     /// <summary>Checks that every key has been read.</summary>
-    /// <exception cref="ScenarioException">The mapping has an unknown key.</exception>
+    /// <exception cref="YamlMapException">The mapping has an unknown key.</exception>
     public void End()
     {
         if (map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && !Section.IsExtension(name)) is { } unknown)
@@ -135,14 +135,14 @@ internal sealed class YamlMap(ComposeMap map)
     }
 
     /// <param name="key">The key whose line is reported. <c>null</c> for the start of the mapping.</param>
-    public ScenarioException Wrong(string? key, string message) => Wrong((key is null ? null : map[key]?.KeyAt) ?? map.At, message);
+    public YamlMapException Wrong(string? key, string message) => Wrong((key is null ? null : map[key]?.KeyAt) ?? map.At, message);
 
-    public ScenarioException Missing(string key) =>
+    public YamlMapException Missing(string key) =>
         map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && Spelling.IsNear(name, key)) is { } misspelled
             ? Wrong(misspelled, $"unknown key '{misspelled}': did you mean '{key}'?")
             : Wrong(map.At, $"'{key}' is missing");
 
-    private static ScenarioException Wrong(Origin at, string message) => new($"{at}: {message}");
+    private static YamlMapException Wrong(Origin at, string message) => new($"{at}: {message}");
 
     private Dictionary<string, string> Pairs() => map.Entries.Keys.ToDictionary(name => name, Text);
 
@@ -163,3 +163,6 @@ internal sealed class YamlMap(ComposeMap map)
             ? number
             : null;
 }
+
+/// <summary>The file is invalid. The message names the place, and is meant for the user.</summary>
+internal sealed class YamlMapException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,8 +1,7 @@
 using System.Globalization;
-using Swarm.Chaos.Faults;
 using Swarm.Engine;
 
-namespace Swarm.Chaos.Scenarios;
+namespace Swarm.Chaos.Yaml;
 
 /// <summary>
 /// Parses scenario values such as <c>1.5s</c>, <c>200ms</c>, <c>1s..3s</c>, <c>64MiB</c> and <c>0.25</c>. Each method
@@ -25,14 +24,6 @@ internal static class Units
             : null;
 
     public static TimeSpan? Positive(string text) => Duration(text) is { Ticks: > 0 } duration ? duration : null;
-
-    public static Span? Span(string text)
-    {
-        var parts = text.Split("..");
-        return parts.Length is 1 or 2 && Duration(parts[0]) is { } low && Duration(parts[^1]) is { } high && low <= high
-            ? new Span(low, high)
-            : null;
-    }
 
     public static long? Size(string text) => ByteSize.TryParse(text, out var bytes) ? bytes : null;
 

@@ -1,14 +1,13 @@
 using Swarm.Chaos.Probes;
-using Swarm.Chaos.Stores;
+using Swarm.Chaos.Yaml;
 
-namespace Swarm.Chaos.Scenarios;
+namespace Swarm.Chaos.Stores;
 
 /// <summary>Reads a line of <c>workloads</c> that uses a store of the application.</summary>
 internal sealed class StoreReader(CallReader calls)
 {
-    private const int DefaultClients = 4,
-        DefaultRegisters = 3,
-        MaxRegisters = 100;
+    public const int MaxClients = 64;
+    private const int DefaultClients = 4;
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
@@ -16,24 +15,27 @@ internal sealed class StoreReader(CallReader calls)
     private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(40),
         CommandPause = TimeSpan.FromMilliseconds(200);
 
-    private static readonly Dictionary<string, string[]> Verbs = new()
+    /// <summary>The kinds of workloads, each with the operations that a client must offer.</summary>
+    private static readonly Dictionary<string, (string[] Verbs, ReadModel Read)> Kinds = new()
     {
-        ["set"] = [StoreRequest.Add, StoreRequest.List],
-        ["register"] = [StoreRequest.Read, StoreRequest.Write, StoreRequest.Swap],
+        ["set"] = ([StoreRequest.Add, StoreRequest.List], (_, index, _) => new SetModel($"s{index + 1}")),
+        ["register"] = ([StoreRequest.Read, StoreRequest.Write, StoreRequest.Swap], RegisterModel.FromYaml),
     };
 
     private readonly HashSet<string> _names = [];
 
+    private delegate IStoreModel ReadModel(YamlMap map, int index, Dictionary<string, CallSpec> operations);
+
     /// <summary>A workload with only a number of clients uses the cluster's own store.</summary>
     public static bool IsForStore(YamlMap map) =>
-        !map.Has("clients") || Verbs.Values.SelectMany(verbs => verbs).Concat(["store", "program", "in"]).Any(map.Has);
+        !map.Has("clients") || Kinds.Values.SelectMany(kind => kind.Verbs).Concat(["store", "program", "in"]).Any(map.Has);
 
     public StoreSpec Read(YamlMap map, int index)
     {
         var kind = map.Text("kind");
-        if (!Verbs.TryGetValue(kind, out var verbs))
+        if (!Kinds.TryGetValue(kind, out var entry))
         {
-            throw map.Wrong("kind", $"a workload for a store is 'set' or 'register', not '{kind}'");
+            throw map.Wrong("kind", $"a workload for a store is '{string.Join("' or '", Kinds.Keys)}', not '{kind}'");
         }
 
         if (index >= StoreValues.MaxWorkloads)
@@ -41,6 +43,7 @@ internal sealed class StoreReader(CallReader calls)
             throw map.Wrong(null, $"a scenario can have at most {StoreValues.MaxWorkloads} workloads for stores");
         }
 
+        var verbs = entry.Verbs;
         if (new[] { map.Has("store"), map.Has("program"), verbs.Any(map.Has) }.Count(isGiven => isGiven) != 1)
         {
             throw map.Wrong(
@@ -61,31 +64,16 @@ internal sealed class StoreReader(CallReader calls)
         {
             Name = _names.Add(name) ? name : $"{name} ({index + 1})",
             Index = index,
-            Model = kind == "set" ? new SetModel($"s{index + 1}") : Registers(map, index, operations),
+            Model = entry.Read(map, index, operations),
             Members = members,
             Program = program,
             Variables = program is null ? [] : map.Pairs("env"),
             Calls = operations,
-            Clients = map.Number("clients", 1, ScenarioReader.MaxClients, DefaultClients),
+            Clients = map.Number("clients", 1, MaxClients, DefaultClients),
             Every = map.Read("every", Units.Positive, Units.APositive, hasCommands ? CommandPause : RequestPause),
             Timeout = map.Read("timeout", Units.Positive, Units.APositive, DefaultTimeout),
         };
         return map.Ended(spec);
-    }
-
-    private static RegisterModel Registers(YamlMap map, int index, Dictionary<string, CallSpec> operations)
-    {
-        var hasKeys = operations.Values.All(call => call.Uses(StoreRequest.KeyMark));
-        var count = map.Number("objects", 1, MaxRegisters, hasKeys ? DefaultRegisters : 1);
-        if (!hasKeys && (count > 1 || operations.Values.Any(call => call.Uses(StoreRequest.KeyMark))))
-        {
-            throw map.Wrong(null, $"each operation needs {StoreRequest.KeyMark} to tell the registers apart");
-        }
-
-        return new RegisterModel(
-            [.. Enumerable.Range(1, count).Select(key => $"r{index + 1}k{key}")],
-            canSwap: operations.Count == 0 || operations.ContainsKey(StoreRequest.Swap)
-        );
     }
 
     private CommandSpec? Program(YamlMap map, IReadOnlyList<string> members)

@@ -1,4 +1,4 @@
-namespace Swarm.Chaos.Scenarios;
+namespace Swarm.Chaos.Yaml;
 
 /// <summary>Compares words, to find keys that were misspelled.</summary>
 internal static class Spelling

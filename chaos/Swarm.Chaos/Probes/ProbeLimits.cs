@@ -1,0 +1,37 @@
+using Swarm.Chaos.Yaml;
+
+namespace Swarm.Chaos.Probes;
+
+/// <summary>Reads the keys that all probes have, with the defaults of a kind.</summary>
+internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan timeout)
+{
+    private const double DefaultErrors = 0.01;
+    private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan DefaultGap = TimeSpan.FromSeconds(2);
+
+    /// <summary>Network requests are cheap and fast, but a lost first packet is repeated only after a second.</summary>
+    public static ProbeLimits Request { get; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1.5), TimeSpan.FromSeconds(3));
+
+    /// <summary>A command starts a process in a container.</summary>
+    public static ProbeLimits Process { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(6));
+
+    public ProbeSpec Read(YamlMap map, string name)
+    {
+        var p99 = map.Read("p99", Units.Duration, Units.ADuration, defaultP99);
+        var spec = new ProbeSpec
+        {
+            Name = name,
+            Every = map.Read("every", Units.Duration, Units.ADuration, every),
+            Errors = map.Read("errors", Units.Share, Units.AShare, DefaultErrors),
+            LongestGap = map.Read("longest-gap", Units.Duration, Units.ADuration, DefaultGap),
+            P99 = p99,
+            Timeout = map.Read("timeout", Units.Positive, Units.APositive, p99 * 2 > timeout ? p99 * 2 : timeout),
+        };
+        if (spec.Every < ShortestInterval)
+        {
+            throw map.Wrong("every", "'every' must be at least 10ms");
+        }
+
+        return spec;
+    }
+}
