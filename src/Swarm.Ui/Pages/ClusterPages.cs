@@ -67,28 +67,40 @@ internal static class ClusterPages
         Table(
             snapshot.Overview.Nodes,
             $"This manager knows no nodes yet.",
-            ("Node", node => Text(node.Hostname)),
-            ("Role", node => Text(node.Role)),
-            ("State", node => State(node.State)),
-            ("Availability", node => Text(node.Availability)),
-            ("Address", node => Text(snapshot.View.Nodes.Find(node.ID)?.Status.Address)),
-            ("Version", node => Text(snapshot.View.Nodes.Find(node.ID)?.Description.EngineVersion)),
-            ("Tasks", node => Html.Of($"{node.Tasks}")),
-            ("CPU", node => Cpus(node.Cpus / node.TotalCpus)),
-            ("Memory", node => node.Memory is null ? Html.Empty : Html.Of($"{Bytes(node.Memory)} of {Bytes(node.TotalMemory)}")),
-            ("Note", node => Text(node.Note))
+            Replace(
+                Shared.Nodes,
+                new()
+                {
+                    ["State"] =
+                    [
+                        ("State", node => State(node.State)),
+                        ("Availability", node => Text(node.Availability)),
+                        ("Address", node => Text(snapshot.View.Nodes.Find(node.ID)?.Status.Address)),
+                        ("Version", node => Text(snapshot.View.Nodes.Find(node.ID)?.Description.EngineVersion)),
+                    ],
+                    ["CPU"] = [("CPU", node => Text(Shared.Percent(node.Cpus / node.TotalCpus)))],
+                    ["Memory"] =
+                    [
+                        ("Memory", node =>
+                            node.Memory is null ? Html.Empty : Html.Of($"{Bytes(node.Memory)} of {Bytes(node.TotalMemory)}")
+                        ),
+                    ],
+                }
+            )
         );
 
     private static Html RenderVolumes(Snapshot snapshot) =>
         Table(
             snapshot.Overview.Volumes ?? [],
             $"No task has a volume to itself.",
-            ("Volume", volume => Text(volume.Name)),
-            ("Node", volume => Text(volume.Node)),
-            ("State", volume => State(volume.State)),
-            ("Size", volume => Bytes(volume.Size)),
-            ("Users", volume => Text(string.Join(", ", volume.Users))),
-            ("Note", volume => Text(volume.Note))
+            Replace(
+                Shared.Volumes,
+                new()
+                {
+                    ["State"] = [("State", volume => State(volume.State))],
+                    ["Users"] = [("Users", volume => Text(string.Join(", ", volume.Users)))],
+                }
+            )
         );
 
     private static Html RenderSites(Snapshot snapshot) =>

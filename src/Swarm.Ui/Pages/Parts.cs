@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 
 namespace Swarm.Ui.Pages;
 
@@ -7,6 +8,15 @@ internal static class Parts
 {
     /// <summary>Maximum number of rows in a table.</summary>
     private const int MaxRows = 1000;
+
+    /// <summary>The columns that the page shares with `swarm top`. 100 % is one busy CPU.</summary>
+    internal static OverviewColumns Shared { get; } = new(HumanSize.Format, cpus => FormattableString.Invariant($"{cpus * 100:0} %"), "");
+
+    /// <summary>Shows shared columns as text, unless the page has its own columns in the place of one.</summary>
+    internal static (string, Func<T, Html>)[] Replace<T>(
+        IEnumerable<OverviewColumn<T>> shared,
+        Dictionary<string, (string, Func<T, Html>)[]> own
+    ) => [.. shared.SelectMany(column => own.GetValueOrDefault(column.Name, [(column.Name, row => Text(column.Text(row)))]))];
 
     /// <summary>Returns a table. On a narrow screen, each row becomes a card whose cells name their column.</summary>
     /// <param name="empty">Shown instead of a table without rows.</param>
@@ -37,10 +47,7 @@ internal static class Parts
             _ => "busy",
         };
 
-    /// <summary>100 % is one busy processor.</summary>
-    internal static Html Cpus(double? cpus) => cpus is null ? Html.Empty : Html.Of($"{cpus * 100:0} %");
-
-    internal static Html Bytes(long? bytes) => Text(bytes is { } size ? HumanSize.Format(size) : null);
+    internal static Html Bytes(long? bytes) => Text(Shared.Size(bytes));
 
     internal static Html Meter(string name, double? used, double total) =>
         used is null ? Html.Empty : Html.Of($"""<label>{name} <meter value="{used / total:0.00}"></meter></label>""");

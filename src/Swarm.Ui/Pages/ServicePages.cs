@@ -37,14 +37,19 @@ internal static class ServicePages
         Table(
             snapshot.Overview.Services,
             $"There are no services. Create one with <code>swarm service create</code>.",
-            ("Service", service => ServiceLink(service.Name)),
-            ("Replicas", Replicas),
-            ("Image", service => Text(ImageOf(snapshot.View.Services.Find(service.ID)?.Spec).Split('@')[0])),
-            ("CPU", service => Cpus(service.Cpus)),
-            ("Memory", service => Bytes(service.Memory)),
-            ("Requests/s", service => Html.Of($"{service.Requests:0.0}")),
-            ("Restarts", service => Html.Of($"{service.Restarts}")),
-            ("Note", service => Text(service.Note))
+            Replace(
+                Shared.Services,
+                new()
+                {
+                    ["Service"] = [("Service", service => ServiceLink(service.Name))],
+                    ["Replicas"] =
+                    [
+                        ("Replicas", Replicas),
+                        ("Image", service => Text(ImageOf(snapshot.View.Services.Find(service.ID)?.Spec).Split('@')[0])),
+                    ],
+                    ["Req/s"] = [("Requests/s", service => Html.Of($"{service.Requests:0.0}"))],
+                }
+            )
         );
 
     private static Html Render(Snapshot snapshot, string id)
@@ -75,17 +80,31 @@ internal static class ServicePages
     private static Html TasksOf(Snapshot snapshot, string serviceId)
     {
         var rows = snapshot.Overview.Tasks.Where(task => task.ServiceID == serviceId).ToDictionary(task => task.ID);
+        var shared = Shared.Tasks.Select(column => new OverviewColumn<SwarmTask>(column.Name, task =>
+            rows.TryGetValue(task.Id, out var row) ? column.Text(row) : ""
+        ));
         return Table<SwarmTask>(
             [.. snapshot.View.TasksOfService(serviceId).OrderBy(task => task.Slot).ThenByDescending(task => task.Meta.CreatedAt)],
             $"This service has no tasks.",
-            ("Task", task => Text(NameOf(task))),
-            ("Node", task => Text(snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname)),
-            ("State", task => State(task.Status.State.ToString().ToLowerInvariant())),
-            ("Since", task => Time(task.Status.Timestamp)),
-            ("CPU", task => Cpus(rows.GetValueOrDefault(task.Id)?.Cpus)),
-            ("Memory", task => Bytes(rows.GetValueOrDefault(task.Id)?.Memory)),
-            ("Note", task => Text(rows.GetValueOrDefault(task.Id)?.Note ?? task.Status.Error)),
-            ("", task => HasShell(task) ? Html.Of($"""<a href="shell/{task.Id}">Shell</a>""") : Html.Empty)
+            Replace(
+                shared,
+                new()
+                {
+                    ["Task"] = [("Task", task => Text(NameOf(task)))],
+                    ["Node"] = [("Node", task => Text(snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname))],
+                    ["State"] =
+                    [
+                        ("State", task => State(task.Status.State.ToString().ToLowerInvariant())),
+                        ("Since", task => Time(task.Status.Timestamp)),
+                    ],
+                    ["Restarts"] = [],
+                    ["Note"] =
+                    [
+                        ("Note", task => Text(rows.GetValueOrDefault(task.Id)?.Note ?? task.Status.Error)),
+                        ("", task => HasShell(task) ? Html.Of($"""<a href="shell/{task.Id}">Shell</a>""") : Html.Empty),
+                    ],
+                }
+            )
         );
 
         static bool HasShell(SwarmTask task) => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running };

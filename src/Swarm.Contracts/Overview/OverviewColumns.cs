@@ -1,0 +1,59 @@
+using static System.FormattableString;
+
+namespace Swarm.Api.Wire;
+
+internal sealed record OverviewColumn<TRow>(string Name, Func<TRow, string> Text);
+
+/// <summary>The columns of both `swarm top` and the web page. OverviewWriter in Swarm.Api computes their values.</summary>
+/// <param name="size">Formats bytes.</param>
+/// <param name="percent">Formats a number of busy CPUs.</param>
+/// <param name="unknown">Stands for a figure that was not measured.</param>
+internal sealed class OverviewColumns(Func<long, string> size, Func<double, string> percent, string unknown)
+{
+    internal OverviewColumn<NodeOverview>[] Nodes =>
+        [
+            new("Node", node => node.Hostname),
+            new("Role", node => node.Role),
+            new("State", node => node.Availability == "active" ? node.State : $"{node.State}, {node.Availability}"),
+            new("Tasks", node => Invariant($"{node.Tasks}")),
+            new("CPU", node => Invariant($"{Percent(node.Cpus)} / {node.TotalCpus * 100:0}%")),
+            new("Memory", node => $"{Size(node.Memory)} / {Size(node.TotalMemory)}"),
+            new("Note", node => node.Note),
+        ];
+
+    internal OverviewColumn<ServiceOverview>[] Services =>
+        [
+            new("Service", service => service.Name),
+            new("Replicas", service => $"{service.Running}/{service.Desired}" + (service.Scale.Length > 0 ? $" ({service.Scale})" : "")),
+            new("CPU", service => Percent(service.Cpus)),
+            new("Memory", service => Size(service.Memory)),
+            new("Req/s", service => service.Requests is { } requests ? Invariant($"{requests:0.0}") : unknown),
+            new("Restarts", service => Invariant($"{service.Restarts}")),
+            new("Note", service => service.Note),
+        ];
+
+    internal OverviewColumn<ClusterVolume>[] Volumes =>
+        [
+            new("Volume", volume => volume.Name),
+            new("Node", volume => volume.Node),
+            new("State", volume => volume.State),
+            new("Size", volume => Size(volume.Size)),
+            new("Users", volume => string.Join(",", volume.Users)),
+            new("Note", volume => volume.Note),
+        ];
+
+    internal OverviewColumn<TaskOverview>[] Tasks =>
+        [
+            new("Task", task => task.Name),
+            new("Node", task => task.Node.Length > 0 ? task.Node : unknown),
+            new("State", task => task.State),
+            new("CPU", task => Percent(task.Cpus)),
+            new("Memory", task => Size(task.Memory)),
+            new("Restarts", task => Invariant($"{task.Restarts}")),
+            new("Note", task => task.Note),
+        ];
+
+    internal string Percent(double? cpus) => cpus is { } value ? percent(value) : unknown;
+
+    internal string Size(long? bytes) => bytes is { } value ? size(value) : unknown;
+}
