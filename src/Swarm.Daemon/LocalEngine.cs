@@ -93,7 +93,9 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var runtimes = new RuntimeCatalog(options.DefaultRuntime, options.Runtimes) { IsWithoutCgroups = cgroups.IsReadOnly };
         RuntimeThread.ShareFolders(cgroups, runtimes.HasCrun, [options.DataRoot, options.ExecRoot]);
         var registry = new RegistryClient(options.Registry, time);
-        var local = await LocalImages.OpenAsync(options.DataRoot, registry, time, loggers, options.Ids);
+        var (events, peers) = (new EventBus(time), new ImagePeers());
+        var imageOptions = new LocalImagesOptions(options.DataRoot, options.Ids, events, peers, options.PreferOfflineImages);
+        var local = await LocalImages.OpenAsync(imageOptions, registry, time, loggers);
         var host = NetworkNamespace.Current();
         var conditions = new ConditionBoard(time);
         var bridge = await BridgeNetworks.StartAsync(
@@ -107,25 +109,9 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             loggers,
             cancellation
         );
-        var engineOptions = new EngineOptions
-        {
-            DataRoot = options.DataRoot,
-            ExecRoot = options.ExecRoot,
-            CgroupParent = "/" + options.CgroupParent,
-            Runtimes = runtimes,
-            Defaults = options.Containers,
-            ShimCommand = ShimCommand(),
-            NodeName = facts.Hostname,
-            Ids = options.Ids,
-            CdiFolders = options.CdiFolders,
-            BindFolders = options.BindFolders,
-            Conditions = conditions,
-        };
+        var engineOptions = EngineOf(options, runtimes, facts, conditions);
         var cluster = new ClusterNetworks();
         var attachments = new LocalAttachments(Path.Combine(options.ExecRoot, "network", "places"));
-        var events = new EventBus(time);
-        local.Images.Events = events;
-        local.Images.Registries.PrefersOffline = options.PreferOfflineImages;
         var containerNetwork = new ContainerNetwork(bridge, cluster, attachments);
         var containers = new ContainerEngine(
             engineOptions,
@@ -159,27 +145,12 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var networks = new NodeOverlays(bridge, attachments);
         var images = new NodeImages(
             local.Images,
+            peers,
             registry,
             new RegistryStorage(Path.Combine(options.DataRoot, "swarm", "registry"), registry, time),
             options.ImageUploadRate > 0 ? RateLimitedStream.CreateLimiter(options.ImageUploadRate) : null
         );
-        var builder = new ImageBuilder(
-            local,
-            steps,
-            Path.Combine(options.DataRoot, "build"),
-            new HttpClient(
-                new SocketsHttpHandler
-                {
-                    Proxy = options.Registry.Proxies.Proxy,
-                    UseProxy = options.Registry.Proxies.Proxy is not null,
-                    ConnectCallback = TcpDialer.OpenAsync,
-                }
-            ),
-            loggers.CreateLogger<ImageBuilder>()
-        )
-        {
-            Proxies = options.Registry.Proxies,
-        };
+        var builder = NewBuilder(options, local, steps, loggers);
         var use = new ImageUse(containers);
         var audit = new AuditTrail(Path.Combine(options.DataRoot, "audit"), time, loggers.CreateLogger<AuditTrail>());
         var traffic = new ProxyTraffic();
@@ -269,10 +240,8 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         }
     }
 
-    /// <param name="sharesImages">Returns whether all nodes of the cluster load images from each other.</param>
-    internal void Map(IEndpointRouteBuilder routes, Func<bool> sharesImages, TimeProvider time)
+    internal void Map(IEndpointRouteBuilder routes, TimeProvider time)
     {
-        _images.Registries.IsShared = sharesImages;
         new EngineApi(_containers, _containers.Execs, time).Map(routes);
         DiskUsageEndpoint.Map(routes, _containers, _images);
         CommitEndpoint.Map(routes, _containers, _images);
@@ -316,6 +285,41 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         _host.Dispose();
         _registry.Dispose();
     }
+
+    private static EngineOptions EngineOf(DaemonOptions options, RuntimeCatalog runtimes, HostFacts facts, ConditionBoard conditions) =>
+        new()
+        {
+            DataRoot = options.DataRoot,
+            ExecRoot = options.ExecRoot,
+            CgroupParent = "/" + options.CgroupParent,
+            Runtimes = runtimes,
+            Defaults = options.Containers,
+            ShimCommand = ShimCommand(),
+            NodeName = facts.Hostname,
+            Ids = options.Ids,
+            CdiFolders = options.CdiFolders,
+            BindFolders = options.BindFolders,
+            Conditions = conditions,
+        };
+
+    private static ImageBuilder NewBuilder(DaemonOptions options, LocalImages local, BuildContainers steps, ILoggerFactory loggers) =>
+        new(
+            local,
+            steps,
+            Path.Combine(options.DataRoot, "build"),
+            new HttpClient(
+                new SocketsHttpHandler
+                {
+                    Proxy = options.Registry.Proxies.Proxy,
+                    UseProxy = options.Registry.Proxies.Proxy is not null,
+                    ConnectCallback = TcpDialer.OpenAsync,
+                }
+            ),
+            loggers.CreateLogger<ImageBuilder>()
+        )
+        {
+            Proxies = options.Registry.Proxies,
+        };
 
     /// <summary>Converts the daemon's network flags.</summary>
     private static BridgeOptions NetworksOf(DaemonOptions options, string bridgeName, string engineId) =>

@@ -150,7 +150,7 @@ internal static partial class NodeDaemon
             digest => JoinToken.Generate(digest).Reveal(),
             new RootRotationPolicy(new CfsslClient(() => membership.Certificate, time), time)
         );
-        engine.Map(routes, () => membership.Tasks?.Images.AreShared == true, time);
+        engine.Map(routes, time);
         Checkups.CheckupEndpoint.Map(routes, membership, ((NodeWork)engine.Tasks.Work).Checkup);
         new ClusterApi(membership, access, facts, engine, engine.Networks, time) { Audit = engine.Tasks.Audit }.Map(routes);
     }

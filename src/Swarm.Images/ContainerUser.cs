@@ -1,5 +1,4 @@
 using System.Globalization;
-using Swarm.Engine.Runtime;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

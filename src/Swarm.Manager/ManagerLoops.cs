@@ -1,15 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Cron;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Features;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Networks;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Reaping;
-using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
@@ -28,15 +25,16 @@ public sealed partial class ManagerLoops(
     ILoggerFactory loggers
 )
 {
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
-
     private readonly ILogger<ManagerLoops> _logger = loggers.CreateLogger<ManagerLoops>();
 
-    /// <summary>The leader's loops that need more than the store, such as other nodes or a CA.</summary>
+    /// <summary>Further loops of the leader, for the members of the cluster and its registry.</summary>
     public IReadOnlyList<LeaderLoop> Others { get; init; } = [];
 
     /// <summary>Reaches the volumes of the nodes. Without it, tasks still return to their data, but data cannot move.</summary>
     public VolumeDialer? Volumes { get; init; }
+
+    /// <summary>Without it, services are not scaled, follow no tag and get no certificates.</summary>
+    public LeaderOutside? Outside { get; init; }
 
     /// <summary>Is told when a loop fails.</summary>
     public ConditionBoard Conditions { get; init; } = new(time);
@@ -84,28 +82,22 @@ public sealed partial class ManagerLoops(
 
     private Task LeadAsync(CancellationToken leading)
     {
-        var supervisor = new LoopSupervisor(Conditions, time, _logger);
-        var runner = new ControlLoopRunner(store, supervisor, time, loggers.CreateLogger<ControlLoopRunner>());
-        var nodes = new VolumeNodes(store, Volumes);
-        LeaderLoop[] calling =
-        [
-            new("volume locator", new VolumeLocator(store, nodes, time).RunAsync),
-            new("volume mover", new VolumeMover(store, nodes, supervisor, time).RunAsync),
-            new("volume installer", new CopyInstaller(store, nodes, Conditions, time).RunAsync),
-            new("volume sweeper", new CopySweeper(store, nodes, Conditions, time).RunAsync),
-            .. Others,
-        ];
+        var term = new LeaderTerm(store, time, random, loggers, leading)
+        {
+            Supervisor = new LoopSupervisor(Conditions, time, _logger),
+            Conditions = Conditions,
+            Volumes = Volumes,
+            Outside = Outside,
+        };
         return Task.WhenAll([
-            runner.RunAsync(new OrchestrationLoop(random), leading),
-            runner.RunAsync(new AllocationLoop(random), leading),
-            runner.RunAsync(new SchedulingLoop(), leading),
-            runner.RunAsync(new ReapingLoop(), leading),
-            runner.RunAsync(new RebalancingLoop(), leading),
-            runner.RunAsync(new CronLoop(), leading),
-            runner.RunAsync(new KeyRotationLoop(), leading),
-            runner.RunAsync(new MovePlanningLoop(), leading),
-            dispatcher.LeadAsync(supervisor, leading),
-            .. calling.Select(loop => supervisor.RunAsync(loop, RestartDelay, leading)),
+            term.RunAsync(new OrchestrationLoop(random)),
+            term.RunAsync(new AllocationLoop(random)),
+            term.RunAsync(new SchedulingLoop()),
+            term.RunAsync(new ReapingLoop()),
+            term.RunAsync(new KeyRotationLoop()),
+            dispatcher.LeadAsync(term.Supervisor, leading),
+            LabelFeatures.LeadAsync(term),
+            .. Others.Select(loop => term.RunAsync(loop.Name, loop.RunAsync)),
         ]);
     }
 

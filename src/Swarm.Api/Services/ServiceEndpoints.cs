@@ -6,11 +6,9 @@ using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
 using Swarm.Engine;
+using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
-using Swarm.Manager.Scaling;
 using Swarm.Manager.Sites;
-using Swarm.Manager.Timing;
-using Swarm.Manager.Volumes;
 
 namespace Swarm.Api.Services;
 
@@ -90,14 +88,7 @@ public static class ServiceEndpoints
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
-        string?[] possible =
-        [
-            warning,
-            before is null ? CronSettings.WarningOf(spec) : null,
-            ScaleRule.Warning(spec, before),
-            VolumeWarnings.Of(spec, before),
-        ];
-        string[] warnings = [.. possible.OfType<string>()];
+        string[] warnings = [.. LabelFeatures.Warnings(spec, before).Prepend(warning).OfType<string>()];
         return (spec, warnings.Length > 0 ? warnings : null);
     }
 

@@ -2,14 +2,13 @@ using System.Threading.RateLimiting;
 using Swarm.Engine.Images;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
-using Swarm.Rpc.Clients;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Work;
 using Swarm.Security;
 
 namespace Swarm.Daemon;
 
-/// <summary>Provides this node's images to the cluster, and finds images on other nodes while this node is a member.</summary>
+/// <summary>Provides this node's images to the cluster.</summary>
 internal sealed class NodeImages : IImageContent
 {
     private const string BlobType = "application/octet-stream";
@@ -17,29 +16,19 @@ internal sealed class NodeImages : IImageContent
     private readonly ImageSharing _images;
     private readonly RegistryClient _client;
     private readonly RateLimiter? _limiter;
-    private volatile ImageSources? _sources;
 
     /// <param name="limiter">Limits the number of bytes that this node sends.</param>
-    internal NodeImages(ImageStore images, RegistryClient client, RegistryStorage registry, RateLimiter? limiter)
+    internal NodeImages(ImageStore images, ImagePeers peers, RegistryClient client, RegistryStorage registry, RateLimiter? limiter)
     {
         _limiter = limiter;
         _images = images.Sharing;
         _client = client;
         Registry = registry;
         Queries = images.Registries;
-        images.OtherNodes = (digest, cancellation) =>
-            _sources?.ConnectAsync(digest.ToString(), cancellation) ?? AsyncEnumerable.Empty<HttpClient>();
-        images.FindOnManagers = async (tag, cancellation) =>
-            _sources is { } sources && await sources.FindTagAsync(tag, cancellation) is { Reference.Length: > 0 } found
-                ? new SharedImage(found.Reference, found.IsFromRegistry, found.Created, found.Os, found.Architecture)
-                : null;
+        Peers = peers;
     }
 
-    /// <summary>The other nodes; <c>null</c> while this node is not part of a cluster.</summary>
-    internal ImageSources? Sources
-    {
-        set => _sources = value;
-    }
+    internal ImagePeers Peers { get; }
 
     /// <summary>The part of the cluster's registry that this node stores while it is a manager.</summary>
     internal RegistryStorage Registry { get; }

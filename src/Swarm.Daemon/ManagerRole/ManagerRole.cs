@@ -4,12 +4,12 @@ using Swarm.Manager;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Checkups;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Features;
 using Swarm.Manager.Images;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Scaling;
 using Swarm.Manager.Sites;
 using Swarm.Manager.Updates;
 using Swarm.Model;
@@ -72,55 +72,18 @@ internal sealed class ManagerRole : IAsyncDisposable
     )
     {
         var nodeId = parts.Credentials.Identity.NodeId;
-        LogIdentity.Claim(parts.Directory, bootstrap);
-        ReplicatedStore? replica = null;
-        var calls = new PeerCalls(
-            channels,
-            book,
-            () => new PeerSelf(address.Current, replica?.View.Cluster?.Recoveries ?? 0),
-            outdated,
-            PeerCallTimeout
-        );
-        var transport = new PeerTransport(calls);
-        var options = new RaftOptions
-        {
-            Directory = LogIdentity.Folder(parts.Directory),
-            NodeId = nodeId,
-            Bootstrap = bootstrap,
-            DataKeys = parts.Keys.DataKeys.Use(),
-            Ticks = () =>
-                parts.Ticks.Or(
-                    replica?.View.Cluster?.Spec is { } spec ? new RaftTicks(spec.ElectionTick, spec.HeartbeatTick) : RaftTicks.Default
-                ),
-        };
-        RaftConsensus? consensus = null;
-        var store = new ReplicatedStore(
-            nodeId,
-            state => consensus = new RaftConsensus(options, state, transport, parts.Time, parts.Loggers),
-            transport,
-            parts.Time
-        );
-        replica = store;
-        try
-        {
-            await store.StartAsync(cancellation);
-        }
-        catch
-        {
-            await store.DisposeAsync();
-            throw;
-        }
+        var (store, consensus) = await OpenStoreAsync(parts, channels, book, address, outdated, bootstrap, cancellation);
 
         var conditions = parts.Tasks.Conditions.OpenSection();
         var loops = new BackgroundLoops(conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
-        loops.Run("log failure", async token => parts.Fatal(await consensus!.Failed.WaitAsync(token)));
+        loops.Run("log failure", async token => parts.Fatal(await consensus.Failed.WaitAsync(token)));
         var changes = new MembershipQueue();
         var dispatcher = new Dispatcher(store, parts.Time, NodeDaemon.Random, parts.Loggers, book.Find);
         List<LeaderLoop> leading = [];
         var reconciler = new RoleReconciler(store, store.Consensus, changes, parts.Time, parts.Loggers.CreateLogger<RoleReconciler>());
         var externalAuthority = new CfsslClient(() => parts.Credentials.Current, parts.Time);
         var rotation = new RootRotationLoop(store, parts.Time, parts.Loggers.CreateLogger<RootRotationLoop>());
-        loops.Run("unlock key", token => LockLoop.RunAsync(store, parts.Keys, consensus!.RewrapAsync, token));
+        loops.Run("unlock key", token => LockLoop.RunAsync(store, parts.Keys, consensus.RewrapAsync, token));
         leading.Add(new("root rotation", rotation.RunAsync));
         loops.Run("manager addresses", new ManagerAddressSync(store, book).RunAsync);
         loops.Run("membership changes", changes.RunAsync);
@@ -147,7 +110,8 @@ internal sealed class ManagerRole : IAsyncDisposable
         var images = new ClusterImages(store, nodes, parts.Time);
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
         var (uiPort, registryPort) = (new ServedPort(), new ServedPort());
-        StartServiceLoops(parts, store, nodes, follower, uiPort, loops, leading);
+        parts.Tasks.Monitoring?.Start(loops, store);
+        loops.Run("web page", WebPage(parts, store, nodes, uiPort).RunAsync);
         var registry = parts.Tasks.Images?.Registry;
         if (registry is not null)
         {
@@ -169,6 +133,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
         {
             Others = leading,
+            Outside = new LeaderOutside(nodes, follower, parts.Tasks.WebProxy),
             Volumes = NodeVolumesClient.Dialer(channels),
             Conditions = conditions,
         };
@@ -282,28 +247,8 @@ internal sealed class ManagerRole : IAsyncDisposable
         await Store.DisposeAsync();
     }
 
-    /// <summary>Starts the loops that serve users' services. Each is idle until a label or a setting asks for it.</summary>
-    private static void StartServiceLoops(
-        ClusterMember.Parts parts,
-        ReplicatedStore store,
-        NodeWorkClient nodes,
-        ImageFollower follower,
-        ServedPort uiPort,
-        BackgroundLoops loops,
-        List<LeaderLoop> leading
-    )
-    {
-        var certificates = new CertificateLoop(store, parts.Time, NodeDaemon.Random, parts.Loggers.CreateLogger<CertificateLoop>())
-        {
-            Proxy = parts.Tasks.WebProxy,
-            Conditions = parts.Tasks.Conditions,
-        };
-        leading.Add(new("site certificates", certificates.RunAsync));
-        var updates = new ImageUpdateLoop(store, follower, parts.Time, parts.Loggers.CreateLogger<ImageUpdateLoop>());
-        leading.Add(new("image updates", updates.RunAsync));
-        leading.Add(new("autoscaler", new Autoscaler(store, nodes, parts.Time).RunAsync));
-        parts.Tasks.Monitoring?.Start(loops, store);
-        var page = new UiServer(
+    private static UiServer WebPage(ClusterMember.Parts parts, ReplicatedStore store, NodeWorkClient nodes, ServedPort port) =>
+        new(
             store,
             parts.Credentials.Identity.NodeId,
             new NodeTaskAccess(store, nodes, parts.Time),
@@ -311,9 +256,60 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<UiServer>()
         )
         {
-            Port = uiPort,
+            Port = port,
             Audit = parts.Tasks.Audit,
         };
-        loops.Run("web page", page.RunAsync);
+
+    private static async Task<(ReplicatedStore, RaftConsensus)> OpenStoreAsync(
+        ClusterMember.Parts parts,
+        RpcChannels channels,
+        PeerAddressBook book,
+        OwnAddress address,
+        Action<string> outdated,
+        RaftBootstrap bootstrap,
+        CancellationToken cancellation
+    )
+    {
+        var nodeId = parts.Credentials.Identity.NodeId;
+        LogIdentity.Claim(parts.Directory, bootstrap);
+        ReplicatedStore? replica = null;
+        var calls = new PeerCalls(
+            channels,
+            book,
+            () => new PeerSelf(address.Current, replica?.View.Cluster?.Recoveries ?? 0),
+            outdated,
+            PeerCallTimeout
+        );
+        var transport = new PeerTransport(calls);
+        var options = new RaftOptions
+        {
+            Directory = LogIdentity.Folder(parts.Directory),
+            NodeId = nodeId,
+            Bootstrap = bootstrap,
+            DataKeys = parts.Keys.DataKeys.Use(),
+            Ticks = () =>
+                parts.Ticks.Or(
+                    replica?.View.Cluster?.Spec is { } spec ? new RaftTicks(spec.ElectionTick, spec.HeartbeatTick) : RaftTicks.Default
+                ),
+        };
+        RaftConsensus? consensus = null;
+        var store = new ReplicatedStore(
+            nodeId,
+            state => consensus = new RaftConsensus(options, state, transport, parts.Time, parts.Loggers),
+            transport,
+            parts.Time
+        );
+        replica = store;
+        try
+        {
+            await store.StartAsync(cancellation);
+        }
+        catch
+        {
+            await store.DisposeAsync();
+            throw;
+        }
+
+        return (store, consensus!);
     }
 }

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
 using Swarm.Manager.Certificates;
+using Swarm.Manager.Images;
 using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Proxy;
@@ -242,8 +243,10 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _loops.Run("agent", _agent.RunAsync);
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);
         var images = new ImageSources(_channels, Managers, _parts.Random, _parts.Time, _parts.Loggers.CreateLogger<ImageSources>());
-        _parts.Tasks.Images?.Sources = images;
-        _parts.Tasks.Volumes?.Pulls.Channels = _channels;
+        _parts.Tasks.Images?.Peers.Join(images, () =>
+            Manager is { } manager && new ClusterImages(manager.Store, Work, _parts.Time).AreShared
+        );
+        _parts.Tasks.Volumes?.Pulls.Start(_channels);
         _role.MaintainMembership();
     }
 
@@ -275,7 +278,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _parts.Tasks.Cluster.Member = null;
-        _parts.Tasks.Images?.Sources = null;
+        _parts.Tasks.Images?.Peers.Leave();
         _parts.Tasks.Volumes?.Pulls.Stop();
         _parts.Credentials.Replaced -= OnCertificateReplaced;
         _parts.Tasks.Images?.Trust(null);

@@ -17,7 +17,9 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
     private readonly Dictionary<string, Job> _jobs = new(StringComparer.Ordinal);
 
     /// <summary>The connections to other nodes, while this one is in a cluster.</summary>
-    internal RpcChannels? Channels { get; set; }
+    private volatile RpcChannels? _channels;
+
+    internal void Start(RpcChannels channels) => _channels = channels;
 
     /// <inheritdoc cref="INodeVolumes.PullAsync"/>
     internal async Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
@@ -71,7 +73,7 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
     {
         lock (_lock)
         {
-            Channels = null;
+            _channels = null;
             foreach (var job in _jobs.Values)
             {
                 // A copy is safe at any moment, so a slow disk need not delay the stop.
@@ -100,7 +102,7 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
 
     private async Task PassAsync(VolumePull pull, Job job)
     {
-        var channels = Channels ?? throw new RpcFault(RpcStatus.Unavailable, "this node is starting");
+        var channels = _channels ?? throw new RpcFault(RpcStatus.Unavailable, "this node is starting");
         foreach (var image in pull.Images.Where(image => images.Find(image.Reference) is null))
         {
             await images.PullAsync(

@@ -28,7 +28,6 @@ internal static unsafe partial class DirectoryCalls
     public const int EISDIR = 21;
     public const int EINVAL = 22;
     public const int ENAMETOOLONG = 36;
-    public const int ENOTEMPTY = 39;
     public const int ELOOP = 40;
     public const int ENODATA = 61;
     public const int EOPNOTSUPP = 95;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Engine.Events;
 using Swarm.Engine.Layers;
 using Swarm.Engine.UserNamespaces;
 using Swarm.Registry;
@@ -31,4 +32,24 @@ public sealed record LocalImages(BlobStore Blobs, LayerStore Layers, RootfsStore
         var images = await ImageStore.OpenAsync(Path.Combine(dataRoot, "images"), blobs, layers, registry, time, logger);
         return new LocalImages(blobs, layers, rootfs, images);
     }
+
+    /// <summary>Opens the stores of a daemon, which publish events and load images from other nodes.</summary>
+    public static async Task<LocalImages> OpenAsync(
+        LocalImagesOptions options,
+        RegistryClient registry,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
+    {
+        var local = await OpenAsync(options.DataRoot, registry, time, loggers, options.Ids);
+        local.Images.Events = options.Events;
+        local.Images.OtherNodes = options.Peers.ConnectAsync;
+        local.Images.FindOnManagers = options.Peers.FindOnManagersAsync;
+        local.Images.Registries.IsShared = options.Peers.AreShared;
+        local.Images.Registries.PrefersOffline = options.PrefersOffline;
+        return local;
+    }
 }
+
+/// <param name="PrefersOffline">Whether an image that exists here is used without asking its registry.</param>
+public sealed record LocalImagesOptions(string DataRoot, IdMap Ids, EventBus Events, IImagePeers Peers, bool PrefersOffline);

@@ -9,11 +9,6 @@ namespace Swarm.Lab.Disks;
 /// </summary>
 internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
 {
-    /// <summary>
-    /// Default size for `up --disk`. The file is sparse, so it occupies only the space that is written.
-    /// </summary>
-    public const long DefaultBytes = 512L << 20;
-
     /// <summary>A smaller disk has no room for the journal and a runtime's images.</summary>
     public const long MinBytes = 64L << 20;
     public const long MaxBytes = 64L << 30;

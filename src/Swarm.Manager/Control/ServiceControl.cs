@@ -40,7 +40,7 @@ public sealed class ServiceControl(
             spec = spec with { Annotations = spec.Annotations with { Name = NameSuggestion.Next(ids) } };
         }
 
-        Check(spec);
+        validation.Check(spec);
         return store.CommitAsync(
             view =>
             {
@@ -86,7 +86,7 @@ public sealed class ServiceControl(
                             ?? throw new ControlException(400, "rpc error: code = Unknown desc = service does not have a previous spec")
                         : service.Spec
                 );
-                Check(spec);
+                validation.Check(spec);
                 EnsureUpdatable(service.Spec, spec);
                 Commits.EnsureVersion(service.Meta.Version, version);
                 References.Check(view, spec, service.Id);
@@ -237,20 +237,6 @@ public sealed class ServiceControl(
         volumes.Of(move.Task) is [var volume, ..]
             ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
             : new[] { move.Task with { IsRelocating = true } };
-
-    private void Check(ServiceSpec spec)
-    {
-        validation.Check(spec);
-        try
-        {
-            CronSettings.Of(spec);
-            UpdateSettings.Of(spec);
-        }
-        catch (FormatException e)
-        {
-            throw ControlException.Invalid(e.Message);
-        }
-    }
 
     private static ServiceSpec WithAuth(ServiceSpec spec, ServiceSpec before) =>
         spec.Task.Container.RegistryAuth.Length > 0

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
 using Swarm.Model;
 
@@ -39,7 +40,7 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
         TaskValidation.CheckUpdate(spec.Rollback);
         CheckPorts(spec.Endpoint);
         CheckMode(spec);
-        CheckLabels(spec);
+        LabelFeatures.Check(spec);
         Unsupported.Check(spec);
     }
 
@@ -90,25 +91,6 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
             {
                 throw ControlException.Invalid("EndpointSpec: duplicate published ports provided");
             }
-        }
-    }
-
-    /// <summary>Validates the labels that configure features.</summary>
-    private static void CheckLabels(ServiceSpec spec)
-    {
-        var labels = spec.Annotations.Labels;
-        try
-        {
-            DependencyLabel.Parse(labels.GetValueOrDefault(DependencyLabel.Name));
-            RebalanceLabel.Parse(labels.GetValueOrDefault(RebalanceLabel.Name));
-            Scaling.ScaleLabels.Parse(spec);
-            SiteLabels.Parse(spec);
-            VolumeLabel.Check(spec);
-            DiscoveryLabel.Check(labels);
-        }
-        catch (FormatException e)
-        {
-            throw ControlException.Invalid(e.Message);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 
 namespace Swarm.Architecture.Tests.Promise;
@@ -13,6 +14,12 @@ public sealed partial class PromiseTests
 
     [Fact]
     public void Public_members_of_the_packages_stay() => AssertKept("members.txt", MemberList.OfPackages());
+
+    [Theory]
+    [InlineData("Swarm.Images")]
+    [InlineData("Swarm.Builder")]
+    public void Programs_compiled_against_the_engine_find_the_types_of(string project) =>
+        Assert.All(Assembly.Load(project).ExportedTypes, type => Assert.Equal(type, Assembly.Load("Swarm.Engine").GetType(type.FullName!)));
 
     [Fact]
     public void Routes_in_the_sources_are_listed()

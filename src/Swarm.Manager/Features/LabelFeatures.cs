@@ -1,0 +1,96 @@
+using Microsoft.Extensions.Logging;
+using Swarm.Manager.Cron;
+using Swarm.Manager.Rebalancing;
+using Swarm.Manager.Requests;
+using Swarm.Manager.Scaling;
+using Swarm.Manager.Sites;
+using Swarm.Manager.Timing;
+using Swarm.Manager.Updates;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
+using Swarm.Model;
+
+namespace Swarm.Manager.Features;
+
+/// <summary>What the managers do for the labels of services. A feature is a directory beside this file, and an entry here.</summary>
+public static class LabelFeatures
+{
+    private static readonly Feature[] All =
+    [
+        new(spec => DependencyLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(DependencyLabel.Name))),
+        new(spec => DiscoveryLabel.Check(spec.Annotations.Labels)),
+        new(spec => RebalanceLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(RebalanceLabel.Name)))
+        {
+            Lead = term => term.RunAsync(new RebalancingLoop()),
+        },
+        new(spec => CronSettings.Of(spec))
+        {
+            Warn = (spec, before) => before is null ? CronSettings.WarningOf(spec) : null,
+            Lead = term => term.RunAsync(new CronLoop()),
+        },
+        new(spec => ScaleLabels.Parse(spec))
+        {
+            Warn = ScaleRule.Warning,
+            Lead = term => term.RunOutsideAsync("autoscaler", outside => new Autoscaler(term.Store, outside.Nodes, term.Time).RunAsync),
+        },
+        new(spec => UpdateSettings.Of(spec)) { Lead = UpdateImagesAsync },
+        new(spec => SiteLabels.Parse(spec)) { Lead = RenewCertificatesAsync },
+        new(VolumeLabel.Check) { Warn = VolumeWarnings.Of, Lead = MoveVolumesAsync },
+    ];
+
+    /// <summary>Returns the warnings for a valid spec that probably does not do what the user wants.</summary>
+    /// <param name="before">The current spec, or <c>null</c> for a new service.</param>
+    public static IEnumerable<string> Warnings(ServiceSpec spec, ServiceSpec? before) =>
+        All.Select(feature => feature.Warn(spec, before)).OfType<string>();
+
+    /// <exception cref="ControlException">A label is invalid.</exception>
+    internal static void Check(ServiceSpec spec)
+    {
+        try
+        {
+            Array.ForEach(All, feature => feature.Check(spec));
+        }
+        catch (FormatException e)
+        {
+            throw ControlException.Invalid(e.Message);
+        }
+    }
+
+    internal static Task LeadAsync(LeaderTerm term) => Task.WhenAll(All.Select(feature => feature.Lead(term)));
+
+    private static Task UpdateImagesAsync(LeaderTerm term) =>
+        term.RunOutsideAsync("image updates", outside =>
+            new ImageUpdateLoop(term.Store, outside.Follower, term.Time, term.Loggers.CreateLogger<ImageUpdateLoop>()).RunAsync
+        );
+
+    private static Task RenewCertificatesAsync(LeaderTerm term) =>
+        term.RunOutsideAsync("site certificates", outside =>
+            new CertificateLoop(term.Store, term.Time, term.Random, term.Loggers.CreateLogger<CertificateLoop>())
+            {
+                Proxy = outside.WebProxy,
+                Conditions = term.Conditions,
+            }.RunAsync
+        );
+
+    private static Task MoveVolumesAsync(LeaderTerm term)
+    {
+        var (store, time, nodes) = (term.Store, term.Time, new VolumeNodes(term.Store, term.Volumes));
+        return Task.WhenAll(
+            term.RunAsync(new MovePlanningLoop()),
+            term.RunAsync("volume locator", new VolumeLocator(store, nodes, time).RunAsync),
+            term.RunAsync("volume mover", new VolumeMover(store, nodes, term.Supervisor, time).RunAsync),
+            term.RunAsync("volume installer", new CopyInstaller(store, nodes, term.Conditions, time).RunAsync),
+            term.RunAsync("volume sweeper", new CopySweeper(store, nodes, term.Conditions, time).RunAsync)
+        );
+    }
+
+    /// <param name="Check">Throws a <see cref="FormatException"/> for the user if a label of the feature is invalid.</param>
+    private sealed record Feature(Action<ServiceSpec> Check)
+    {
+        /// <summary>Gets the new spec and the current one.</summary>
+        public Func<ServiceSpec, ServiceSpec?, string?> Warn { get; init; } = (_, _) => null;
+
+        /// <summary>Runs the feature's loops until the term ends.</summary>
+        public Func<LeaderTerm, Task> Lead { get; init; } = _ => Task.CompletedTask;
+    }
+}
