@@ -23,9 +23,7 @@ public sealed partial class DocumentsTests
     [Fact]
     public void Links_between_documents_lead_somewhere() =>
         Assert.Empty(
-            Repository
-                .Files("*.md")
-                .Concat(Directory.EnumerateFiles(Repository.Root, "*.md"))
+            Pages()
                 .SelectMany(file =>
                     Link()
                         .Matches(File.ReadAllText(file))
@@ -48,6 +46,57 @@ public sealed partial class DocumentsTests
             Assert.True(sources.Exists(source => source.Contains($" {test.Trim('`', '|', ' ')}(", StringComparison.Ordinal)), test)
         );
     }
+
+    [Fact]
+    public void Sources_named_in_documents_exist()
+    {
+        var files = Repository.Files("*.cs").ToList();
+        Assert.All(Named(SourcePath()), path =>
+            Assert.True(
+                Path.Exists(Path.Combine(Repository.Root, path))
+                    || files.Exists(file => file.EndsWith("/" + path, StringComparison.Ordinal))
+            )
+        );
+    }
+
+    [Fact]
+    public void Tests_named_in_documents_exist()
+    {
+        var sources = Repository.Files("*.cs").Select(File.ReadAllText).ToList();
+        Assert.All(Named(TestName()), test =>
+            Assert.True(sources.Exists(source => source.Contains($" {test}(", StringComparison.Ordinal)))
+        );
+    }
+
+    [Theory]
+    [InlineData("src")]
+    [InlineData("src/Swarm.Manager")]
+    [InlineData("src/Swarm.Daemon")]
+    public void Table_of_the_architecture_lists_exactly_the_directories(string parent)
+    {
+        var listed = File.ReadLines(Path.Combine(Repository.Root, "ARCHITECTURE.md"))
+            .SkipWhile(line => !line.Contains($" of `{parent}` |", StringComparison.Ordinal))
+            .Skip(2)
+            .TakeWhile(line => line.Length > 0)
+            .SelectMany(row => row.Split('|')[1].Split([',', ' ', '`'], StringSplitOptions.RemoveEmptyEntries));
+        var present = Directory.GetDirectories(Path.Combine(Repository.Root, parent)).Select(Path.GetFileName).Except(["bin", "obj"]);
+        Assert.Equal(present.Order(), listed.Order());
+    }
+
+    private static IEnumerable<string> Pages() => Repository.Files("*.md").Concat(Directory.EnumerateFiles(Repository.Root, "*.md"));
+
+    private static List<string> Named(Regex pattern)
+    {
+        var names = Pages().SelectMany(page => pattern.Matches(File.ReadAllText(page))).Select(match => match.Value.Trim('`')).ToList();
+        Assert.NotEmpty(names);
+        return names;
+    }
+
+    [GeneratedRegex(@"`((src|tests|chaos)/Swarm[\w./-]*|[\w./]+\.cs)`")]
+    private static partial Regex SourcePath();
+
+    [GeneratedRegex(@"`[A-Z][a-z]+(_[A-Za-z0-9]+){3,}`")]
+    private static partial Regex TestName();
 
     /// <summary>A path from the top of the repository, or from a folder that is not there.</summary>
     [GeneratedRegex(@"(?<![\w/.:-])[\w-]+/[\w/.-]*\.md\b")]

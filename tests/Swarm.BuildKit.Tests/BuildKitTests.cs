@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Text;
 using Swarm.Builder.Tests;
 using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Build;
 using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Images;

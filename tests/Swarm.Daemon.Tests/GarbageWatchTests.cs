@@ -1,5 +1,3 @@
-using Swarm.Daemon;
-
 namespace Swarm.Daemon.Tests;
 
 public sealed class GarbageWatchTests

@@ -1,4 +1,3 @@
-using Swarm.Daemon;
 using Swarm.Engine;
 
 namespace Swarm.Daemon.Tests;

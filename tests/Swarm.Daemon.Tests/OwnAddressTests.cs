@@ -1,5 +1,3 @@
-using Swarm.Daemon;
-
 namespace Swarm.Daemon.Tests;
 
 /// <summary>Tests which address a node of a cluster uses to connect to itself.</summary>

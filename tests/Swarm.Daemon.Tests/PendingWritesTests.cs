@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Daemon;
 
 namespace Swarm.Daemon.Tests;
 

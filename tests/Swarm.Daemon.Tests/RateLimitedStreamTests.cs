@@ -1,5 +1,4 @@
 using System.Threading.RateLimiting;
-using Swarm.Daemon;
 
 namespace Swarm.Daemon.Tests;
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Daemon;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 

@@ -1,6 +1,5 @@
 using Swarm.Engine.Files;
 using Swarm.Engine.Layers;
-using Swarm.Engine.Tests.Containers;
 
 namespace Swarm.Engine.Tests.Files;
 

@@ -4,7 +4,6 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Shim;
-using Swarm.Engine.Tests.Containers;
 
 namespace Swarm.Engine.Tests.Shim;
 
