@@ -89,6 +89,14 @@ public sealed class LabUseTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_failed_selection_only_use_falls_back_to_the_current_lab()
+    {
+        Assert.NotEqual(0, await RunAsync("status", LabContext.NoLab));
+        Assert.StartsWith("no lab is selected", _error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(0, await RunAsync("use m1", LabContext.NoLab));
+    }
+
+    [Fact]
     public async Task Missing_argument_is_named()
     {
         Assert.NotEqual(0, await SwarmCommandLine.InvokeAsync(["lab", "kill"], (_, _) => Task.FromResult(0), _output, _error));
@@ -111,7 +119,13 @@ public sealed class LabUseTests : IDisposable
             IsRoot = isRoot,
             Session = null,
         };
-        return new Command("lab") { context.Name, LabViewCommands.Use(context), LabLifeCommands.Down(context) }
+        return new Command("lab")
+        {
+            context.Name,
+            LabViewCommands.Use(context),
+            LabViewCommands.Status(context),
+            LabLifeCommands.Down(context),
+        }
             .Parse(typed)
             .InvokeAsync();
     }

@@ -34,7 +34,9 @@ internal sealed class LabContext(Cli cli, LabHost host)
     /// Output of `use` and `up` after a failure. A shell that evaluates it does not continue with another engine, such as this
     /// machine's own.
     /// </summary>
-    public const string SettingAfterFailure = "export DOCKER_HOST=unix:///run/swarm/labs/no-lab-selected; false";
+    public const string SettingAfterFailure = $"export DOCKER_HOST={NoLab}; false";
+
+    public const string NoLab = "unix:///run/swarm/labs/no-lab-selected";
 
     /// <summary>Returns whether a shell evaluates the output of this command.</summary>
     public static bool PrintsSetting(Command command) =>
@@ -71,12 +73,7 @@ internal sealed class LabContext(Cli cli, LabHost host)
     }
 
     /// <param name="named">Name of the lab as an argument.</param>
-    public string Choose(ParseResult parsed, string? named = null) =>
-        named
-        ?? parsed.GetValue(Name)
-        ?? OfDockerHost()
-        ?? Swarm.Lab.Lab.Current(Host)
-        ?? throw new LabException("no lab found: create one with 'swarm lab up'");
+    public string Choose(ParseResult parsed, string? named = null) => named ?? parsed.GetValue(Name) ?? OfDockerHost() ?? Current(parsed);
 
     /// <summary>Returns the name given by --lab or the only lab. `down` deletes, so it never guesses.</summary>
     public string ChooseForRemoval(ParseResult parsed) => parsed.GetValue(Name) ?? Only();
@@ -87,6 +84,18 @@ internal sealed class LabContext(Cli cli, LabHost host)
         return string.IsNullOrEmpty(node)
             ? null
             : Swarm.Lab.Lab.Names(Host).FirstOrDefault(lab => Host.Paths(lab, node).DockerHost == DockerHost);
+    }
+
+    /// <summary>A script whose `lab up` has failed must not continue by breaking the nodes of another lab.</summary>
+    private string Current(ParseResult parsed)
+    {
+        var current = Swarm.Lab.Lab.Current(Host) ?? throw new LabException("no lab found: create one with 'swarm lab up'");
+        if (DockerHost == NoLab && !PrintsSetting(parsed.CommandResult.Command))
+        {
+            throw new LabException("no lab is selected, because the last 'swarm lab up' or 'use' failed: repeat it, or pass --lab");
+        }
+
+        return current;
     }
 
     private string Only()
