@@ -83,6 +83,20 @@ public sealed partial class DocumentsTests
         Assert.Equal(present.Order(), listed.Order());
     }
 
+    [Fact]
+    public void Every_label_that_is_a_constant_has_a_row()
+    {
+        var table = File.ReadAllText(Path.Combine(Repository.Root, "docs/labels.md"));
+        var labels = Repository
+            .Files("*.cs")
+            .Where(file => !file.StartsWith(Path.Combine(Repository.Root, "tests"), StringComparison.Ordinal))
+            .SelectMany(file => Label().Matches(File.ReadAllText(file)))
+            .Select(match => match.Groups[1].Value)
+            .ToList();
+        Assert.NotEmpty(labels);
+        Assert.All(labels, label => Assert.Contains($"| `{label}` |", table, StringComparison.Ordinal));
+    }
+
     private static IEnumerable<string> Pages() => Repository.Files("*.md").Concat(Directory.EnumerateFiles(Repository.Root, "*.md"));
 
     private static List<string> Named(Regex pattern)
@@ -105,4 +119,7 @@ public sealed partial class DocumentsTests
     /// <summary>A relative link of Markdown, without its fragment.</summary>
     [GeneratedRegex(@"\]\((?!\w+:)(?<path>[^)#\s]+)(#[^)]*)?\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex("""const string \w+ = "(swarm\.[a-z.-]+)";""")]
+    private static partial Regex Label();
 }

@@ -98,7 +98,7 @@ internal sealed class ServiceFlags
 
     private void Rollout(string name, Func<ServiceSpec, Func<UpdateConfig, UpdateConfig>, ServiceSpec> on)
     {
-        _spec.Number($"{name}-parallelism", $"Tasks that a {name} replaces at once; 0 for all", (spec, count) =>
+        _spec.Number($"{name}-parallelism", $"Tasks that the {name} replaces at once; 0 for all", (spec, count) =>
             on(spec, u => u with { Parallelism = count })
         );
         _spec.Duration($"{name}-delay", "Time between two groups of tasks", (spec, time) => on(spec, u => u with { Delay = time }));

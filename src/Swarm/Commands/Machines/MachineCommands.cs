@@ -24,7 +24,7 @@ internal static class MachineCommands
         var upgrade = new Option<bool>("--upgrade") { Description = "Also install on servers that have Swarm, one after the other" };
         var managers = new Option<int?>("--managers")
         {
-            Description = "Managers that the cluster should have (default: 3, or 1 of fewer than three nodes)",
+            Description = "Managers that the cluster should have (default: 3, or 1 if it has fewer than three nodes)",
             HelpName = "count",
         };
         var link = new Option<string>("--interface")
