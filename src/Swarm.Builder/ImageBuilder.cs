@@ -13,7 +13,7 @@ using Swarm.Registry;
 namespace Swarm.Engine.Build;
 
 /// <summary>
-/// The classic builder: creates an image for each step of a Dockerfile. These images are also the build cache.
+/// The builder behind both APIs: creates an image for each step of a Dockerfile. These images are also the build cache.
 /// Independent stages run in parallel.
 /// </summary>
 public sealed partial class ImageBuilder

@@ -6,7 +6,7 @@ namespace Swarm.Model;
 /// <summary>An IP address or network as users write it.</summary>
 public static class NetworkText
 {
-    /// <summary>Returns a trusted proxy as it is stored, or <c>null</c> if the text is no address and no network.</summary>
+    /// <summary>Returns the network in CIDR notation, or <c>null</c> if the text is no address and no network.</summary>
     public static string? TryRead(string? text)
     {
         if (text?.Split('/') is not [var first, .. var length] || !IPAddress.TryParse(first, out var address))

@@ -28,7 +28,7 @@ public sealed record StackEvidence(IReadOnlyList<StackService> Services, IReadOn
         }
 
         var name = host.StartsWith(TasksOf, StringComparison.Ordinal) ? host[TasksOf.Length..] : host;
-        var port = probe.Http?.Port ?? probe.Tcp?.Port ?? 0;
+        var port = probe.Port;
         return (
             Services.FirstOrDefault(s => s.Name == name)
             ?? Services.FirstOrDefault(s =>

@@ -33,6 +33,9 @@ public sealed record ProbeSpec
     /// <summary>The host that the probe addresses, which is normally the name of a service.</summary>
     public string? Host => Http?.Host ?? Tcp?.Host ?? Command?.In;
 
+    /// <summary>The port at that host, or 0 for a command.</summary>
+    internal int Port => Http?.Port ?? Tcp?.Port ?? 0;
+
     internal HttpOptions Request { get; init; } = HttpOptions.Get;
 
     /// <summary>A text that a good answer contains.</summary>

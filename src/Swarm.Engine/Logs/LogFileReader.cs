@@ -15,7 +15,7 @@ internal sealed class LogFileReader(SafeFileHandle file, long position, long lim
         _end;
     private long _position = position;
 
-    /// <summary>Returns false at the current end of the file.</summary>
+    /// <summary>Returns false at the current end of the file, or at the limit.</summary>
     public bool TryRead(out LogLine line)
     {
         while (true)

@@ -27,7 +27,8 @@ public sealed partial class ImageStore : IImageStore
         LayerStore layers,
         RegistryClient registry,
         TimeProvider time,
-        ILogger<ImageStore> logger
+        ILogger<ImageStore> logger,
+        LocalImagesOptions? options
     )
     {
         Directory.CreateDirectory(root);
@@ -35,7 +36,16 @@ public sealed partial class ImageStore : IImageStore
         Blobs = blobs;
         Layers = layers;
         Registry = registry;
-        Registries = new RegistryQueries(this, registry, time);
+        Registries = new RegistryQueries(this, registry, time)
+        {
+            PrefersOffline = options?.PrefersOffline == true,
+            IsShared = () => options?.Peers.AreShared() == true,
+        };
+        if (options is not null)
+        {
+            (Events, OtherNodes, FindOnManagers) = (options.Events, options.Peers.ConnectAsync, options.Peers.FindOnManagersAsync);
+        }
+
         _time = time;
         _logger = logger;
         _state = _index.Read(blobs, Unreadable);
@@ -52,10 +62,11 @@ public sealed partial class ImageStore : IImageStore
         LayerStore layers,
         RegistryClient registry,
         TimeProvider time,
-        ILogger<ImageStore> logger
+        ILogger<ImageStore> logger,
+        LocalImagesOptions? options
     )
     {
-        var store = new ImageStore(root, blobs, layers, registry, time, logger);
+        var store = new ImageStore(root, blobs, layers, registry, time, logger, options);
         var disk = layers.Disk(root);
         if (disk.Free < DiskReserve.Reserve(disk.Total))
         {

@@ -14,12 +14,29 @@ public sealed record LocalImages(BlobStore Blobs, LayerStore Layers, RootfsStore
     /// support extended attributes and must not be overlayfs.
     /// </param>
     /// <param name="ids">Maps users of images to host ids; <c>null</c> for identical ids.</param>
-    public static async Task<LocalImages> OpenAsync(
+    public static Task<LocalImages> OpenAsync(
         string dataRoot,
         RegistryClient registry,
         TimeProvider time,
         ILoggerFactory loggers,
         IdMap? ids = null
+    ) => OpenAsync(dataRoot, registry, time, loggers, ids, options: null);
+
+    /// <summary>Opens the stores of a daemon, which publish events and load images from other nodes.</summary>
+    public static Task<LocalImages> OpenAsync(
+        LocalImagesOptions options,
+        RegistryClient registry,
+        TimeProvider time,
+        ILoggerFactory loggers
+    ) => OpenAsync(options.DataRoot, registry, time, loggers, options.Ids, options);
+
+    private static async Task<LocalImages> OpenAsync(
+        string dataRoot,
+        RegistryClient registry,
+        TimeProvider time,
+        ILoggerFactory loggers,
+        IdMap? ids,
+        LocalImagesOptions? options
     )
     {
         var blobs = new BlobStore(Path.Combine(dataRoot, "blobs"));
@@ -29,25 +46,8 @@ public sealed record LocalImages(BlobStore Blobs, LayerStore Layers, RootfsStore
         // otherwise delete.
         var rootfs = new RootfsStore(Path.Combine(dataRoot, "rootfs"), layers);
         var logger = loggers.CreateLogger<ImageStore>();
-        var images = await ImageStore.OpenAsync(Path.Combine(dataRoot, "images"), blobs, layers, registry, time, logger);
+        var images = await ImageStore.OpenAsync(Path.Combine(dataRoot, "images"), blobs, layers, registry, time, logger, options);
         return new LocalImages(blobs, layers, rootfs, images);
-    }
-
-    /// <summary>Opens the stores of a daemon, which publish events and load images from other nodes.</summary>
-    public static async Task<LocalImages> OpenAsync(
-        LocalImagesOptions options,
-        RegistryClient registry,
-        TimeProvider time,
-        ILoggerFactory loggers
-    )
-    {
-        var local = await OpenAsync(options.DataRoot, registry, time, loggers, options.Ids);
-        local.Images.Events = options.Events;
-        local.Images.OtherNodes = options.Peers.ConnectAsync;
-        local.Images.FindOnManagers = options.Peers.FindOnManagersAsync;
-        local.Images.Registries.IsShared = options.Peers.AreShared;
-        local.Images.Registries.PrefersOffline = options.PrefersOffline;
-        return local;
     }
 }
 

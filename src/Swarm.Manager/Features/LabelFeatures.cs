@@ -12,7 +12,7 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Features;
 
-/// <summary>What the managers do for the labels of services. A feature is a directory beside this file, and an entry here.</summary>
+/// <summary>Lists the checks, warnings and loops for the labels of services. The README beside this file explains how to add one.</summary>
 public static class LabelFeatures
 {
     private static readonly Feature[] All =
