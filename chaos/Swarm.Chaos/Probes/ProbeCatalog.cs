@@ -2,7 +2,7 @@ using Swarm.Chaos.Yaml;
 
 namespace Swarm.Chaos.Probes;
 
-/// <summary>The kinds of probes. A kind is an <see cref="IQuestion"/>, its address in <see cref="ProbeSpec"/>, and two lines here.</summary>
+/// <summary>The kinds of probes. Each is an <see cref="IQuestion"/>, an address in <see cref="ProbeSpec"/>, and lines here.</summary>
 internal static class ProbeCatalog
 {
     /// <summary>A reader returns one spec for each address under its key.</summary>
