@@ -18,7 +18,7 @@ public sealed class BuildKitClientTests
 {
     /// <summary>dockerode's session has hardly any services, and its headers do not list them.</summary>
     [Fact]
-    public async Task Session_needs_no_services_but_those_that_are_used()
+    public async Task Session_survives_a_pause_and_needs_only_the_services_that_are_used()
     {
         using var folder = new TemporaryFolder();
         await using var client = await GrpcServer.StartAsync(
@@ -31,6 +31,9 @@ public sealed class BuildKitClientTests
         {
             var session = new ClientSession(channel);
             await session.GreetAsync(CancellationToken.None);
+
+            // Kestrel looks for idle connections once a second, by the real clock.
+            await Assert.ThrowsAsync<TimeoutException>(() => serving.WaitAsync(TimeSpan.FromSeconds(3)));
             Assert.Null(await session.SecretAsync("token", CancellationToken.None));
             Assert.False(await session.HasAgentAsync("default", CancellationToken.None));
             var login = await session.RegistryAuthAsync("registry.example", CancellationToken.None);

@@ -14,6 +14,12 @@ namespace Swarm.BuildKit.Connections;
 /// </summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
+    /// <summary>
+    /// A session is idle during a long step, and cannot reconnect. The limit must be finite: Kestrel's TimeoutControl adds it to the
+    /// current time, and closes the connection within a second if that overflows.
+    /// </summary>
+    private static readonly TimeSpan IdleLimit = TimeSpan.FromDays(365);
+
     private readonly AcceptedConnections _connections = new();
     private readonly WebApplication _application;
 
@@ -37,7 +43,7 @@ internal sealed class GrpcServer : IAsyncDisposable
                 kestrel.Limits.MaxRequestBodySize = null;
                 kestrel.Limits.MinRequestBodyDataRate = null;
                 kestrel.Limits.MinResponseDataRate = null;
-                kestrel.Limits.KeepAliveTimeout = Timeout.InfiniteTimeSpan; // a session is idle during a long step, and cannot reconnect
+                kestrel.Limits.KeepAliveTimeout = IdleLimit;
                 kestrel.Listen(_connections.EndPoint, static listen => listen.Protocols = HttpProtocols.Http2);
             });
         _application = builder.Build();
