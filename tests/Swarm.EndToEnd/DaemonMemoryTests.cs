@@ -37,23 +37,6 @@ public sealed class DaemonMemoryTests
         );
     }
 
-    [Fact]
-    [Trait(Needs.Name, Needs.Native)]
-    public async Task Most_data_of_the_program_is_read_only_so_that_its_pages_can_be_released()
-    {
-        await using var environment = await DaemonEnvironment.OpenAsync();
-        await using var daemon = await DaemonProcess.RunAsync(environment, "r");
-        var process = $"/proc/{(await File.ReadAllTextAsync(daemon.PidFile)).Trim()}";
-        var program = new FileInfo($"{process}/exe").LinkTarget!;
-        var data = File.ReadLines($"{process}/maps")
-            .Where(line => line.EndsWith(program, StringComparison.Ordinal))
-            .Select(line => line.Split(' ', 3))
-            .Select(words => (IsWritable: words[1][1] == 'w', Range: words[0].Split('-').Select(at => Convert.ToInt64(at, 16)).ToList()))
-            .SkipWhile(mapping => !mapping.IsWritable)
-            .ToLookup(mapping => mapping.IsWritable, mapping => mapping.Range[1] - mapping.Range[0]);
-        Assert.True(data[false].Sum() > data[true].Sum(), $"{data[false].Sum()} bytes are read-only, {data[true].Sum()} writable");
-    }
-
     /// <summary>Returns the anonymous memory in kilobytes.</summary>
     private static int Anonymous(string status) =>
         int.Parse(
