@@ -28,4 +28,7 @@ public sealed class RpcFault(RpcStatus status, string message, string? leaderAdd
 
     /// <summary>The leader's host:port, if known.</summary>
     public string? LeaderAddress { get; } = leaderAddress;
+
+    /// <summary>Whether the other node runs an older version that lacks the call, so that a retry cannot help.</summary>
+    public bool IsUnknownCall { get; init; }
 }

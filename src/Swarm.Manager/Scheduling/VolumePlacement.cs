@@ -11,7 +11,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     private readonly VolumeMap _map = new(view);
     private ILookup<ulong, SwarmTask>? _bySlot;
 
-    /// <summary>Returns the node for a task, or why it waits. The reason is empty while the nodes are asked for its volumes.</summary>
+    /// <summary>Returns the node for a task, or why it waits. While the nodes are asked for its volumes, the locator says why.</summary>
     internal (NodeInfo? Node, string Reason) Choose(SwarmTask task)
     {
         if (view.Services.Find(task.ServiceId) is null or { PendingDelete: true })
@@ -21,7 +21,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
 
         if (_map.ClaimsOf(task).Any(claim => _map.Find(task, claim.Name) is null))
         {
-            return (null, nodes.All.Any(filters.Accepts) ? "" : filters.Explain(nodes.All));
+            return (null, nodes.All.Any(filters.Accepts) ? VolumeTexts.SearchOf(task) : filters.Explain(nodes.All));
         }
 
         var volumes = _map.Of(task);

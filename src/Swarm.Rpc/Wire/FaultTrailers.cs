@@ -36,7 +36,10 @@ internal static class FaultTrailers
 
         if (exception.StatusCode == StatusCode.Unimplemented)
         {
-            return new RpcFault(RpcStatus.Unavailable, $"{address} runs an older version, which lacks this call", inner: exception);
+            return new RpcFault(RpcStatus.Unavailable, $"{address} runs an older version, which lacks this call", inner: exception)
+            {
+                IsUnknownCall = true,
+            };
         }
 
         var cause = exception.InnerException ?? exception.Status.DebugException;

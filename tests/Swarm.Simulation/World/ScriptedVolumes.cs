@@ -31,6 +31,9 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
 
     public bool IsFull { get; set; }
 
+    /// <summary>Fails every call, while the node's session stays well.</summary>
+    public RpcFault? Fault { get; set; }
+
     private bool IsReachable => machine.IsUp && !machine.Link.IsCut && !machine.Link.IsStalled;
 
     public ScriptedCopy? Live(string name) => Copies.Find(copy => copy.State == CopyState.Live && copy.Name == name);
@@ -196,6 +199,11 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
         if (!IsReachable)
         {
             throw new RpcFault(RpcStatus.Unavailable, $"{machine.Id} did not respond");
+        }
+
+        if (Fault is not null)
+        {
+            throw Fault;
         }
     }
 }

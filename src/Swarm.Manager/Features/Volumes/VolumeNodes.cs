@@ -11,6 +11,9 @@ namespace Swarm.Manager.Volumes;
 /// <param name="Error">Why there is no answer, or <c>null</c>.</param>
 internal sealed record NodeCopies(string NodeId, ImmutableArray<VolumeCopy> Copies, string? Error)
 {
+    /// <summary>Whether the call failed, and may succeed when it is repeated.</summary>
+    internal bool MayAnswerLater { get; init; }
+
     internal VolumeCopy? Live(string name) => Copies.FirstOrDefault(copy => copy.State == CopyState.Live && copy.Name == name);
 }
 
@@ -47,7 +50,7 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
         }
         catch (RpcFault fault)
         {
-            return new NodeCopies(nodeId, [], fault.Message);
+            return new NodeCopies(nodeId, [], fault.Message) { MayAnswerLater = dial is not null && !fault.IsUnknownCall };
         }
     }
 }

@@ -5,6 +5,8 @@ namespace Swarm.Manager.Volumes;
 /// <summary>Says in the same words everywhere what is happening to a volume.</summary>
 internal static class VolumeTexts
 {
+    private const string SearchPrefix = "looking for volume ";
+
     /// <summary>Returns how a node is out of reach, such as "is down", or <c>null</c> if it is not.</summary>
     internal static string? AbsenceOf(Node? node) =>
         node?.Status.State switch
@@ -24,6 +26,17 @@ internal static class VolumeTexts
         return $"bring the node back, or give up its data with `swarm restore LOCATION --volume {volume.Name} --replace`, "
             + $"or `swarm volume recover {volume.Name}` with `--empty`{existing}";
     }
+
+    internal static string Searching(VolumeMap map, string name, NodeCopies silent)
+    {
+        var node = map.NameOfNode(silent.NodeId);
+        return $"{SearchPrefix}{name}: waiting for node {node}, which may have its data ({silent.Error}); "
+            + $"let the managers reach the node, or go on without it: `swarm node update --availability drain {node}`";
+    }
+
+    /// <summary>Returns the task's error if it is a text of <see cref="Searching"/>, and otherwise an empty one.</summary>
+    internal static string SearchOf(SwarmTask task) =>
+        task.Status.Error.StartsWith(SearchPrefix, StringComparison.Ordinal) ? task.Status.Error : "";
 
     internal static string Moving(VolumeMap map, ServiceVolume volume) =>
         $"waiting for volume {volume.Name} to move to node {map.NameOfNode(volume.Move?.TargetNodeId ?? volume.NodeId)}";

@@ -16,24 +16,40 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 {
     private const int ClaimsAtOnce = 100;
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
     internal async Task RunAsync(CancellationToken leading)
     {
+        // Claims that wait for a node are left out until the next retry, so that they do not hold up the others.
+        HashSet<string> postponed = new(StringComparer.Ordinal);
         while (true)
         {
             using var watch = store.Watch();
-            var names = Unlocated(new VolumeMap(watch.Start)).Select(claim => claim.Name).Take(ClaimsAtOnce).ToList();
+            var names = Unlocated(new VolumeMap(watch.Start)).Select(claim => claim.Name).Except(postponed).Take(ClaimsAtOnce).ToList();
             if (names.Count == 0)
             {
-                await watch.WaitForAsync(commit => commit.Changes.Any(IsRelevant), leading);
+                var limit = postponed.Count > 0 ? RetryDelay : Timeout.InfiniteTimeSpan;
+                await watch.WaitForAsync(commit => commit.Changes.Any(IsRelevant), limit, time, leading);
+                postponed.Clear();
                 continue;
             }
 
             var survey = await nodes.SurveyAsync(new CopyQuery { Names = [.. names], Measures = true }, leading);
             var map = new VolumeMap(store.View);
             var transaction = new StoreTransaction();
+            HashSet<string> explained = new(StringComparer.Ordinal);
             foreach (var (task, name) in Unlocated(map).Where(claim => names.Contains(claim.Name)))
             {
-                Locate(map, task, name, survey, transaction);
+                if (Locate(map, task, name, survey, transaction) is not { } silent)
+                {
+                    continue;
+                }
+
+                postponed.Add(name);
+                if (explained.Add(task.Id))
+                {
+                    Explain(task, VolumeTexts.Searching(map, name, silent), transaction);
+                }
             }
 
             await store.TryCommitAsync(transaction, time, leading);
@@ -81,7 +97,26 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             && !NodeHealth.IsLost(map.View.Nodes.Find(task.NodeId));
     }
 
-    private static void Locate(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, StoreTransaction transaction)
+    /// <summary>Leaves the reasons of other loops alone, which would write them again.</summary>
+    private static void Explain(SwarmTask task, string reason, StoreTransaction transaction)
+    {
+        if (task.Status.Error != reason && task.Status.Error == VolumeTexts.SearchOf(task))
+        {
+            transaction.Update(task with { Status = task.Status with { Error = reason } });
+        }
+    }
+
+    /// <summary>Returns a node that has not answered and is worth waiting for. Draining it is how an operator ends the wait.</summary>
+    private static NodeCopies? Awaited(VolumeMap map, NodeCopies[] survey) =>
+        survey
+            .Where(answer => answer.MayAnswerLater && IsInService(map.View.Nodes.Find(answer.NodeId)))
+            .MinBy(answer => answer.NodeId, StringComparer.Ordinal);
+
+    private static bool IsInService(Node? node) =>
+        node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: not NodeAvailability.Drain };
+
+    /// <summary>Records the claim, or returns the node that must answer before the task may start with an empty volume.</summary>
+    private static NodeCopies? Locate(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, StoreTransaction transaction)
     {
         var known = map.Named(name).ToList();
         var found = survey
@@ -116,6 +151,11 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             };
         }
 
+        if (volume is { NodeId: "", IsUnbound: false } && Awaited(map, survey) is { } silent)
+        {
+            return silent;
+        }
+
         var others = volume.Users.Where(user =>
             user.ServiceName != task.ServiceName && map.View.Services.FindByName(user.ServiceName) is not null
         );
@@ -133,6 +173,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         {
             transaction.Update(former with { Users = former.Users.RemoveAll(user => user.ServiceName == task.ServiceName) });
         }
+
+        return null;
     }
 
     /// <summary>Returns the node on which the service uses the volume, or last did if the data may still be there.</summary>
