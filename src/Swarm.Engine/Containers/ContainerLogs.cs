@@ -2,12 +2,15 @@ using Microsoft.Extensions.Logging;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Logs.Forwarding;
+using Condition = Swarm.Model.Condition;
 
 namespace Swarm.Engine.Containers;
 
 /// <summary>Reads the logs of containers, and forwards them if their log driver sends lines elsewhere.</summary>
 public sealed partial class ContainerLogs
 {
+    private const string Topic = "log driver";
+
     /// <summary>Maximum wait of a removal until the last lines of the container are delivered.</summary>
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
@@ -62,7 +65,25 @@ public sealed partial class ContainerLogs
 
         forwarding.Dispose();
         container.Forwarding = null;
+        _options.Conditions.Clear(Topic, container.Id);
     }
+
+    /// <summary>All containers of a driver share one condition, because they usually share its receiver.</summary>
+    private static Condition Unreachable(string driver, Exception failure) =>
+        Condition.Warning(
+            Topic,
+            driver,
+            $"the log driver {driver} cannot deliver lines: {failure.Message}",
+            "start the receiver, or correct its address; the lines are sent later, unless they are rotated away first"
+        );
+
+    private static Condition Stopped(Container container, string driver, Exception failure) =>
+        Condition.Warning(
+            Topic,
+            container.Id,
+            $"the log driver {driver} no longer forwards the lines of container {container.Record.Name}: {failure.Message}",
+            "restart or replace the container"
+        );
 
     /// <param name="previous">Forwarding of the previous run, whose lines come first.</param>
     private async Task ForwardAsync(Container container, Task previous, ILogTarget target, string driver, CancellationToken cancellation)
@@ -71,10 +92,14 @@ public sealed partial class ContainerLogs
         {
             var forwarder = new LogForwarder(Open(container), Path.Combine(_store.Folder(container.Id), "forwarded"), _time, error =>
                 TargetUnavailable(error, container.Id, driver)
-            );
+            )
+            {
+                AttemptFailed = error => _options.Conditions.RaiseIncident(Unreachable(driver, error)),
+            };
             try
             {
                 await previous;
+                _options.Conditions.Clear(Topic, container.Id);
                 await forwarder.RunAsync(target, cancellation);
             }
             catch (OperationCanceledException)
@@ -84,6 +109,7 @@ public sealed partial class ContainerLogs
             catch (Exception e)
             {
                 ForwardingFailed(e, container.Id, driver);
+                _options.Conditions.Raise(Stopped(container, driver, e));
             }
         }
     }

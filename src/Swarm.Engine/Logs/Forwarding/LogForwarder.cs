@@ -19,6 +19,9 @@ internal sealed class LogForwarder(LogReader log, string positionFile, TimeProvi
         MaxDelay = TimeSpan.FromSeconds(30),
         SaveInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Is told of every attempt that does not reach the target.</summary>
+    public Action<Exception> AttemptFailed { private get; init; } = _ => { };
+
     /// <summary>Runs until the container has exited and all lines have been sent.</summary>
     public async Task RunAsync(ILogTarget target, CancellationToken cancellation)
     {
@@ -64,6 +67,7 @@ internal sealed class LogForwarder(LogReader log, string positionFile, TimeProvi
             }
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException or UnauthorizedAccessException)
             {
+                AttemptFailed(e);
                 if (wait == InitialDelay)
                 {
                     reportFailure(e);
