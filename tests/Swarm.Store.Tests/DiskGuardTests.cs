@@ -275,6 +275,32 @@ public sealed class DiskGuardTests
         }
     }
 
+    [Fact]
+    public async Task A_failed_snapshot_is_reported_until_one_succeeds()
+    {
+        await using var cluster = await RaftTestCluster.FoundAsync("a", options => options with { SnapshotEvery = 16 });
+        cluster.DiskOf("a").Before = NoSnapshots;
+        await cluster.LeaderAsync();
+        var consensus = cluster.Up["a"].Consensus;
+        Assert.Null(consensus.SnapshotFault);
+
+        await FillAsync("failed");
+        await cluster.Until(() => consensus.SnapshotFault is not null);
+        Assert.Contains("no snapshot in this test", consensus.SnapshotFault, StringComparison.Ordinal);
+
+        cluster.DiskOf("a").Before = null;
+        await FillAsync("repaired");
+        await cluster.Until(() => consensus.SnapshotFault is null);
+
+        async Task FillAsync(string prefix)
+        {
+            for (var i = 0; i < 40; i++)
+            {
+                await ConsensusContractTests.CommitAsync(cluster, "a", $"{prefix}{i}");
+            }
+        }
+    }
+
     private static void NoSnapshots(DiskCall call, string path)
     {
         if (call == DiskCall.Create && path.Contains(".snapshot", StringComparison.Ordinal))

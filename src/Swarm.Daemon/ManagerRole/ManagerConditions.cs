@@ -1,11 +1,17 @@
 using Swarm.Api;
 using Swarm.Model;
-using Swarm.Store;
+using Swarm.Store.Replication;
 
 namespace Swarm.Daemon;
 
-/// <summary>Reports the problems of one manager: a Raft log that cannot be written, and ports that cannot be opened.</summary>
-internal sealed class ManagerConditions(IObjectStore store, ServedPort page, ServedPort registry, ConditionBoard board, TimeProvider time)
+/// <summary>Reports the problems of one manager: a Raft log or snapshot that cannot be written, and ports that cannot be opened.</summary>
+internal sealed class ManagerConditions(
+    ReplicatedStore store,
+    ServedPort page,
+    ServedPort registry,
+    ConditionBoard board,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -21,7 +27,16 @@ internal sealed class ManagerConditions(IObjectStore store, ServedPort page, Ser
             ];
             board.Replace(Condition.ListenerTopic, listeners.OfType<Condition>());
             board.Replace("storage", store.Fault is { } fault ? [Condition.OfWrite("the Raft log", fault)] : []);
+            board.Replace("snapshot", store.Consensus.SnapshotFault is { } reason ? [FailedSnapshot(reason)] : []);
             await Task.Delay(Interval, time, cancellation);
         }
     }
+
+    private static Condition FailedSnapshot(string reason) =>
+        Condition.Warning(
+            "snapshot",
+            "",
+            $"the last snapshot of the store failed, so the Raft log keeps growing: {reason}",
+            "make room on the disk of the data root, or repair it; this clears with the next snapshot"
+        );
 }

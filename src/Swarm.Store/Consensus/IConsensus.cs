@@ -61,6 +61,9 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     /// <summary>Why this node cannot lead, or <c>null</c> if no reason is known.</summary>
     string? Fault => null;
 
+    /// <summary>Why this node's last snapshot failed, or <c>null</c> if it did not. The log grows until one succeeds.</summary>
+    string? SnapshotFault => null;
+
     /// <summary>Measured round trip to the farthest member, or zero if unknown.</summary>
     TimeSpan RoundTrip => TimeSpan.Zero;
 

@@ -121,6 +121,8 @@ public sealed partial class RaftConsensus : IConsensus
 
     public string? Fault => _health.Failure is { } failure ? DiskFull.Text(failure.Why) : null;
 
+    public string? SnapshotFault => _machine.Failure is { } failure ? DiskFull.Text(failure) : null;
+
     public string NodeId => _options.NodeId;
 
     internal long LastIndex => _log.LastIndex;

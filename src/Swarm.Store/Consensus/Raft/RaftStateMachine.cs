@@ -20,6 +20,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
     private readonly int _snapshotEvery;
     private readonly ILogger _logger;
     private volatile SnapshotFile? _snapshot;
+    private volatile IOException? _failure;
     private Task _writing = Task.CompletedTask;
     private int _sinceSnapshot;
     private long _bytesSinceSnapshot;
@@ -51,6 +52,9 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
     internal event Action<SnapshotFile>? SnapshotTaken;
 
     internal SnapshotFile? Snapshot => _snapshot;
+
+    /// <summary>Why the last snapshot could not be written, or <c>null</c> if a newer one exists.</summary>
+    internal IOException? Failure => _failure;
 
     internal void Apply(LogItem item)
     {
@@ -143,6 +147,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
         {
             // Keep the log; the next snapshot tries again.
             LogSnapshotFailed(e, index);
+            _failure = e;
         }
     }
 
@@ -154,6 +159,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
         }
 
         _snapshot = file;
+        _failure = null;
         foreach (var old in SnapshotFile.List(_directory).Where(other => other.Index < file.Index))
         {
             _disk.Delete(old.Path);
