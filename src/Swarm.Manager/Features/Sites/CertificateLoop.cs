@@ -22,7 +22,7 @@ public sealed partial class CertificateLoop(IObjectStore store, TimeProvider tim
     /// <summary>The HTTP proxy through which the CA is reached, if any.</summary>
     public IWebProxy? Proxy { get; init; }
 
-    /// <summary>Is told of certificates that nothing renews.</summary>
+    /// <summary>Is told of certificates that nothing renews, and of a store that refuses the loop's changes.</summary>
     public ConditionBoard Conditions { get; init; } = new(time);
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -49,10 +49,19 @@ public sealed partial class CertificateLoop(IObjectStore store, TimeProvider tim
             catch (Exception e) when (e is NoLeaderException or ControlException)
             {
                 LogNotStored(e.Message);
+                conditions.RaiseIncident(NotStored(e.Message));
                 await Task.Delay(StoreRetryDelay, time, cancellation);
             }
         }
     }
+
+    private static Condition NotStored(string reason) =>
+        Condition.Warning(
+            "certificate store",
+            "",
+            $"cannot store the state of site certificates, so requests and renewals wait: {reason}",
+            "check the managers with swarm doctor; the leader keeps trying"
+        );
 
     private async Task StepAsync(ConditionBoard conditions, CancellationToken cancellation)
     {
