@@ -24,7 +24,7 @@ internal sealed partial class UiRoutes(
     private const string ReportPolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'";
 
     private readonly LivePage _live = new(store, tasks, time);
-    private readonly TaskStreams _streams = new(tasks);
+    private readonly TaskStreams _streams = new(store, tasks);
 
     /// <param name="path">The path without <c>home</c>.</param>
     /// <param name="end">Cancelled when the browser leaves, or its session ends.</param>

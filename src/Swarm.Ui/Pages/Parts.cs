@@ -49,8 +49,11 @@ internal static class Parts
 
     internal static Html Bytes(long? bytes) => Text(Shared.Size(bytes));
 
+    /// <summary>Returns a bar that browsers draw green, yellow from 75 %, and red from 90 %.</summary>
     internal static Html Meter(string name, double? used, double total) =>
-        used is null ? Html.Empty : Html.Of($"""<label>{name} <meter value="{used / total:0.00}"></meter></label>""");
+        used is null
+            ? Html.Empty
+            : Html.Of($"""<label>{name} <meter value="{used / total:0.00}" low="0.75" high="0.9" optimum="0"></meter></label>""");
 
     internal static Html Time(DateTimeOffset? at) => at is null ? Html.Empty : Html.Of($"{at.Value.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
 

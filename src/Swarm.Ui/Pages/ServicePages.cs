@@ -52,6 +52,15 @@ internal static class ServicePages
             )
         );
 
+    /// <summary>Returns a line for each mount. The options of volumes may hold passwords, and are left out.</summary>
+    internal static Html MountsOf(IEnumerable<Model.Mount> mounts) => $"{mounts.Select(mount => Html.Of($"<div>{Describe(mount)}</div>"))}";
+
+    private static string Describe(Model.Mount mount)
+    {
+        var what = $"{mount.Type.ToString().ToLowerInvariant()} {mount.Source}".TrimEnd();
+        return $"{what} at {mount.Target}{(mount.ReadOnly ? ", read-only" : "")}";
+    }
+
     private static Html Render(Snapshot snapshot, string id)
     {
         if (
@@ -69,6 +78,7 @@ internal static class ServicePages
             ("Image", Text(image)),
             ("Previous image", previous is "" || previous == image ? null : Text(previous)),
             ("Addresses", SiteLabels.Find(service.Spec) is { } site ? Text(string.Join(", ", site.Addresses)) : null),
+            ("Mounts", service.Spec.Task.Container.Mounts is { IsEmpty: false } mounts ? MountsOf(mounts) : null),
             ("Last update", service.UpdateStatus is { } update ? UpdateOf(update) : null),
             ("Note", row.Note.Length > 0 ? Text(row.Note) : null),
         ];
@@ -127,7 +137,7 @@ internal static class ServicePages
         return $"""<span class="{tone}">{update.Message}</span> {Time(update.CompletedAt ?? update.StartedAt)}""";
     }
 
-    private static string NameOf(SwarmTask task) => task.Slot > 0 ? $"{task.ServiceName}.{task.Slot}" : task.ServiceName;
+    internal static string NameOf(SwarmTask task) => task.Slot > 0 ? $"{task.ServiceName}.{task.Slot}" : task.ServiceName;
 
     private static string ImageOf(Model.ServiceSpec? spec) =>
         spec?.Task.Container.Image.Split("@sha256:") switch

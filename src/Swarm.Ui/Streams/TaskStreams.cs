@@ -5,12 +5,14 @@ using Swarm.Api.Http;
 using Swarm.Manager.Exec;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Requests;
+using Swarm.Model;
 using Swarm.Store;
+using Swarm.Ui.Pages;
 
 namespace Swarm.Ui.Streams;
 
 /// <summary>Connects a browser to the logs and shells of tasks.</summary>
-internal sealed class TaskStreams(NodeTaskAccess tasks)
+internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
 {
     /// <summary>Number of earlier lines of each task.</summary>
     private const int Tail = 100;
@@ -26,6 +28,10 @@ internal sealed class TaskStreams(NodeTaskAccess tasks)
         Size = (24, 120),
     };
 
+    /// <summary>Returns the prefix of a task's log lines, such as "[w2] web.1". A node that was removed has only its id.</summary>
+    internal static string SourceOf(SwarmTask task, Node? node) =>
+        $"[{node?.Description.Hostname ?? task.NodeId}] {ServicePages.NameOf(task)}";
+
     internal async Task SendLogAsync(HttpResponse response, string serviceId, CancellationToken cancellation)
     {
         await EventStream.StartAsync(response, cancellation);
@@ -33,7 +39,7 @@ internal sealed class TaskStreams(NodeTaskAccess tasks)
         List<string> missing = [];
         await foreach (var line in tasks.Logs.OfServiceAsync(serviceId, options, missing.Add, cancellation))
         {
-            var name = line.Task.Slot > 0 ? $"{line.Task.ServiceName}.{line.Task.Slot}" : line.Task.Name;
+            var name = SourceOf(line.Task, store.View.Nodes.Find(line.Task.NodeId));
             await EventStream.SendAsync(response, $"{name} | {Encoding.UTF8.GetString(line.Text.Span).TrimEnd('\r', '\n')}", cancellation);
         }
 
