@@ -1,3 +1,4 @@
+using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Engine.Images;
@@ -20,6 +21,10 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>All nodes share this machine's CPUs. With more joins at once, the manager answers none of them in time.</summary>
+    private static readonly int ConcurrentJoins = 4 * Environment.ProcessorCount;
+    private const int MaxJoinAttempts = 3;
+
     public async Task LoadImageAsync(string node, string? busybox, CancellationToken cancellation)
     {
         if (busybox is null)
@@ -35,7 +40,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     }
 
     /// <summary>
-    /// Creates the cluster on the first manager. The other managers join one after another, the workers in parallel.
+    /// Creates the cluster on the first manager. The other managers join one after another, the workers several at a time.
     /// </summary>
     public async Task FormAsync(CancellationToken cancellation)
     {
@@ -49,8 +54,10 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         }
 
         progress($"{first.Name, -5} created the cluster");
-        var workers = Task.WhenAll(
-            record.Nodes.Where(n => n.Role == LabRole.Worker).Select(n => JoinAsync(n.Name, [first.Name], cancellation))
+        var workers = Parallel.ForEachAsync(
+            record.Nodes.Where(node => node.Role == LabRole.Worker),
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentJoins, CancellationToken = cancellation },
+            async (worker, token) => await JoinAsync(worker.Name, [first.Name], token)
         );
         foreach (var manager in record.Nodes.Skip(1).Where(n => n.Role == LabRole.Manager))
         {
@@ -67,23 +74,39 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     {
         var node = record.Node(name);
         var (tokens, _) = await AskManagerAsync(through.Where(n => n != name), c => c.InspectSwarmAsync(cancellation));
+        var request = new JoinRequest
+        {
+            ListenAddr = $"0.0.0.0:{Port}",
+            AdvertiseAddr = AdvertiseAddress(node),
+            RemoteAddrs =
+            [
+                .. through.Where(n => n != name && record.Node(n).Role == LabRole.Manager).Select(n => AdvertiseAddress(record.Node(n))),
+            ],
+            JoinToken = node.Role == LabRole.Manager ? tokens.JoinTokens!.Manager : tokens.JoinTokens!.Worker,
+        };
         using var client = lab.Connect(name);
-        await client.JoinSwarmAsync(
-            new JoinRequest
-            {
-                ListenAddr = $"0.0.0.0:{Port}",
-                AdvertiseAddr = AdvertiseAddress(node),
-                RemoteAddrs =
-                [
-                    .. through
-                        .Where(n => n != name && record.Node(n).Role == LabRole.Manager)
-                        .Select(n => AdvertiseAddress(record.Node(n))),
-                ],
-                JoinToken = node.Role == LabRole.Manager ? tokens.JoinTokens!.Manager : tokens.JoinTokens!.Worker,
-            },
-            cancellation
+        await RetryWhileUnavailableAsync(
+            () => client.JoinSwarmAsync(request, cancellation),
+            reason => progress($"{name, -5} tries to join again: {reason}")
         );
         progress($"{name, -5} joined as {node.Role.ToString().ToLowerInvariant()}");
+    }
+
+    /// <summary>Repeats a join that reached no manager in time. The node keeps nothing of such an attempt.</summary>
+    internal static async Task RetryWhileUnavailableAsync(Func<Task> join, Action<string> retrying)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await join();
+                return;
+            }
+            catch (EngineClientException failure) when (failure.Status == HttpStatusCode.ServiceUnavailable && attempt < MaxJoinAttempts)
+            {
+                retrying(failure.Message);
+            }
+        }
     }
 
     /// <summary>
