@@ -73,7 +73,7 @@ internal sealed class DispatcherTerm
 
     internal async Task<HeartbeatResponse> HeartbeatAsync(NodeIdentity caller, HeartbeatRequest request, CancellationToken cancellation)
     {
-        _sessions.Touch(caller.NodeId, request.SessionId);
+        var session = _sessions.Touch(caller.NodeId, request.SessionId);
         if (request.Tls is { } tls)
         {
             await UpdateAsync(caller, node => node with { Description = tls.In(node.Description) }, cancellation);
@@ -85,12 +85,15 @@ internal sealed class DispatcherTerm
         }
 
         var view = _store.View;
-        if (view.Nodes.Find(caller.NodeId)?.Status.State != NodeState.Ready)
+        var period = LivenessLoop.PeriodOf(view);
+        var isShorter = period < session.Period;
+        session.Period = period;
+        if (isShorter || view.Nodes.Find(caller.NodeId)?.Status.State != NodeState.Ready)
         {
             _sessions.Liveness.Set();
         }
 
-        return new HeartbeatResponse { Period = LivenessLoop.PeriodOf(view) };
+        return new HeartbeatResponse { Period = period };
     }
 
     internal Task UpdateTaskStatusAsync(NodeIdentity caller, UpdateTaskStatusRequest request, CancellationToken cancellation)

@@ -69,7 +69,8 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
             return;
         }
 
-        var period = PeriodOf(view);
+        // After the period was lowered, a node still waits for the longer one once.
+        var period = session?.Period > PeriodOf(view) ? session.Period : PeriodOf(view);
         var silence = time.GetElapsedTime(session?.LastSeen ?? _termStart);
         var grace = period * (session is null && sessions.Count * 2 < view.Nodes.Count ? 2 * GracePeriods : GracePeriods);
         if (silence >= grace)

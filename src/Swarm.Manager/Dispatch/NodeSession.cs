@@ -11,6 +11,7 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
 {
     private readonly CancellationTokenSource _ended = new();
     private long _lastSeen = now;
+    private long _periodTicks;
     private long _acknowledged;
     private volatile bool _registered;
     private volatile bool _streamBroken;
@@ -31,6 +32,13 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
     {
         get => Interlocked.Read(ref _lastSeen);
         set => Interlocked.Exchange(ref _lastSeen, value);
+    }
+
+    /// <summary>The heartbeat period in the last response. The node keeps to it until its next heartbeat.</summary>
+    internal TimeSpan Period
+    {
+        get => TimeSpan.FromTicks(Interlocked.Read(ref _periodTicks));
+        set => Interlocked.Exchange(ref _periodTicks, value.Ticks);
     }
 
     /// <summary>Whether this session has registered the node as ready.</summary>
