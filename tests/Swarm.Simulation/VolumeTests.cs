@@ -276,6 +276,17 @@ public sealed class VolumeTests
         Assert.Equal("", Active("db").Single().Status.Error);
     }
 
+    [Fact]
+    public void An_upgraded_cluster_does_not_wait_for_a_node_that_does_not_answer()
+    {
+        Ask(() => _world.Volumes.SetPolicyAsync(waits: false, default));
+        _world.Machines[2].Volumes.Fault = new RpcFault(RpcStatus.Unavailable, "no route");
+
+        Apply(Db);
+
+        Until(() => Active("db") is [{ Status.State: TaskState.Running }]);
+    }
+
     [Theory]
     [InlineData("drained")]
     [InlineData("down")]

@@ -151,7 +151,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             };
         }
 
-        if (volume is { NodeId: "", IsUnbound: false } && Awaited(map, survey) is { } silent)
+        var waits = map.View.Cluster?.WaitsForVolumes == true;
+        if (waits && volume is { NodeId: "", IsUnbound: false } && Awaited(map, survey) is { } silent)
         {
             return silent;
         }
