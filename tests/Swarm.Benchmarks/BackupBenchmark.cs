@@ -42,10 +42,11 @@ internal static class BackupBenchmark
             memory.Add(MiB(await File.ReadAllTextAsync($"{folder}/peak")));
         }
 
-        results.Add($"tar and zstd, {megabytes} MB of random data", "", "", peer, "MB/s");
-        results.Add("backup of the same", "", ">= half of that", ours, "MB/s");
-        results.Add("peak memory of the command (RSS)", "", "flat", memory, "MiB");
-        results.Add("peak memory of the daemon (RSS)", "", "flat", [Bench.PeakMemory(lab, "m1")], "MiB");
+        var what = $"backup of {megabytes} MB of random data";
+        results.Add(what, ours, "MB/s");
+        results.Add(what, peer, "MB/s", "tar and zstd");
+        results.Add($"peak memory (RSS) of the command, {megabytes} MB", memory, "MiB");
+        results.Add($"peak memory (RSS) of the daemon, {megabytes} MB", [Bench.PeakMemory(lab, "m1")], "MiB");
 
         Task<double> RunAsync(string script) => Bench.ShellAsync(lab, binary, folder, "export SWARM_BACKUP_PASSPHRASE=word; " + script);
     }

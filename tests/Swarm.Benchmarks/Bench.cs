@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Lab;
@@ -12,39 +13,33 @@ internal static class Bench
 {
     public static readonly LabHost Host = LabHost.Default(TimeProvider.System);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Runs <paramref name="measure"/> in a temporary lab.</summary>
-    public static async Task InLabAsync(string name, int managers, int workers, string binary, Func<LabApi, Task> measure)
+    /// <summary>Polling takes CPU time from what is measured, so the pauses grow with the elapsed time. It adds at most 2 %.</summary>
+    private const double PollShare = 0.02;
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Runs <paramref name="measure"/> in a temporary lab of Swarm.</summary>
+    public static Task InLabAsync(string name, int managers, int workers, string binary, Func<LabApi, Task> measure) =>
+        Contender.Swarm(binary).InLabAsync(name, managers, workers, measure);
+
+    /// <summary>Returns a directory that is deleted with the lab.</summary>
+    public static string Folder(LabApi lab) => Directory.CreateDirectory(Path.Combine(lab.Paths("m1").Home, "bench")).FullName;
+
+    public static async Task<List<double>> RepeatAsync(int runs, Func<int, Task<double>> measure)
     {
-        if (LabApi.Names(Host).Contains(name))
+        var samples = new List<double>(runs);
+        for (var run = 0; run < runs; run++)
         {
-            await LabApi.DownAsync(Host, name, CancellationToken.None);
+            samples.Add(await measure(run));
         }
 
-        var options = new LabOptions
-        {
-            Name = name,
-            Managers = managers,
-            Workers = workers,
-            Binary = binary,
-            Offline = true,
-        };
-        var lab = await LabApi.UpAsync(Host, options, line => Console.Error.WriteLine(line), CancellationToken.None);
-        try
-        {
-            await measure(lab);
-        }
-        finally
-        {
-            await LabApi.DownAsync(Host, name, CancellationToken.None);
-        }
+        return samples;
     }
 
     /// <summary>Runs a script whose $0 is a client of the lab. Returns the seconds that it took.</summary>
-    public static async Task<double> ShellAsync(LabApi lab, string binary, string folder, string script)
+    public static async Task<double> ShellAsync(LabApi lab, string client, string folder, string script)
     {
-        var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, Path.GetFullPath(binary)])
+        var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, client])
         {
             WorkingDirectory = folder,
             Environment = { ["DOCKER_HOST"] = lab.Paths("m1").DockerHost },
@@ -65,8 +60,16 @@ internal static class Bench
     {
         var line = File.ReadLines($"/proc/{lab.Record.Node(node).Daemon!.Pid}/status")
             .Single(one => one.StartsWith("VmHWM:", StringComparison.Ordinal));
-        return double.Parse(line["VmHWM:".Length..^"kB".Length], System.Globalization.CultureInfo.InvariantCulture) / 1024;
+        return double.Parse(line["VmHWM:".Length..^"kB".Length], CultureInfo.InvariantCulture) / 1024;
     }
+
+    /// <summary>Returns the user and system time of processes.</summary>
+    public static double CpuSeconds(IEnumerable<int> processes) =>
+        processes.Sum(pid =>
+        {
+            using var process = Process.GetProcessById(pid);
+            return process.TotalProcessorTime.TotalSeconds;
+        });
 
     /// <summary>Runs clients in parallel, each on its own thread.</summary>
     public static Task<T[]> OnThreadsAsync<T>(int clients, Func<int, T> run) =>
@@ -116,10 +119,35 @@ internal static class Bench
                 last = e;
             }
 
-            await Task.Delay(PollInterval);
+            var pause = watch.Elapsed * PollShare;
+            await Task.Delay(pause > MinPollInterval ? pause : MinPollInterval);
         }
 
         throw new TimeoutException($"{what}: not within {Limit.TotalMinutes:0} minutes; last error: {last?.Message}");
+    }
+
+    /// <summary>Creates a service, and returns the seconds until all its replicas run.</summary>
+    public static async Task<double> StartAsync(EngineClient client, ServiceSpec spec)
+    {
+        var watch = Stopwatch.StartNew();
+        var id = (await client.CreateServiceAsync(spec, CancellationToken.None)).ID;
+        return await UntilAsync(watch, $"the tasks of {spec.Name} run", async cancellation =>
+            (await client.ServicesAsync(cancellation)).Single(service => service.ID == id).ServiceStatus?.RunningTasks
+            >= spec.Mode!.Replicated!.Replicas
+        );
+    }
+
+    public static async Task<(string Name, string Id)> LeaderAsync(LabApi lab)
+    {
+        using var client = lab.Connect("m1");
+        (string, string)? leader = null;
+        await UntilAsync(Stopwatch.StartNew(), "there is a leader", async c =>
+        {
+            var node = (await client.NodesAsync(c)).FirstOrDefault(n => n.ManagerStatus?.Leader == true);
+            leader = node is null ? null : (node.Description!.Hostname!, node.ID);
+            return leader is not null;
+        });
+        return leader!.Value;
     }
 
     public static async Task<bool> RunsAsync(EngineClient client, string service, int count, string? notOn, CancellationToken cancellation)

@@ -35,15 +35,13 @@ internal static class EntryBenchmark
                 GC.Collect();
                 var open = Directory.GetFiles("/proc/self/fd").Length;
                 var disk = Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories).Sum(file => new FileInfo(file).Length) / MiB;
-                results.Add($"after {store.View.Index:N0} entries: open files of the process", "", "flat", [open], "");
+                results.Add($"after {store.View.Index:N0} entries: open files of the process", [open], "");
                 results.Add(
                     $"after {store.View.Index:N0} entries: memory of the process (RSS)",
-                    "",
-                    "flat",
                     [Process.GetCurrentProcess().WorkingSet64 / MiB],
                     "MiB"
                 );
-                results.Add($"after {store.View.Index:N0} entries: the store's files", "", "flat", [disk], "MiB");
+                results.Add($"after {store.View.Index:N0} entries: the store's files", [disk], "MiB");
             }
         }
         finally

@@ -16,12 +16,13 @@ internal static class EtcdBenchmark
     private const int Members = 3,
         ValueSize = 1024;
 
-    /// <summary>Why etcd cannot be measured, or <c>null</c> if it can.</summary>
-    public static string? Unavailable =>
-        Find() is null ? "etcd is not installed (Debian: apt-get install etcd-server); skipping this benchmark" : null;
-
     public static async Task MeasureAsync(int runs, Results results)
     {
+        if (Find() is null)
+        {
+            throw new InvalidOperationException("etcd is not installed (Debian: apt-get install etcd-server)");
+        }
+
         var root = Path.Combine(Directory.GetCurrentDirectory(), "artifacts", "bench-etcd");
         Directory.CreateDirectory(root);
         var ports = FreePorts(2 * Members);
@@ -52,18 +53,18 @@ internal static class EtcdBenchmark
         for (var run = 0; run < runs; run++)
         {
             var prefix = string.Create(CultureInfo.InvariantCulture, $"c{clients}-{run}");
-            var before = ServiceBenchmark.ProcessorSeconds(members.Select(member => member.Id));
+            var before = Bench.CpuSeconds(members.Select(member => member.Id));
             var watch = Stopwatch.StartNew();
             var done = (
                 await Bench.OnThreadsAsync(clients, client => Put(ports[client % Members], $"{prefix}-{client}", count / clients))
             ).Sum();
             rates.Add(done / watch.Elapsed.TotalSeconds);
-            costs.Add((ServiceBenchmark.ProcessorSeconds(members.Select(member => member.Id)) - before) * 1e6 / done);
+            costs.Add((Bench.CpuSeconds(members.Select(member => member.Id)) - before) * 1e6 / done);
         }
 
         var by = clients == 1 ? "1 client" : $"{clients} clients";
-        results.Add($"etcd: values of 1 KB written to three members by {by}", "", "", rates, "/s");
-        results.Add($"etcd: processor time of all three members per value, {by}", "", "", costs, "us");
+        results.Add($"values of 1 KB written to three members by {by}", rates, "/s", "etcd");
+        results.Add($"processor time of all three members per value, {by}", costs, "us", "etcd");
     }
 
     private static int Put(int port, string prefix, int count)

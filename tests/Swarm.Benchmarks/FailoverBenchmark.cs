@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
@@ -8,17 +7,16 @@ internal static class FailoverBenchmark
 {
     private const int Replicas = 9;
 
-    public static Task MeasureAsync(string binary, int runs, Results results) => Bench.InLabAsync("bench3", 3, 0, binary, async lab =>
+    public static Task MeasureAsync(Contender contender, int runs, Results results) => contender.InLabAsync("bench3", 3, 0, async lab =>
         {
             var writes = new List<double>();
             var tasks = new List<double>();
             for (var i = 0; i < runs; i++)
             {
-                var (leader, leaderId) = await LeaderAsync(lab);
+                var (leader, leaderId) = await Bench.LeaderAsync(lab);
                 var survivor = lab.Record.Nodes.First(n => n.Name != leader).Name;
                 using var client = lab.Connect(survivor);
-                await client.CreateServiceAsync(Bench.Sleepers($"heal-{i}", Replicas), CancellationToken.None);
-                await Bench.UntilAsync(Stopwatch.StartNew(), "tasks run", c => Bench.RunsAsync(client, $"heal-{i}", Replicas, null, c));
+                await Bench.StartAsync(client, Bench.Sleepers($"heal-{i}", Replicas));
 
                 var watch = Stopwatch.StartNew();
                 await lab.KillAsync([leader], daemonOnly: false, CancellationToken.None);
@@ -43,20 +41,7 @@ internal static class FailoverBenchmark
                 await Bench.UntilAsync(Stopwatch.StartNew(), "all tasks are removed", async c => (await client.TasksAsync(c)).Count == 0);
             }
 
-            results.Add("leader killed: next write accepted", "13.8 s", "<= 1 s", writes, "s");
-            results.Add("leader killed: its tasks running elsewhere", "48.8 s", "<= 4 s", tasks, "s");
+            results.Add("leader killed: next write accepted", writes, "s", contender.Name);
+            results.Add("leader killed: its tasks running elsewhere", tasks, "s", contender.Name);
         });
-
-    private static async Task<(string Name, string Id)> LeaderAsync(LabApi lab)
-    {
-        using var client = lab.Connect("m1");
-        (string, string)? leader = null;
-        await Bench.UntilAsync(Stopwatch.StartNew(), "there is a leader", async c =>
-        {
-            var node = (await client.NodesAsync(c)).FirstOrDefault(n => n.ManagerStatus?.Leader == true);
-            leader = node is null ? null : (node.Description!.Hostname!, node.ID);
-            return leader is not null;
-        });
-        return leader!.Value;
-    }
 }

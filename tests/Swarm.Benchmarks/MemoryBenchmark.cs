@@ -19,19 +19,19 @@ internal static class MemoryBenchmark
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
 
     /// <param name="services">Number of services with a thousand tasks each.</param>
-    public static Task MeasureAsync(string binary, int services, string target, Results results) =>
+    public static Task MeasureAsync(string binary, int services, Results results) =>
         Bench.InLabAsync("bench-mem", 1, 0, binary, async lab =>
         {
             var tasks = (services * Replicas).ToString("N0", CultureInfo.InvariantCulture);
             await Task.Delay(Settling);
-            Add(results, lab, "fresh", "");
+            Add(results, lab, "fresh");
             using (var client = lab.Connect("m1"))
             {
                 await FillAsync(client, services);
             }
 
             await Task.Delay(Settling);
-            Add(results, lab, $"with {tasks} tasks", target);
+            Add(results, lab, $"with {tasks} tasks");
             await lab.RestartAsync(["m1"], CancellationToken.None);
             using (var client = lab.Connect("m1"))
             {
@@ -39,7 +39,7 @@ internal static class MemoryBenchmark
             }
 
             await Task.Delay(Settling);
-            Add(results, lab, $"with {tasks} tasks, after a restart", target);
+            Add(results, lab, $"with {tasks} tasks, after a restart");
         });
 
     /// <summary>Creates services with a thousand tasks each that never run.</summary>
@@ -76,11 +76,11 @@ internal static class MemoryBenchmark
         }
     }
 
-    private static void Add(Results results, LabApi lab, string when, string target)
+    private static void Add(Results results, LabApi lab, string when)
     {
         var pid = lab.Record.Node("m1").Daemon!.Pid;
-        results.Add($"memory of a manager {when} (PSS)", "", target, [(ProcFs.ProportionalSetSize(pid) ?? 0) / MiB], "MiB");
-        results.Add($"memory of a manager {when} (RSS)", "", target, [ResidentSize(pid) / MiB], "MiB");
+        results.Add($"memory of a manager {when} (PSS)", [(ProcFs.ProportionalSetSize(pid) ?? 0) / MiB], "MiB");
+        results.Add($"memory of a manager {when} (RSS)", [ResidentSize(pid) / MiB], "MiB");
     }
 
     /// <summary>Returns the resident size from /proc/PID/statm, which counts pages (proc(5)).</summary>

@@ -5,77 +5,68 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>Measures container starts and memory on a cluster with one node.</summary>
+/// <summary>Measures services, memory and idle CPU time on a cluster with one node.</summary>
 internal static class OneNodeBenchmark
 {
     private const int Many = 100;
     private const double MiB = 1048576;
 
-    public static Task MeasureAsync(string binary, int runs, Results results) => Bench.InLabAsync("bench1", 1, 0, binary, async lab =>
+    /// <summary>Both daemons give memory back once they are idle.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(45);
+
+    public static Task MeasureAsync(Contender contender, int runs, Results results) => contender.InLabAsync("bench1", 1, 0, async lab =>
         {
             using var client = lab.Connect("m1");
-            await Task.Delay(TimeSpan.FromSeconds(15)); // the daemon trims its memory once it is idle
-            results.Add("memory of a fresh idle node (PSS)", "112 MiB", "<= 45 MiB", [Daemon(lab) / MiB], "MiB");
+            await Task.Delay(Settling);
+            var daemons = Processes(lab);
+            var before = Bench.CpuSeconds(daemons);
+            await Task.Delay(Idle);
+            Add("CPU of an idle manager", [(Bench.CpuSeconds(daemons) - before) / Idle.TotalSeconds * 100], "% of a core");
+            Add("memory (PSS) of an idle manager", [Memory(daemons)], "MiB");
 
-            var one = new List<double>();
-            for (var i = 0; i < runs * 2; i++)
+            List<double> one = [],
+                many = [],
+                shims = [],
+                removals = [];
+            for (var run = 0; run < runs; run++)
             {
-                one.Add(await StartAsync(client, $"one-{i}", 1));
-                await Bench.RemoveAsync(client, $"one-{i}");
+                one.Add(await Bench.StartAsync(client, Bench.Sleepers($"one-{run}", 1)));
+                await RemoveAsync(client, $"one-{run}");
+                many.Add(await Bench.StartAsync(client, Bench.Sleepers($"many-{run}", Many)));
+                shims.Add(Memory(Processes(lab).Where(IsShim)) / Many);
+                removals.Add(await RemoveAsync(client, $"many-{run}"));
             }
 
-            results.Add("1 replica, create to running", "0.37 s", "<= 0.12 s", one, "s");
+            Add("1 replica, create to running", one, "s");
+            Add($"{Many} replicas on one node, create to running", many, "s");
+            Add("their removal", removals, "s");
+            Add("memory (PSS) beside each idle container", shims, "MiB");
 
-            var many = new List<double>();
-            var shims = new List<double>();
-            var removals = new List<double>();
-            for (var i = 0; i < Math.Max(1, runs / 2); i++)
-            {
-                many.Add(await StartAsync(client, $"many-{i}", Many));
-                shims.Add(Shims(lab) / MiB / Many);
-                var watch = Stopwatch.StartNew();
-                await client.RemoveServiceAsync($"many-{i}", CancellationToken.None);
-                removals.Add(
-                    await Bench.UntilAsync(watch, "containers are removed", async c =>
-                        (await client.ContainersAsync(all: true, c)).Count == 0
-                    )
-                );
-                await Bench.UntilAsync(watch, "tasks are removed", async c => (await client.TasksAsync(c)).Count == 0);
-            }
-
-            results.Add($"{Many} replicas on one node, create to all running", "8.8 s", "<= 2.5 s", many, "s");
-            results.Add($"service with {Many} tasks removed, until its containers are removed", "10.2 s", "<= 2.5 s", removals, "s");
-            results.Add("memory per idle container (shim, PSS)", "4.66 MiB", "<= 0.6 MiB", shims, "MiB");
-            await Task.Delay(TimeSpan.FromSeconds(62)); // the daemon releases its program pages every minute
-            results.Add("memory of the node a minute after use (PSS)", "143 MiB", "<= 70 MiB", [Daemon(lab) / MiB], "MiB");
+            void Add(string what, List<double> samples, string unit) => results.Add(what, samples, unit, contender.Name);
         });
 
-    private static async Task<double> StartAsync(EngineClient client, string name, int replicas)
+    /// <summary>Returns the seconds until the containers are gone.</summary>
+    private static async Task<double> RemoveAsync(EngineClient client, string service)
     {
         var watch = Stopwatch.StartNew();
-        await client.CreateServiceAsync(Bench.Sleepers(name, (ulong)replicas), CancellationToken.None);
-        return await Bench.UntilAsync(watch, $"{replicas} tasks of {name} run", c => Bench.RunsAsync(client, name, replicas, null, c));
+        await Bench.RemoveAsync(client, service);
+        return await Bench.UntilAsync(watch, "containers are removed", async c => (await client.ContainersAsync(all: true, c)).Count == 0);
     }
 
-    private static double Daemon(LabApi lab) => ProcFs.ProportionalSetSize(lab.Record.Node("m1").Daemon!.Pid) ?? 0;
+    private static List<int> Processes(LabApi lab) => [.. lab.Processes("m1").Select(process => process.Identity.Pid)];
 
-    /// <summary>Returns the memory of all shims, without the containers' own processes.</summary>
-    private static double Shims(LabApi lab)
-    {
-        var daemon = lab.Record.Node("m1").Daemon!.Pid;
-        return lab.Processes("m1")
-            .Where(p => p.Identity.Pid != daemon && IsShim(p.Identity.Pid))
-            .Sum(p => ProcFs.ProportionalSetSize(p.Identity.Pid) ?? 0);
-    }
+    private static double Memory(IEnumerable<int> processes) => processes.Sum(pid => ProcFs.ProportionalSetSize(pid) ?? 0) / MiB;
 
     private static bool IsShim(int pid)
     {
         try
         {
-            return File.ReadAllText($"/proc/{pid}/cmdline").Split('\0') is [_, "shim", ..];
+            return File.ReadAllText($"/proc/{pid}/cmdline").Split('\0') is [_, "shim" or "-namespace", ..];
         }
         catch (IOException)
         {
+            // The process has just exited.
             return false;
         }
     }

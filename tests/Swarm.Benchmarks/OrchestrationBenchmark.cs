@@ -12,72 +12,29 @@ namespace Swarm.Benchmarks;
 /// </summary>
 internal static class OrchestrationBenchmark
 {
-    private const int Replicas = 20,
-        Many = 60,
+    private const int Replicas = 21,
+        Updated = 10,
         LogLines = 99_999,
         LogTasks = 3;
     private static readonly CancellationToken None = CancellationToken.None;
 
-    public static Task MeasureAsync(string binary, int runs, Results results) => Bench.InLabAsync("bench-orch", 1, 2, binary, async lab =>
+    public static Task MeasureAsync(Contender contender, int runs, Results results) => contender.InLabAsync("bench-orch", 1, 2, async lab =>
         {
             using var client = lab.Connect("m1");
-            results.Add(
-                "killed task replaced and running, delay 0",
-                "0.73 s",
-                "<= 0.2 s",
-                await RunsAsync(runs, run => KilledAsync(lab, client, $"killed-{run}")),
-                "s"
-            );
-            results.Add(
-                $"rolling update of {Replicas} tasks, one at a time",
-                "36.7 s",
-                "<= 8 s",
-                await RunsAsync(Math.Max(1, runs / 2), run => UpdatedAsync(client, $"updated-{run}")),
-                "s"
-            );
-            results.Add(
-                $"node with a third of {Replicas} tasks drained, until all run elsewhere",
-                "2.3 s",
-                "<= 1 s",
-                await RunsAsync(runs, run => DrainedAsync(lab, client, $"drained-{run}")),
-                "s"
-            );
-            var (elsewhere, rebalanced, deviation) = (new List<double>(), new List<double>(), new List<double>());
-            for (var run = 0; run < runs; run++)
-            {
-                await LostAsync(lab, client, $"lost-{run}", elsewhere, rebalanced, deviation);
-            }
+            await AddAsync("a killed task replaced, without a restart delay", "s", run => KilledAsync(lab, client, $"killed-{run}"));
+            await AddAsync($"rolling update of {Updated} tasks, one at a time", "s", run => UpdatedAsync(client, $"updated-{run}"));
+            await AddAsync($"drain of a node with a third of {Replicas} tasks", "s", run => DrainedAsync(lab, client, $"drained-{run}"));
+            await AddAsync($"`docker service logs` of {LogTasks} tasks", "lines/s", run => LoggedAsync(lab, client, $"logged-{run}"));
+            await AddAsync("worker killed: its tasks run elsewhere", "s", run => LostAsync(lab, client, $"lost-{run}"));
 
-            results.Add("worker killed: its tasks running elsewhere", "17.5 s", "<= 4 s", elsewhere, "s");
-            results.Add($"rebalance of {Many} tasks over three nodes after the worker has returned", "never", "", rebalanced, "s");
-            results.Add("relative standard deviation of tasks per node afterwards", "", "< 5 %", deviation, "%");
-            results.Add(
-                $"docker service logs, {LogTasks} tasks",
-                "24,000/s",
-                ">= 200,000/s",
-                await RunsAsync(runs, run => LoggedAsync(lab, client, $"logged-{run}")),
-                "lines/s"
-            );
+            async Task AddAsync(string what, string unit, Func<int, Task<double>> measure) =>
+                results.Add(what, await Bench.RepeatAsync(runs, measure), unit, contender.Name);
         });
-
-    private static async Task<List<double>> RunsAsync(int runs, Func<int, Task<double>> measure)
-    {
-        var samples = new List<double>(runs);
-        for (var run = 0; run < runs; run++)
-        {
-            samples.Add(await measure(run));
-        }
-
-        return samples;
-    }
 
     private static async Task<double> KilledAsync(LabApi lab, EngineClient client, string name)
     {
-        await StartAsync(client, Changed(Bench.Sleepers(name, LogTasks), task => task with { RestartPolicy = new RestartPolicy
-                    {
-                        Condition = "any",
-                        Delay = 0,
-                    } }), LogTasks);
+        var policy = new RestartPolicy { Condition = "any", Delay = 0 };
+        await Bench.StartAsync(client, Changed(Bench.Sleepers(name, LogTasks), task => task with { RestartPolicy = policy }));
         var victim = (await RunningAsync(client, name, None))[0];
         using var node = lab.Connect(await NameOfAsync(client, victim.NodeID!));
         var watch = Stopwatch.StartNew();
@@ -91,7 +48,7 @@ internal static class OrchestrationBenchmark
 
     private static async Task<double> UpdatedAsync(EngineClient client, string name)
     {
-        var spec = Bench.Sleepers(name, Replicas) with
+        var spec = Bench.Sleepers(name, Updated) with
         {
             UpdateConfig = new UpdateConfig
             {
@@ -102,7 +59,7 @@ internal static class OrchestrationBenchmark
                 Order = "stop-first",
             },
         };
-        await StartAsync(client, spec, Replicas);
+        await Bench.StartAsync(client, spec);
         var service = await client.ServiceAsync(name, None);
         var watch = Stopwatch.StartNew();
         await client.UpdateServiceAsync(
@@ -112,8 +69,7 @@ internal static class OrchestrationBenchmark
             None
         );
         var took = await Bench.UntilAsync(watch, $"{name} is updated", async c =>
-            (await client.ServiceAsync(name, c)).UpdateStatus?.State == "completed"
-            && await Bench.RunsAsync(client, name, Replicas, null, c)
+            (await client.ServiceAsync(name, c)).UpdateStatus?.State == "completed" && await Bench.RunsAsync(client, name, Updated, null, c)
         );
         await Bench.RemoveAsync(client, name);
         return took;
@@ -121,7 +77,7 @@ internal static class OrchestrationBenchmark
 
     private static async Task<double> DrainedAsync(LabApi lab, EngineClient client, string name)
     {
-        await StartAsync(client, Bench.Sleepers(name, Replicas), Replicas);
+        await Bench.StartAsync(client, Bench.Sleepers(name, Replicas));
         using var w1 = lab.Connect("w1");
         var watch = Stopwatch.StartNew();
         var id = await SetAvailabilityAsync(client, "w1", "drain");
@@ -133,43 +89,17 @@ internal static class OrchestrationBenchmark
         return took;
     }
 
-    private static async Task LostAsync(
-        LabApi lab,
-        EngineClient client,
-        string name,
-        List<double> elsewhere,
-        List<double> rebalanced,
-        List<double> deviation
-    )
+    private static async Task<double> LostAsync(LabApi lab, EngineClient client, string name)
     {
-        var spec = Bench.Sleepers(name, Many) with
-        {
-            UpdateConfig = new UpdateConfig
-            {
-                Parallelism = 10,
-                Delay = 0,
-                Monitor = 1,
-            },
-        };
-        await StartAsync(client, spec, Many);
+        await Bench.StartAsync(client, Bench.Sleepers(name, Replicas));
         var w1 = (await NodeAsync(client, "w1", None)).ID;
         var watch = Stopwatch.StartNew();
         await lab.KillAsync(["w1"], daemonOnly: false, None);
-        elsewhere.Add(await Bench.UntilAsync(watch, "all tasks run elsewhere", c => Bench.RunsAsync(client, name, Many, w1, c)));
+        var took = await Bench.UntilAsync(watch, "all tasks run elsewhere", c => Bench.RunsAsync(client, name, Replicas, w1, c));
         await lab.RestartAsync(["w1"], None);
         await Bench.UntilAsync(Stopwatch.StartNew(), "w1 is ready", async c => (await NodeAsync(client, "w1", c)).Status?.State == "ready");
-        watch.Restart();
-        await client.RebalanceServiceAsync(name, budget: null, dryRun: false, None);
-        var counts = new List<int>();
-        rebalanced.Add(await Bench.UntilAsync(watch, "the tasks are balanced", async c =>
-            {
-                var tasks = await RunningAsync(client, name, c);
-                counts = [.. tasks.GroupBy(task => task.NodeID).Select(node => node.Count())];
-                return (await client.ServiceAsync(name, c)).UpdateStatus?.State == "completed" && tasks.Count == Many && counts.Count == 3;
-            }));
-        var mean = counts.Average();
-        deviation.Add(100 * Math.Sqrt(counts.Average(count => (count - mean) * (count - mean))) / mean);
         await Bench.RemoveAsync(client, name);
+        return took;
     }
 
     /// <summary>Measures the docker command from its start to the last line.</summary>
@@ -184,7 +114,7 @@ internal static class OrchestrationBenchmark
                 },
             }
         );
-        await StartAsync(client, spec, LogTasks);
+        await Bench.StartAsync(client, spec);
         double rate = 0;
         await Bench.UntilAsync(Stopwatch.StartNew(), "all lines are logged", async _ =>
         {
@@ -217,14 +147,6 @@ internal static class OrchestrationBenchmark
         {
             TaskTemplate = change(spec.TaskTemplate!),
         };
-
-    private static async Task StartAsync(EngineClient client, ServiceSpec spec, int replicas)
-    {
-        await client.CreateServiceAsync(spec, None);
-        await Bench.UntilAsync(Stopwatch.StartNew(), $"{replicas} tasks of {spec.Name} run", c =>
-            Bench.RunsAsync(client, spec.Name!, replicas, null, c)
-        );
-    }
 
     private static async Task<List<TaskInspect>> RunningAsync(EngineClient client, string service, CancellationToken cancellation) =>
         [

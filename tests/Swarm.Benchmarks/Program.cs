@@ -2,127 +2,84 @@ using Swarm.Benchmarks;
 using Swarm.Benchmarks.Convergence;
 using Swarm.Benchmarks.Ingress;
 
-// Prints the measurements of docs/performance.md: dotnet run --project tests/Swarm.Benchmarks -c Release -- [RUNS]
-// [GROUP...]
-//
-// These groups require root and a built binary in SWARM_BINARY (./swarm native), and create and
-// remove their own labs: process, node, failover, services, snapshot, orchestration (also requires the docker command),
-// memory, million, ingress, backup (also requires zstd and GNU time), move (also requires rsync, socat and sshd),
-// proxy (also requires wrk, nginx, traefik and caddy), spread (also requires docker-registry).
-// turns compares the labs of three managers listed in SWARM_LABS=A,B, which must already run (`swarm lab up A --workers
-// 0 --binary m1=...`).
-// convergence and apply require root and run in their own namespaces.
-// tables, scheduler, store and entries run in this process and on the disk of the current directory. etcd measures etcd
-// as a reference for the machine.
-// Without arguments, all groups run that take at most a few minutes. memory, million and entries each take up to a
-// quarter of an hour.
-var binary = Environment.GetEnvironmentVariable("SWARM_BINARY");
-var runs = args.Length > 0 && int.TryParse(args[0], out var number) ? number : 5;
-string[] groups = [.. args.Where(arg => !int.TryParse(arg, out _))];
-if (groups.Length == 0)
+// Prints the measurements of docs/performance.md. The script `run` provides the binary and the peers, and passes its arguments on.
+if (Environment.GetEnvironmentVariable("SWARM_BINARY") is not { } named || !File.Exists(named) || File.Exists(named + ".dll"))
 {
-    groups = ["process", "node", "failover", "services", "orchestration", "etcd", "tables", "scheduler", "store"];
+    Console.Error.WriteLine("SWARM_BINARY must name the native swarm executable: tests/Swarm.Benchmarks/run builds it");
+    return 1;
 }
 
-const int Entries = 1_000_000;
+var binary = Path.GetFullPath(named);
+var runs = args.Length > 0 && int.TryParse(args[0], out var number) ? number : 3;
 var results = new Results();
-foreach (var group in groups)
+List<Contender> contenders = [Contender.Swarm(binary)];
+if (Environment.GetEnvironmentVariable("DOCKER_NODE") is { } dockerNode)
 {
-    if (
-        group
-            is "process"
-                or "node"
-                or "failover"
-                or "services"
-                or "snapshot"
-                or "orchestration"
-                or "memory"
-                or "million"
-                or "ingress"
-                or "backup"
-                or "move"
-                or "proxy"
-                or "spread"
-        && (string.IsNullOrEmpty(binary) || !File.Exists(binary) || File.Exists(binary + ".dll"))
-    )
-    {
-        Console.Error.WriteLine("SWARM_BINARY must name the native swarm executable (./swarm native builds artifacts/swarm/swarm)");
-        return 1;
-    }
+    contenders.Add(Contender.Docker(binary, dockerNode));
+}
 
-    switch (group)
+OrderedDictionary<string, Func<Task>> documented = new()
+{
+    ["containers"] = OnEach(ContainerBenchmark.MeasureAsync),
+    ["node"] = OnEach(OneNodeBenchmark.MeasureAsync),
+    ["services"] = OnEach(ServiceBenchmark.MeasureAsync),
+    ["orchestration"] = OnEach(OrchestrationBenchmark.MeasureAsync),
+    ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
+    ["large"] = () => LargeLabBenchmark.MeasureAsync(binary, runs, results),
+    ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
+    ["proxy"] = () => ProxyBenchmark.MeasureAsync(binary, runs, results),
+    ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),
+    ["store"] = () => StoreBenchmark.MeasureAsync(runs, results),
+    ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),
+    ["images"] = OnEach(ImageBenchmark.MeasureAsync),
+    ["spread"] = () => SpreadBenchmark.MeasureAsync(binary, runs, results),
+    ["backup"] = () => BackupBenchmark.MeasureAsync(binary, runs, results),
+    ["move"] = () => VolumeMoveBenchmark.MeasureAsync(binary, runs, results),
+};
+
+// These run only when they are named. They serve work on one part, and `million` and `entries` take a quarter of an hour each.
+OrderedDictionary<string, Func<Task>> all = new(documented)
+{
+    ["million"] = () => MemoryBenchmark.MeasureAsync(binary, 1000, results),
+    ["entries"] = () => EntryBenchmark.MeasureAsync(1_000_000, results),
+    ["snapshot"] = () => SnapshotBenchmark.MeasureAsync(binary, results),
+    ["tables"] = () => Task.Run(() => TableBenchmark.Measure(runs, results)),
+    ["apply"] = () => ApplyBenchmark.MeasureAsync(runs, results),
+    ["convergence"] = () => ConvergenceBenchmark.MeasureAsync(runs, results),
+    ["etcd"] = () => EtcdBenchmark.MeasureAsync(runs, results),
+};
+
+var groups = args.Where(arg => !int.TryParse(arg, out _)).ToList();
+if (runs < 1 || !groups.TrueForAll(all.ContainsKey))
+{
+    Console.Error.WriteLine($"usage: run [RUNS] [GROUP...]\nThe groups are: {string.Join(' ', all.Keys)}");
+    return 2;
+}
+
+var failures = 0;
+foreach (var group in groups.Count > 0 ? groups : [.. documented.Keys])
+{
+    Console.Error.WriteLine($"== {group}");
+    try
     {
-        case "process":
-            await ProcessBenchmark.MeasureAsync(binary!, results);
-            break;
-        case "node":
-            await OneNodeBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "failover":
-            await FailoverBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "services":
-            await ServiceBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "snapshot":
-            await SnapshotBenchmark.MeasureAsync(binary!, results);
-            break;
-        case "orchestration":
-            await OrchestrationBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "turns":
-            await ServiceBenchmark.CompareAsync((Environment.GetEnvironmentVariable("SWARM_LABS") ?? "").Split(','), runs, results);
-            break;
-        case "ingress":
-            await IngressBenchmark.MeasureAsync(binary!, results);
-            break;
-        case "backup":
-            await BackupBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "move":
-            await VolumeMoveBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "proxy":
-            await ProxyBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "spread":
-            await SpreadBenchmark.MeasureAsync(binary!, runs, results);
-            break;
-        case "memory":
-            await MemoryBenchmark.MeasureAsync(binary!, 100, "", results);
-            break;
-        case "million":
-            await MemoryBenchmark.MeasureAsync(binary!, 1000, "<= 2,048 MiB", results);
-            break;
-        case "etcd" when EtcdBenchmark.Unavailable is { } missing:
-            Console.Error.WriteLine(missing);
-            break;
-        case "etcd":
-            await EtcdBenchmark.MeasureAsync(runs, results);
-            break;
-        case "store":
-            await StoreBenchmark.MeasureAsync(runs, results);
-            break;
-        case "entries":
-            await EntryBenchmark.MeasureAsync(Entries, results);
-            break;
-        case "tables":
-            TableBenchmark.Measure(runs, results);
-            break;
-        case "apply":
-            await ApplyBenchmark.MeasureAsync(runs, results);
-            break;
-        case "convergence":
-            await ConvergenceBenchmark.MeasureAsync(runs, results);
-            break;
-        case "scheduler":
-            SchedulerBenchmark.Measure(results, runs);
-            break;
-        default:
-            Console.Error.WriteLine($"unknown group {group}");
-            return 1;
+        await all[group]();
+    }
+    catch (Exception error)
+    {
+        // The other groups still give their figures.
+        Console.Error.WriteLine($"the group {group} failed: {error}");
+        failures++;
     }
 }
 
 Console.Out.Write(results.ToMarkdown());
-return 0;
+return failures == 0 ? 0 : 1;
+
+Func<Task> OnEach(Func<Contender, int, Results, Task> measure) =>
+    async () =>
+    {
+        foreach (var contender in contenders)
+        {
+            await measure(contender, runs, results);
+        }
+    };

@@ -22,12 +22,7 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
     ];
 
     public static Task MeasureAsync(string binary, int runs, Results results) =>
-        Bench.InLabAsync("bench-proxy", 1, 0, binary, lab =>
-            new ProxyBenchmark(lab, binary, Directory.CreateDirectory(Path.Combine(lab.Paths("m1").Home, "peers")).FullName).RunAsync(
-                runs,
-                results
-            )
-        );
+        Bench.InLabAsync("bench-proxy", 1, 0, binary, lab => new ProxyBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
 
     private async Task RunAsync(int runs, Results results)
     {
@@ -53,13 +48,7 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
             // The first run warms up.
             foreach (var (name, samples) in rates)
             {
-                results.Add(
-                    $"requests to {scheme} through {name}",
-                    "",
-                    name == "Swarm" ? "1.5 times Traefik, >= Caddy" : "",
-                    samples[1..],
-                    "/s"
-                );
+                results.Add($"small requests to {scheme}", samples[1..], "/s", name);
             }
         }
     }

@@ -12,7 +12,7 @@ namespace Swarm.Benchmarks;
 internal sealed class RawConnection : IDisposable
 {
     private readonly Socket _socket;
-    private readonly byte[] _buffer = new byte[1 << 16];
+    private readonly byte[] _buffer = new byte[1 << 20];
 
     public RawConnection(string socket)
         : this(new UnixDomainSocketEndPoint(socket)) { }
@@ -95,7 +95,7 @@ internal sealed class RawConnection : IDisposable
             return (status, end + 4, Number(head[(at + 18)..]));
         }
 
-        // A chunked response. Responses this small consist of one chunk and the end marker.
+        // A chunked response. Only its first chunk is returned, which is all of a small one.
         var chunk = answer[(end + 4)..];
         var first = chunk.IndexOf("\r\n"u8);
         if (first < 0 || !chunk.EndsWith("\r\n0\r\n\r\n"u8))

@@ -3,37 +3,57 @@ using System.Text;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>
-/// Collects the measurements, with their targets and the results of Docker 28 on a comparable machine.
-/// </summary>
-public sealed class Results
+/// <summary>Collects the measurements. Those of Swarm and of its peers share a row if they have the same name.</summary>
+internal sealed class Results
 {
-    private readonly List<(string What, string Docker, string Target, string Measured)> _rows = [];
+    private const string Swarm = "Swarm";
+    private readonly List<Measurement> _all = [];
 
     /// <param name="samples">One value per run. Reported as median, minimum and maximum.</param>
-    public void Add(string what, string docker, string target, IReadOnlyList<double> samples, string unit)
+    /// <param name="subject">The program that was measured.</param>
+    public void Add(string what, IReadOnlyList<double> samples, string unit, string subject = Swarm)
     {
-        var sorted = samples.Order().ToList();
-        var text =
-            $"{Number(Median(sorted))} {unit}"
-            + (sorted.Count > 1 ? $" ({Number(sorted[0])}..{Number(sorted[^1])}, {sorted.Count} runs)" : "");
-        Console.Error.WriteLine($"{what}: {text}");
-        _rows.Add((what, docker, target, text));
+        var measurement = new Measurement(what, subject, [.. samples.Order()], unit);
+        Console.Error.WriteLine($"{what}: {subject} {measurement}");
+        _all.Add(measurement);
     }
 
     public string ToMarkdown()
     {
-        var text = new StringBuilder("| what | Docker 28 | target | measured |\n| --- | --- | --- | --- |\n");
-        foreach (var (what, docker, target, measured) in _rows)
+        var text = new StringBuilder("| measure | Swarm | peer | Swarm / peer |\n|---|---|---|---|\n");
+        foreach (var row in _all.GroupBy(one => one.What))
         {
-            text.Append(CultureInfo.InvariantCulture, $"| {what} | {docker} | {target} | {measured} |\n");
+            var ours = row.Where(one => one.Subject == Swarm).ToList();
+            var peers = row.Except(ours).ToList();
+            var ratios = ours.SelectMany(our => peers.Select(peer => Number(our.Median / peer.Median)));
+            string[] cells = [row.Key, List(ours), List(peers.Select(peer => $"{peer.Subject}: {peer}")), List(ratios)];
+            text.Append(CultureInfo.InvariantCulture, $"| {string.Join(" | ", cells)} |\n");
         }
 
         return text.ToString();
     }
 
-    private static double Median(List<double> sorted) =>
-        sorted.Count % 2 == 1 ? sorted[sorted.Count / 2] : (sorted[(sorted.Count / 2) - 1] + sorted[sorted.Count / 2]) / 2;
+    private static string List<T>(IEnumerable<T> items) => string.Join("; ", items);
 
-    private static string Number(double value) => value.ToString(value < 10 ? "0.00" : "0.0", CultureInfo.InvariantCulture);
+    private static string Number(double value) =>
+        value.ToString(
+            Math.Abs(value) switch
+            {
+                < 10 => "0.00",
+                < 100 => "0.0",
+                _ => "N0",
+            },
+            CultureInfo.InvariantCulture
+        );
+
+    private sealed record Measurement(string What, string Subject, double[] Sorted, string Unit)
+    {
+        public double Median => (Sorted[(Sorted.Length - 1) / 2] + Sorted[Sorted.Length / 2]) / 2;
+
+        public override string ToString()
+        {
+            var spread = Sorted.Length > 1 ? $" ({Number(Sorted[0])}..{Number(Sorted[^1])}, {Sorted.Length} runs)" : "";
+            return $"{Number(Median)} {Unit}".TrimEnd() + spread;
+        }
+    }
 }

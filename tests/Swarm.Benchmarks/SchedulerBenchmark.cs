@@ -53,8 +53,6 @@ internal static class SchedulerBenchmark
     private static void Measure(Results results, int runs, string what, int services, int replicas, TaskSpec spec) =>
         results.Add(
             $"placements on 5,000 nodes: {what}",
-            "",
-            ">= 50 thousand/s",
             [.. Enumerable.Range(0, runs).Select(_ => services * replicas / Run(services, replicas, spec) / 1000)],
             "thousand/s"
         );

@@ -14,8 +14,7 @@ internal static class SnapshotBenchmark
         Clients = 2,
         Pairs = 8000;
 
-    public static Task MeasureAsync(string binary, Results results) =>
-        Bench.InLabAsync("bench-snapshot", ServiceBenchmark.All.Length, 0, binary, async lab =>
+    public static Task MeasureAsync(string binary, Results results) => Bench.InLabAsync("bench-snapshot", 3, 0, binary, async lab =>
         {
             using (var client = lab.Connect("m1"))
             {
@@ -27,7 +26,7 @@ internal static class SnapshotBenchmark
             );
             using var stop = new CancellationTokenSource();
             var watching = Task.Run(() => snapshots.WatchAsync(stop.Token));
-            var leader = ServiceBenchmark.Leader(lab);
+            var (leader, _) = await Bench.LeaderAsync(lab);
             var writes = await Bench.OnThreadsAsync(Clients, client => Write(lab, leader, client));
             await stop.CancelAsync();
             await watching;
@@ -36,7 +35,7 @@ internal static class SnapshotBenchmark
 
     private static List<(long Start, long End)> Write(LabApi lab, string manager, int client)
     {
-        using var connection = ServiceBenchmark.Connect(lab, manager);
+        using var connection = new RawConnection(lab.Paths(manager).Socket);
         var writes = new List<(long, long)>(Pairs * 2);
         for (var i = 0; i < Pairs; i++)
         {

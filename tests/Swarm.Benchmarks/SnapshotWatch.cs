@@ -36,10 +36,10 @@ internal sealed class SnapshotWatch(params string[] folders)
         Console.Error.WriteLine($"{writes.Count} writes, {_found.Count} snapshots");
         var during = writes.Where(IsDuringSnapshot).Select(Milliseconds).ToList();
         var between = writes.Where(write => !IsDuringSnapshot(write)).Select(Milliseconds).ToList();
-        results.Add($"writes while a snapshot of {of} is taken", "", "<= 100 ms", during.Count == 0 ? [0] : during, "ms");
-        results.Add("writes while no snapshot is taken", "", "", between.Count == 0 ? [0] : between, "ms");
-        results.Add("slowest of a thousand writes while a snapshot is taken", "", "<= 100 ms", [SlowestOfThousand(during)], "ms");
-        results.Add("slowest of a thousand writes while no snapshot is taken", "", "", [SlowestOfThousand(between)], "ms");
+        results.Add($"writes while a snapshot of {of} is taken", during.Count == 0 ? [0] : during, "ms");
+        results.Add("writes while no snapshot is taken", between.Count == 0 ? [0] : between, "ms");
+        results.Add("slowest of a thousand writes while a snapshot is taken", [SlowestOfThousand(during)], "ms");
+        results.Add("slowest of a thousand writes while no snapshot is taken", [SlowestOfThousand(between)], "ms");
     }
 
     private bool IsDuringSnapshot((long Start, long End) write) =>

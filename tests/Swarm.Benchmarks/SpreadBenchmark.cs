@@ -17,10 +17,7 @@ internal sealed class SpreadBenchmark(LabApi lab, string binary, string folder)
 
     public static Task MeasureAsync(string binary, int runs, Results results) =>
         Bench.InLabAsync("bench-spread", 1, Nodes - 1, binary, lab =>
-            new SpreadBenchmark(lab, binary, Directory.CreateDirectory(Path.Combine(lab.Paths("m1").Home, "peers")).FullName).RunAsync(
-                runs,
-                results
-            )
+            new SpreadBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results)
         );
 
     private async Task RunAsync(int runs, Results results)
@@ -35,16 +32,10 @@ internal sealed class SpreadBenchmark(LabApi lab, string binary, string folder)
             theirs.Add(await SpreadAsync($"{Peer}/app:{run}"));
         }
 
-        foreach (
-            var (source, target, samples) in new[]
-            {
-                ("the cluster's registry", "<= docker-registry", ours),
-                ("docker-registry", "", theirs),
-            }
-        )
+        foreach (var (source, samples) in new[] { ("Swarm", ours), ("docker-registry", theirs) })
         {
-            results.Add($"an image of 200 MB runs on ten nodes, from {source}", "", target, samples.ConvertAll(one => one.Seconds), "s");
-            results.Add("bytes that its source sent", "", "", samples.ConvertAll(one => one.Gigabytes), "GB");
+            results.Add("an image of 200 MB runs on ten nodes", samples.ConvertAll(one => one.Seconds), "s", source);
+            results.Add("bytes that its source sent", samples.ConvertAll(one => one.Gigabytes), "GB", source);
         }
     }
 

@@ -33,9 +33,9 @@ internal static class StoreBenchmark
                 processor.Add((Environment.CpuUsage.TotalTime - before).TotalSeconds);
             }
 
-            results.Add("processor time of the restart, including that of the other two stores", "", "", processor, "s");
+            results.Add("processor time of the restart, including that of the other two stores", processor, "s");
 
-            results.Add($"restart of a store with {Objects:N0} tasks", "", "<= 2 s", restarts, "s");
+            results.Add($"restart of a store with {Objects:N0} tasks", restarts, "s");
         }
         finally
         {

@@ -17,8 +17,8 @@ internal static class TableBenchmark
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var tables = Fill(out var entries);
         var memory = (GC.GetTotalMemory(forceFullCollection: true) - before) / 1048576.0;
-        results.Add("managed memory of 100,000 tasks", "", "", [memory], "MiB");
-        results.Add("tasks applied to the tables, 512 per entry", "", "", [Objects / entries.TotalSeconds / 1000], "thousand/s");
+        results.Add("managed memory of 100,000 tasks", [memory], "MiB");
+        results.Add("tasks applied to the tables, 512 per entry", [Objects / entries.TotalSeconds / 1000], "thousand/s");
 
         var (write, read, update, pause) = (new List<double>(), new List<double>(), new List<double>(), new List<double>());
         for (var i = 0; i < runs; i++)
@@ -56,10 +56,10 @@ internal static class TableBenchmark
             update.Add(count / watch.Elapsed.TotalSeconds / 1000);
         }
 
-        results.Add("100,000 tasks written as a snapshot, to memory", "", "", write, "ms");
-        results.Add("100,000 tasks read from a snapshot", "", "", read, "ms");
-        results.Add("full blocking garbage collection with 200,000 tasks", "", "", pause, "ms");
-        results.Add("single-task updates, encoded and applied", "", "", update, "thousand/s");
+        results.Add("100,000 tasks written as a snapshot, to memory", write, "ms");
+        results.Add("100,000 tasks read from a snapshot", read, "ms");
+        results.Add("full blocking garbage collection with 200,000 tasks", pause, "ms");
+        results.Add("single-task updates, encoded and applied", update, "thousand/s");
     }
 
     private static ObjectTables Fill(out TimeSpan elapsed)

@@ -19,12 +19,7 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
     private string Data => Path.Combine(lab.Paths(_way.From).Data, "volumes/data/_data");
 
     public static Task MeasureAsync(string binary, int runs, Results results) =>
-        Bench.InLabAsync("benchv", 1, 2, binary, lab =>
-            new VolumeMoveBenchmark(lab, binary, Directory.CreateDirectory(Path.Combine(lab.Paths("m1").Home, "rsync")).FullName).RunAsync(
-                runs,
-                results
-            )
-        );
+        Bench.InLabAsync("benchv", 1, 2, binary, lab => new VolumeMoveBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
 
     private async Task RunAsync(int runs, Results results)
     {
@@ -36,35 +31,27 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         );
         await FillAsync(1, 100);
         List<double> copies = [],
-            syncs = [],
             moves = [],
             restarts = [],
             outages = [];
         for (var run = 0; run < runs; run++)
         {
-            copies.Add(await RsyncAsync());
-            syncs.Add(copies[^1] + await ShellAsync("sync -f ."));
+            copies.Add(await RsyncAsync() + await ShellAsync("sync -f ."));
             await ShellAsync("rm -r copy; sync -f .; \"$0\" service update -q --force db");
             restarts.Add(await OutageAsync());
             moves.Add(await MoveAsync());
             outages.Add(await OutageAsync());
         }
 
-        results.Add("rsync -aHAXS over ssh, 1 GB in 20,000 files", "", "", copies, "s");
-        results.Add("the same until it is on disk", "", "", syncs, "s");
-        results.Add("move of the same, on disk and verified", "", "<= rsync", moves, "s");
-        results.Add("outage of the task in a restart", "", "", restarts, "s");
-        results.Add("outage in that move, with 1 % changed", "", "<= 2 s more", outages, "s");
-        results.Add("peak memory of both daemons (RSS), 1 GB", "", "", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
+        const string Move = "move of 1 GB in 20,000 files, until it is on disk";
+        results.Add(Move, moves, "s");
+        results.Add(Move, copies, "s", "rsync");
+        results.Add("outage of the task in a restart", restarts, "s");
+        results.Add("outage in that move, with 1 % changed", outages, "s");
+        results.Add("peak memory of both daemons (RSS), 1 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
         await FillAsync(101, 1000);
-        results.Add("move of 10 GB in 200,000 files", "", "", [await MoveAsync()], "s");
-        results.Add(
-            "peak memory of both daemons (RSS), 10 GB",
-            "",
-            "flat",
-            [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")],
-            "MiB"
-        );
+        results.Add("move of 10 GB in 200,000 files", [await MoveAsync()], "s");
+        results.Add("peak memory of both daemons (RSS), 10 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
     }
 
     private Task<double> FillAsync(int first, int last) =>

@@ -73,8 +73,6 @@ internal static class ApplyBenchmark
 
         results.Add(
             "attaching one of 200 containers to a network with 100 services and 1,000 tasks",
-            "",
-            "",
             [watch.Elapsed.TotalMilliseconds / (Services * TasksOfEach / Nodes)],
             "ms"
         );
@@ -99,18 +97,10 @@ internal static class ApplyBenchmark
             var after = Process.GetCurrentProcess();
             if (round > 0) // the first round is a warm-up for the JIT
             {
-                results.Add("applying a change of one task on a node with 200 containers", "", "", times, "ms");
-                results.Add(
-                    "its processor time in user mode",
-                    "",
-                    "",
-                    [(after.UserProcessorTime - user).TotalMilliseconds / Changes],
-                    "ms"
-                );
+                results.Add("applying a change of one task on a node with 200 containers", times, "ms");
+                results.Add("its processor time in user mode", [(after.UserProcessorTime - user).TotalMilliseconds / Changes], "ms");
                 results.Add(
                     "its processor time in the kernel",
-                    "",
-                    "",
                     [(after.PrivilegedProcessorTime - system).TotalMilliseconds / Changes],
                     "ms"
                 );

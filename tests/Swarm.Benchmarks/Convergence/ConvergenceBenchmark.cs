@@ -12,7 +12,6 @@ internal static class ConvergenceBenchmark
 {
     private const int Services = 100;
     private const ulong TasksOfEach = 10;
-    private const string Target = "<= 500 ms";
 
     public static async Task MeasureAsync(int runs, Results results)
     {
@@ -95,8 +94,8 @@ internal static class ConvergenceBenchmark
     private static void Add(Results results, string what, List<double> latencies)
     {
         var sorted = latencies.Order().ToList();
-        results.Add($"time until all tables are equal: {what}", "", Target, sorted, "ms");
-        results.Add("99th percentile", "", Target, [sorted[Math.Min(sorted.Count - 1, (int)(sorted.Count * 0.99))]], "ms");
+        results.Add($"time until all tables are equal: {what}", sorted, "ms");
+        results.Add($"its 99th percentile: {what}", [sorted[Math.Min(sorted.Count - 1, (int)(sorted.Count * 0.99))]], "ms");
     }
 
     private static async Task SettledAsync(TableCluster cluster, string what)

@@ -72,13 +72,11 @@ internal static class IngressBenchmark
         PrintFailures(load, what);
         results.Add(
             $"failed requests out of {load.All.Count} during {what}, 500/s through five nodes",
-            "",
-            "0",
             [load.All.Count(one => one.Error is not null)],
             ""
         );
-        results.Add($"99th percentile latency during {what}", "", "", [Percentile(load.All, 0.99)], "ms");
-        results.Add($"requests taking at least a second during {what}", "", "", [load.All.Count(one => one.Milliseconds >= 1000)], "");
+        results.Add($"99th percentile latency during {what}", [Percentile(load.All, 0.99)], "ms");
+        results.Add($"requests taking at least a second during {what}", [load.All.Count(one => one.Milliseconds >= 1000)], "");
     }
 
     private static async Task KillLeaderAsync(LabApi lab)
@@ -130,29 +128,19 @@ internal static class IngressBenchmark
         PrintFailures(load, "a node's loss of power");
 
         var lastFailed = load.All.Where(one => one.Error is not null).Select(one => one.At).DefaultIfEmpty(killed).Max();
-        results.Add("time until a node without power is marked down", "", "", [Stopwatch.GetElapsedTime(killed, down).TotalSeconds], "s");
-        results.Add(
-            "failed requests to other nodes, balanced to the lost node",
-            "",
-            "",
-            [load.All.Count(one => one.Error is not null)],
-            ""
-        );
+        results.Add("time until a node without power is marked down", [Stopwatch.GetElapsedTime(killed, down).TotalSeconds], "s");
+        results.Add("failed requests to other nodes, balanced to the lost node", [load.All.Count(one => one.Error is not null)], "");
         results.Add(
             "start of the last failed connection after the node was marked down (negative: before)",
-            "",
-            "<= 1 s",
             [(lastFailed - down) / (double)Stopwatch.Frequency],
             "s"
         );
         results.Add(
             $"broken connections to tasks on other nodes, out of {OpenConnections}",
-            "",
-            "0",
             [connections.Zip(answers).Count(one => one.First.Node != victim && !one.Second)],
             ""
         );
-        results.Add("open connections to the lost node's tasks", "", "", [connections.Count(one => one.Node == victim)], "");
+        results.Add("open connections to the lost node's tasks", [connections.Count(one => one.Node == victim)], "");
         connections.ForEach(one => one.Dispose());
     }
 
@@ -176,7 +164,7 @@ internal static class IngressBenchmark
                 return false;
             }
         });
-        results.Add("time from a restarted node's daemon start until its port responds", "", "", [first], "s");
+        results.Add("time from a restarted node's daemon start until its port responds", [first], "s");
     }
 
     /// <summary>
@@ -198,11 +186,9 @@ internal static class IngressBenchmark
         foreach (var (name, _) in nodes)
         {
             var through = asked.Where(line => line.TrimEnd().EndsWith("url:/" + name, StringComparison.Ordinal)).ToList();
-            results.Add($"logged requests through {name}", "", "> 0", [through.Count], "");
+            results.Add($"logged requests through {name}", [through.Count], "");
             results.Add(
-                "of these, with an address other than the client's",
-                "all",
-                "0",
+                $"requests through {name} with an address other than the client's",
                 [
                     through.Count(line =>
                         !line.Contains(own + "]", StringComparison.Ordinal) && !line.Contains(own + ":", StringComparison.Ordinal)
