@@ -220,6 +220,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
         var client = new DispatcherClient(_channels, Managers, _parts.Random, _parts.Time);
         _journal = new FileJournal(Path.Combine(_parts.Directory, "agent")) { Logger = _parts.Loggers.CreateLogger<FileJournal>() };
+        var network = new ReportedNetwork(() => _record, _parts.Time);
         _agent = new NodeAgent(
             Identity.NodeId,
             client,
@@ -234,13 +235,14 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         {
             Tls = _tls,
             Conditions = _parts.Tasks.Conditions,
-            Describe = description => NodeSubnets.In(description, _record),
+            Describe = network.Describe,
             Proxy = _parts.Tasks.Sites is { } host ? StartProxy(host) : null,
             DataPathAddress = () => NodeAddresses.DataPath(_record.DataPathAddress),
         };
         _agent.ClusterUpdated += Apply;
         _agent.SessionFailed += _renewal.CheckClock;
         _loops.Run("agent", _agent.RunAsync);
+        _loops.Run("own subnets", token => network.WatchAsync(_agent.RestartSession, token));
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);
         var images = new ImageSources(_channels, Managers, _parts.Random, _parts.Time, _parts.Loggers.CreateLogger<ImageSources>());
         _parts.Tasks.Images?.Peers.Join(images, () =>

@@ -16,11 +16,14 @@ internal static class NodeSubnets
     private const int MinPrefix = 8;
 
     /// <summary>Returns the destinations of the machine's IPv4 routes, which include the subnets of its links.</summary>
-    internal static ImmutableArray<string> Read()
+    /// <param name="exceptLink">Name of a link whose routes are left out.</param>
+    internal static ImmutableArray<string> Read(string? exceptLink = null)
     {
         using var route = new RouteSocket();
+        var except = exceptLink is null ? null : route.FindLink(exceptLink);
         var subnets = route
             .Routes()
+            .Where(found => found.OutputLinkIndex != except?.Index)
             .Select(found => found.Destination)
             .OfType<IPNetwork>()
             .Where(subnet => subnet is { PrefixLength: >= MinPrefix, BaseAddress.AddressFamily: AddressFamily.InterNetwork });
@@ -37,6 +40,7 @@ internal static class NodeSubnets
         }
 
         var index = route.Addresses().FirstOrDefault(found => found.Address.Equals(underlay))?.LinkIndex;
-        return description with { Subnets = Read(), Mtu = route.Links().FirstOrDefault(link => link.Index == index)?.Mtu ?? 0 };
+        var link = index is null ? null : route.FindLink(index.Value);
+        return description with { Subnets = Read(), Mtu = link?.Mtu ?? 0 };
     }
 }

@@ -106,6 +106,9 @@ internal static class RouteConstants
         GroupLinks = 1,
         GroupPolicies = 8,
         GroupPolicies6 = 19; // NFNLGRP_NFTABLES, RTNLGRP_LINK, RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE
+    public const int GroupAddresses = 5,
+        GroupRoutes = 7,
+        GroupAddresses6 = 9; // RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_IFADDR
     public const byte FamilyInetTables = 1; // NFPROTO_INET: tables of both families
 
     // nf_tables.h: sets, maps and other parts of service rules
