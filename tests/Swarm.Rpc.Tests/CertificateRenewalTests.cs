@@ -195,6 +195,23 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         await WaitForReplacementAsync(first);
     }
 
+    [Fact]
+    public async Task Failing_renewal_is_a_condition_until_a_retry_succeeds()
+    {
+        var first = _credentials.Current;
+        _failure = new RpcFault(RpcStatus.Unavailable, "no response");
+        Run();
+        _renewal.RenewSoon();
+        await UntilAsync(() => !_renewal.Conditions.Current.IsEmpty);
+        var condition = Assert.Single(_renewal.Conditions.Current);
+        Assert.Equal(("node certificate", "failure"), (condition.Topic, condition.Level));
+        Assert.EndsWith($"expires at {first.NotAfter.ToUniversalTime():u}: no response", condition.Message, StringComparison.Ordinal);
+
+        _failure = null;
+        await UntilAsync(() => _renewal.Conditions.Current.IsEmpty);
+        Assert.NotSame(first, _credentials.Current);
+    }
+
     private void Run(int seed = 1)
     {
         _renewal = new CertificateRenewal(

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Bridge;
@@ -56,6 +57,12 @@ public sealed class Cluster : IAsyncDisposable
 
     public TableMaker Tables { get; } = new();
 
+    /// <summary>The clock of the nodes' conditions, which appear and expire only when a test advances it.</summary>
+    public FakeTimeProvider ConditionTime { get; } = new();
+
+    /// <summary>The conditions of each host's running daemon.</summary>
+    public Dictionary<string, ConditionBoard> Conditions { get; } = [];
+
     /// <param name="prepare">Changes the tables before any node gets them.</param>
     public static async Task<Cluster> StartAsync(int hosts, Action<TableMaker>? prepare = null)
     {
@@ -93,8 +100,9 @@ public sealed class Cluster : IAsyncDisposable
         }
 
         between?.Invoke();
+        Conditions[host] = new ConditionBoard(ConditionTime);
         _daemons[host] = await BridgeNetworks.StartAsync(
-            new BridgeOptions(RunFolder(host), host),
+            new BridgeOptions(RunFolder(host), host) { Conditions = Conditions[host] },
             Hosts[host],
             TimeProvider.System,
             new Random(++_starts),
