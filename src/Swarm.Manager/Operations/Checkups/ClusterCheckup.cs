@@ -55,6 +55,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .Warnings(view)
             .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
             .ToList();
+        var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
         return
         [
             .. answers.Select(answer => new NodeFindings(
@@ -67,6 +68,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
                         .. Membership(answer.Node),
+                        .. ReferenceEquals(answer, firstManager) ? MissingLeader(answers) : [],
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
                         .. lacking.Where(_ => ReferenceEquals(answer, answered[0])),
                     ]
@@ -150,6 +152,23 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         node.Status.State == NodeState.Ready
             ? []
             : [Finding.Failure("daemon", "runs, but is not connected to the leader", "read its log: journalctl -u swarm")];
+
+    private Finding[] MissingLeader(Answer[] answers)
+    {
+        if (store.Leadership.LeaderId is not null)
+        {
+            return [];
+        }
+
+        var managers = answers.Where(answer => answer.Node.Role == NodeRole.Manager).ToList();
+        var answering = managers.Count(answer => answer.Response is not null);
+        var advice =
+            answering > managers.Count / 2
+                ? "repair the managers' other failures, or ask again after the election; journalctl -u swarm shows it"
+                : "bring back more than half of the managers; only if they are lost for good, run swarm recover";
+        var text = $"the cluster has no leader, so nothing can be changed: {answering} of {managers.Count} managers answer";
+        return [Finding.Failure("leader", text, advice)];
+    }
 
     /// <summary>A node that does not know the call answers with gRPC's "Method is unimplemented".</summary>
     private static Finding Silence(Node node, RpcFault fault) =>
