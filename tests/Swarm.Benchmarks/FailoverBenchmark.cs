@@ -42,6 +42,6 @@ internal static class FailoverBenchmark
             }
 
             results.Add("leader killed: next write accepted", writes, "s", contender.Name);
-            results.Add("leader killed: its tasks running elsewhere", tasks, "s", contender.Name);
+            results.Add("leader killed: its tasks run elsewhere", tasks, "s", contender.Name);
         });
 }

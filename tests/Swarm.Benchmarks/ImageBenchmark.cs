@@ -68,5 +68,10 @@ internal sealed class ImageBenchmark(Contender contender, LabApi lab, string fol
         }
     }
 
-    private Task<double> ShellAsync(string script) => Bench.ShellAsync(lab, contender.Client, folder, "exec >/dev/null; " + script);
+    /// <summary>`swarm build` would run buildx if it found that plugin in the docker client's directory.</summary>
+    private Task<double> ShellAsync(string script)
+    {
+        var prefix = contender.IsSwarm ? "export DOCKER_CONFIG=$PWD; " : "";
+        return Bench.ShellAsync(lab, contender.Client, folder, $"exec >/dev/null; {prefix}{script}");
+    }
 }
