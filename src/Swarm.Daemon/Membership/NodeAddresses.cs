@@ -142,12 +142,14 @@ internal static class NodeAddresses
         var ipv4 = found.Where(f => f.Address.AddressFamily == AddressFamily.InterNetwork).ToList();
         var candidates = ipv4.Count > 0 ? ipv4 : found;
         var links = candidates.Select(one => one.Name).Distinct().ToList();
+        var routed = managers.Select(AddressTowards).OfType<IPAddress>();
         return candidates.Count switch
         {
             1 => candidates[0].Address,
-            > 1
-                when managers.Select(AddressTowards).FirstOrDefault(address => candidates.Any(one => one.Address.Equals(address)))
-                    is { } reachable => reachable,
+            > 1 when routed.FirstOrDefault(address => candidates.Any(one => one.Address.Equals(address))) is { } reachable => reachable,
+
+            // The kernel reports a link as down for up to a second after it has got its carrier.
+            0 when routed.FirstOrDefault(address => own.Contains(address) && !IPAddress.IsLoopback(address)) is { } early => early,
             0 => throw EngineException.BadRequest("could not find the system's IP address - specify one with --advertise-addr"),
             _ => throw EngineException.BadRequest(
                 "could not choose an IP address to advertise since this system has multiple addresses on "
