@@ -14,6 +14,9 @@ public static class OwnUserNamespace
     /// </summary>
     public static bool IsNested => LastGroup != uint.MaxValue - 1;
 
+    /// <summary>Whether the kernel mounts overlayfs in a nested namespace, which it does since Linux 5.11.</summary>
+    public static bool CanHaveOverlays => Environment.OSVersion.Version >= new Version(5, 11);
+
     /// <summary>The value of net.ipv4.ping_group_range that allows all groups. The kernel refuses unmapped IDs.</summary>
     public static string AllGroupsRange => $"0 {Math.Min(LastGroup, int.MaxValue)}";
 

@@ -20,7 +20,7 @@ internal sealed class TrialProcess(string folder, CgroupLayout cgroups)
     public Finding Mounts()
     {
         const string topic = "container";
-        var isOverlay = File.ReadLines(folder + "/mounts").Any(line => line.Split(' ') is [_, "/", "overlay", ..]);
+        var isOverlay = File.ReadLines(folder + "/mounts").Any(line => line.Split(' ') is [_, "/", "overlay" or "fuse.fuse-overlayfs", ..]);
         if (!isOverlay)
         {
             return Finding.Failure(topic, "the root of a trial container is not its own file system", "use crun or runc as the runtime");

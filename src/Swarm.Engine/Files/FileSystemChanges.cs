@@ -16,9 +16,11 @@ internal sealed class FileSystemChanges : IDisposable
     private readonly SafeFileHandle _upper;
     private readonly List<SafeFileHandle> _lowers;
     private readonly List<FileSystemChange> _changes = [];
+    private readonly bool _hasFuseMarks;
 
     private FileSystemChanges(RootfsFolders folders)
     {
+        _hasFuseMarks = FuseMarks.AreIn(folders.Upper);
         _upper = OpenRoot(folders.Upper);
         _lowers = [.. folders.Lowers.Select(OpenRoot)];
     }
@@ -40,6 +42,11 @@ internal sealed class FileSystemChanges : IDisposable
     private void Walk(SafeFileHandle folder, byte[] path, bool isInImage, bool isOpaque)
     {
         var names = SortedNames(folder);
+        if (_hasFuseMarks)
+        {
+            names.RemoveAll(FuseMarks.IsMark);
+        }
+
         if (isOpaque && isInImage)
         {
             AddHidden(path, names);
@@ -78,8 +85,7 @@ internal sealed class FileSystemChanges : IDisposable
 
         using (var child = OpenAt(folder, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno))
         {
-            var opaque = ExtendedAttributeCalls.GetAt(folder, name, ExtendedAttributeCalls.OverlayOpaque) is [(byte)'y'];
-            Walk(child, path, wasFolder, opaque);
+            Walk(child, path, wasFolder, OverlayWhiteouts.IsOpaque(child, _hasFuseMarks));
         }
 
         if (wasFolder && _changes.Count == at + 1 && Same(stat, original!.Value))

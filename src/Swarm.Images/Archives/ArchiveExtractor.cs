@@ -275,11 +275,7 @@ public sealed class ArchiveExtractor : IDisposable
     {
         foreach (var attribute in entry.ExtendedAttributes)
         {
-            // Layers must not control overlayfs (redirects, hidden directories), and a user namespace cannot set trusted attributes.
-            var isReserved =
-                attribute.Name.StartsWith(ExtendedAttributeCalls.OverlayPrefix, StringComparison.Ordinal)
-                || (OwnUserNamespace.IsNested && attribute.Name.StartsWith("trusted.", StringComparison.Ordinal));
-            if (!isReserved)
+            if (!ExtendedAttributeCalls.IsReserved(attribute.Name))
             {
                 set(attribute.Name, attribute.Value);
             }

@@ -15,6 +15,12 @@ internal static unsafe partial class ExtendedAttributeCalls
     /// <summary>Kernel limit for a value and for a list of names.</summary>
     private const int MaxSize = 64 * 1024;
 
+    /// <summary>Layers must not control an overlay (redirects, hidden directories), and a user namespace cannot set trusted.*.</summary>
+    public static bool IsReserved(string name) =>
+        name.StartsWith(OverlayPrefix, StringComparison.Ordinal)
+        || (FuseMarks.AreUnavoidable && FuseMarks.IsAttribute(name))
+        || (OwnUserNamespace.IsNested && name.StartsWith("trusted.", StringComparison.Ordinal));
+
     /// <summary>Returns 0, or EOPNOTSUPP if the file system does not support the attribute.</summary>
     public static int Set(SafeFileHandle file, string name, ReadOnlySpan<byte> value, ReadOnlySpan<byte> fileName)
     {

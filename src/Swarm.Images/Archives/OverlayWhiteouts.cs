@@ -19,6 +19,11 @@ internal sealed class OverlayWhiteouts
 
     private readonly HashSet<UInt128> _hidden = [];
 
+    /// <summary>Returns whether a directory of an upper directory hides its lower content.</summary>
+    public static bool IsOpaque(SafeFileHandle folder, bool hasFuseMarks) =>
+        ExtendedAttributeCalls.GetOf(folder, ExtendedAttributeCalls.OverlayOpaque) is [(byte)'y']
+        || (hasFuseMarks && FuseMarks.IsOpaque(folder));
+
     /// <summary>Returns true if the name was a whiteout and has been applied.</summary>
     public bool Apply(SafeFileHandle folder, byte[] folderPath, byte[] name)
     {

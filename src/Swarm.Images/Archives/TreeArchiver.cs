@@ -16,7 +16,7 @@ public sealed class TreeArchiver
     private const int ChunkSize = 256 * 1024;
 
     /// <summary>Maximum directory depth. Each level holds a descriptor during the walk.</summary>
-    private const int MaxDepth = 512;
+    internal const int MaxDepth = 512;
 
     private readonly TarWriter _writer;
     private readonly WhiteoutForm _whiteouts;
@@ -26,6 +26,7 @@ public sealed class TreeArchiver
     private readonly Func<byte[], bool, bool> _skips;
     private byte[] _rootPrefix = [];
     private bool _includeAcls;
+    private bool _hasFuseMarks;
 
     /// <summary>Receives the members that change while they are read. Without it, one that shrinks or vanishes is an error.</summary>
     private Action<byte[]>? _changed;
@@ -77,7 +78,8 @@ public sealed class TreeArchiver
     )
     {
         using var folder = OpenRoot(root);
-        new TreeArchiver(writer, whiteouts, ids ?? IdMap.None, skips).WriteFolder(folder, [], 1);
+        var hasFuseMarks = whiteouts == WhiteoutForm.Overlay && FuseMarks.AreIn(root);
+        new TreeArchiver(writer, whiteouts, ids ?? IdMap.None, skips) { _hasFuseMarks = hasFuseMarks }.WriteFolder(folder, [], 1);
     }
 
     /// <summary>Writes a file, or a folder with everything in it, under the name <paramref name="asName"/>.</summary>
@@ -134,7 +136,13 @@ public sealed class TreeArchiver
             throw new IOException($"directories are nested more than {MaxDepth} levels deep");
         }
 
-        foreach (var name in SortedNames(folder))
+        var names = SortedNames(folder);
+        if (_hasFuseMarks)
+        {
+            names.RemoveAll(FuseMarks.IsMark);
+        }
+
+        foreach (var name in names)
         {
             byte[] member = path.Length == 0 ? [.. _rootPrefix, .. name] : [.. path, (byte)'/', .. name];
             var written = _writer.Members;
@@ -226,10 +234,7 @@ public sealed class TreeArchiver
     {
         using var folder = OpenAt(parent, name, O_DIRECTORY, out var errno) ?? throw Failure("open", name, errno);
         _writer.Write(entry);
-        if (
-            _whiteouts == WhiteoutForm.Overlay
-            && ExtendedAttributeCalls.GetAt(parent, name, ExtendedAttributeCalls.OverlayOpaque) is [(byte)'y']
-        )
+        if (_whiteouts == WhiteoutForm.Overlay && OverlayWhiteouts.IsOpaque(folder, _hasFuseMarks))
         {
             _writer.Write(
                 new TarEntry
@@ -320,7 +325,7 @@ public sealed class TreeArchiver
             if (
                 (
                     key == "security.capability"
-                    || key.StartsWith("user.", StringComparison.Ordinal)
+                    || (key.StartsWith("user.", StringComparison.Ordinal) && !(_hasFuseMarks && FuseMarks.IsAttribute(key)))
                     || (_includeAcls && key.StartsWith("system.posix_acl_", StringComparison.Ordinal))
                 ) && read(key) is { } value
             )

@@ -88,7 +88,7 @@ public sealed class LayerStore
 
     /// <summary>
     /// Moves a directory that was just archived into the store as that layer, which avoids extracting it. Does nothing
-    /// if it cannot be renamed.
+    /// if it cannot be renamed, or has the marks of fuse-overlayfs.
     /// </summary>
     /// <param name="parents">Lowest first; all must exist.</param>
     /// <param name="upper">Upper directory of an overlay that has been unmounted.</param>
@@ -100,7 +100,7 @@ public sealed class LayerStore
         Directory.CreateDirectory(temporary);
         try
         {
-            if (Find(id) is null && FileDescriptors.Rename(upper, DiffOf(temporary)))
+            if (!FuseMarks.AreIn(upper) && Find(id) is null && FileDescriptors.Rename(upper, DiffOf(temporary)))
             {
                 Install(temporary, id, diffId, size);
             }

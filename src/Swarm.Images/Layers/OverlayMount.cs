@@ -42,7 +42,11 @@ internal static unsafe partial class OverlayMount
     /// </param>
     public static void Mount(IReadOnlyList<string> lowers, string upper, string work, string target, bool isVolatile = false)
     {
-        if (AppendsLayers)
+        if (FuseMarks.AreUnavoidable || FuseMarks.AreIn(upper))
+        {
+            FuseOverlay.Mount(lowers, upper, work, target);
+        }
+        else if (AppendsLayers)
         {
             MountByDescriptor(lowers, upper, work, target, isVolatile);
         }

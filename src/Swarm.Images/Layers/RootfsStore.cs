@@ -130,6 +130,10 @@ public sealed class RootfsStore : IRootfsStore
         lock (_gate)
         {
             OverlayMount.Unmount(Path.Combine(FolderOf(containerId), "merged"));
+            if (FuseMarks.AreIn(UpperPath(containerId)) && _containers.TryGetValue(containerId, out var chain) && IsComplete(chain))
+            {
+                FuseOverlay.RemoveNeedlessMarks(UpperPath(containerId), chain.Select(id => Required(containerId, id).Path));
+            }
         }
     }
 
@@ -140,7 +144,7 @@ public sealed class RootfsStore : IRootfsStore
 
     public IReadOnlyDictionary<string, string>? Describe(string containerId)
     {
-        if (!_containers.TryGetValue(containerId, out var chain) || chain.Any(id => _layers.Find(id) is null))
+        if (!_containers.TryGetValue(containerId, out var chain) || !IsComplete(chain))
         {
             return null;
         }
@@ -227,6 +231,8 @@ public sealed class RootfsStore : IRootfsStore
         FileCalls.ChangeOwner(target, stat.Uid, stat.Gid, "/"u8);
         FileCalls.ChangeMode(target, stat.Mode & 0b111_111_111_111, "/"u8);
     }
+
+    private bool IsComplete(ImmutableArray<Digest> chain) => chain.All(id => _layers.Find(id) is not null);
 
     private Layer Required(string containerId, Digest chainId) =>
         _layers.Find(chainId)

@@ -96,8 +96,10 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
     /// <summary>
     /// Stops every process, like a machine that loses its processor. Repeats until two successive searches find no
     /// running process. A single search can miss a process that was just forked by one that it then sees as stopped.
+    /// Only fuse-overlayfs continues, because a process that waits for its answer cannot stop.
     /// </summary>
-    public Task StopAsync(CancellationToken cancellation) => SignalUntilAsync(Signal.Stop, p => p.Stopped, "stop", cancellation);
+    public Task StopAsync(CancellationToken cancellation) =>
+        SignalUntilAsync(Signal.Stop, p => p.Stopped || OverlaySupport.IsServer(p.Identity.Pid), "stop", cancellation);
 
     public Task ContinueAsync(CancellationToken cancellation) => SignalUntilAsync(Signal.Continue, p => !p.Stopped, "resume", cancellation);
 

@@ -14,7 +14,6 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
     private const string LockName = ".session";
 
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
-    private static readonly Version OldestKernel = new(5, 11);
 
     private readonly LabHost _host = session.Host(time);
 
@@ -26,16 +25,9 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
     private string CommandsFolder => Path.Combine(session.Run, "commands");
 
     /// <summary>Replaces this process by the same command inside the session. Returns only by throwing.</summary>
-    /// <exception cref="MissingSupportException">This user cannot create a user namespace with subordinate IDs.</exception>
+    /// <exception cref="MissingSupportException">This user cannot have a user namespace with subordinate IDs and overlays.</exception>
     public async Task RestartInsideAsync(CancellationToken cancellation)
     {
-        if (Environment.OSVersion.Version < OldestKernel)
-        {
-            throw new MissingSupportException(
-                $"a lab without root needs Linux {OldestKernel} or later, which lets a user mount overlayfs: run the command with sudo"
-            );
-        }
-
         var program = Environment.ProcessPath ?? throw new LabException("cannot determine the path of this program");
         ProcessIdentity keeper;
         using (await LabLock.TakeAsync(_host, LockName, cancellation))
@@ -101,6 +93,7 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
 
     private ProcessIdentity Start(string program)
     {
+        OverlaySupport.Require();
         File.Delete(LogFile);
         try
         {
