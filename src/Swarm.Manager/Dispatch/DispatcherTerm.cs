@@ -139,6 +139,7 @@ internal sealed class DispatcherTerm
             id = Ids.New(_random);
         }
 
+        _liveness.NoteReturn(_store.View, caller.NodeId);
         var session = _sessions.Open(id, caller.NodeId, request.HasNetworks);
         using var alive = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, _leading);
         try

@@ -8,7 +8,8 @@ namespace Swarm.Manager.Dispatch;
 /// Derives node states from heartbeats. A node is Suspect when its stream broke or its heartbeats stopped, and Down
 /// after <see cref="GracePeriods"/> silent periods. After a change of leader, all nodes are Suspect until they register
 /// or the grace period ends. While fewer than half of the nodes have registered, the leader itself is probably
-/// disconnected, so the grace period is doubled: a network partition must not restart the whole cluster.
+/// disconnected, so the grace period is doubled: a network partition must not restart the whole cluster. Recent
+/// <see cref="Lateness"/> extends it too.
 /// </summary>
 internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : ControlLoop
 {
@@ -24,6 +25,15 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
 
     internal static TimeSpan PeriodOf(StoreView view) =>
         view.Cluster?.Spec.HeartbeatPeriod is { } period && period > TimeSpan.Zero ? period : new ClusterSpec().HeartbeatPeriod;
+
+    /// <summary>Called before a node's session opens. A suspected node that returns only now was slow, not dead.</summary>
+    internal void NoteReturn(StoreView view, string nodeId)
+    {
+        if (view.Nodes.Find(nodeId)?.Status.State == NodeState.Suspect)
+        {
+            sessions.Lateness.RecordNode(nodeId, SilenceOf(sessions.Find(nodeId)) - (PeriodOf(view) * SuspectPeriods));
+        }
+    }
 
     protected override void Begin(StoreView view)
     {
@@ -56,6 +66,8 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
         }
     }
 
+    protected override void Overslept(TimeSpan delay) => sessions.Lateness.RecordLeader(delay);
+
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         if (view.Nodes.Find(key) is not { } node)
@@ -71,8 +83,13 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
 
         // After the period was lowered, a node still waits for the longer one once.
         var period = session?.Period > PeriodOf(view) ? session.Period : PeriodOf(view);
-        var silence = time.GetElapsedTime(session?.LastSeen ?? _termStart);
+        var silence = SilenceOf(session);
         var grace = period * (session is null && sessions.Count * 2 < view.Nodes.Count ? 2 * GracePeriods : GracePeriods);
+        if (silence >= grace)
+        {
+            grace += sessions.Lateness.AllowanceFor(key);
+        }
+
         if (silence >= grace)
         {
             session?.End();
@@ -80,8 +97,9 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
         }
         else if (session is null || session.StreamBroken || silence >= period * SuspectPeriods)
         {
-            // Check again soon: as more nodes register, the grace period gets shorter.
-            MarkIn(key, silence < period * GracePeriods ? period * GracePeriods - silence : period);
+            // Check again soon: the grace period gets shorter as more nodes register, and as delays are forgotten.
+            var left = (silence < period * GracePeriods ? period * GracePeriods : grace) - silence;
+            MarkWithin(key, left < period ? left : period);
             if (node.Status.State == NodeState.Ready)
             {
                 Write(
@@ -94,13 +112,15 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
         }
         else
         {
-            MarkIn(key, period * SuspectPeriods - silence);
+            MarkWithin(key, period * SuspectPeriods - silence);
             if (session.Registered && !session.Ended.IsCancellationRequested)
             {
                 Write(node, NodeState.Ready, "", batch);
             }
         }
     }
+
+    private TimeSpan SilenceOf(NodeSession? session) => time.GetElapsedTime(session?.LastSeen ?? _termStart);
 
     private static void Write(Node node, NodeState state, string message, ChangeBatch batch)
     {

@@ -12,6 +12,8 @@ internal sealed class SessionTable(TimeProvider time)
     /// <summary>Raised when a session opens, breaks or recovers, to wake the liveness loop.</summary>
     internal WakeUp Liveness { get; } = new();
 
+    internal Lateness Lateness { get; } = new(time);
+
     /// <summary>All sessions ordered by node id, so that simulations are deterministic.</summary>
     internal IEnumerable<NodeSession> All => _sessions.Values.OrderBy(session => session.NodeId, StringComparer.Ordinal);
 
@@ -47,6 +49,11 @@ internal sealed class SessionTable(TimeProvider time)
         if (session is null || session.Id != sessionId || session.Ended.IsCancellationRequested || session.StreamBroken)
         {
             throw new RpcFault(RpcStatus.SessionInvalid, $"the session of node {nodeId} has ended: register again");
+        }
+
+        if (session.Period > TimeSpan.Zero)
+        {
+            Lateness.RecordNode(nodeId, time.GetElapsedTime(session.LastSeen) - session.Period);
         }
 
         session.LastSeen = time.GetTimestamp();

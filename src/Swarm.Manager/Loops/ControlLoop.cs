@@ -39,6 +39,11 @@ internal abstract class ControlLoop
     internal void Decide(StoreView view, ChangeBatch batch, DateTimeOffset now, TimeSpan elapsed)
     {
         _elapsed = elapsed;
+        if (NextDeadline is { } deadline && deadline < elapsed)
+        {
+            Overslept(elapsed - deadline);
+        }
+
         while (_deadlines.TryPeek(out var due, out var at) && at <= elapsed)
         {
             _deadlines.Dequeue();
@@ -74,6 +79,9 @@ internal abstract class ControlLoop
     internal abstract void Observe(StoreCommit commit);
 
     internal virtual void WokenUp(StoreView view) { }
+
+    /// <summary>Called before decisions that are made this long after their deadline.</summary>
+    protected virtual void Overslept(TimeSpan delay) { }
 
     protected abstract void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now);
 
