@@ -12,6 +12,13 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
     /// <summary>Delay after repeated rejections, after an error, or without a leader.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// A loop that found nothing to change rests this many times as long as it worked, up to <see cref="Pause"/>. Each report of a
+    /// task makes it read the task's whole service, which would otherwise occupy a CPU while a large service starts.
+    /// </summary>
+    private const int RestFactor = 3;
+    private static readonly TimeSpan MinRest = TimeSpan.FromMilliseconds(3);
+
     /// <summary>Maximum duration of one wait. For later deadlines, the loop wakes up and waits again.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
@@ -58,7 +65,8 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
             }
 
             var batch = new ChangeBatch(limit);
-            loop.Decide(view, batch, time.GetUtcNow(), time.GetElapsedTime(start));
+            var begun = time.GetElapsedTime(start);
+            loop.Decide(view, batch, time.GetUtcNow(), begun);
             if (!batch.IsEmpty)
             {
                 var result = await store.CommitAsync(batch.Transaction, cancellation);
@@ -83,6 +91,12 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
                 }
 
                 continue;
+            }
+
+            var rest = RestFactor * (time.GetElapsedTime(start) - begun);
+            if (rest >= MinRest)
+            {
+                await Delay(rest < Pause ? rest : Pause, cancellation);
             }
 
             arrival ??= ReadableAsync(watch, cancellation);
