@@ -201,6 +201,12 @@ public sealed partial class Lab
 
     private async Task DemolishAsync(LabRecord record)
     {
+        // All daemons end first. Otherwise the remaining nodes would take over the tasks of the destroyed ones.
+        using (var daemons = HeldProcesses.Of(record.Nodes.Select(n => n.Daemon).OfType<ProcessIdentity>()))
+        {
+            daemons.Signal(Linux.Signal.Kill);
+        }
+
         await OnEachAsync(record, [.. record.Nodes.Select(n => n.Name)], machine => machine.Destroy());
         DisconnectOutside();
         _fabric.Remove();
@@ -271,15 +277,13 @@ public sealed partial class Lab
         }
 
         ConnectOutside(record); // while the daemons start
-        await Task.WhenAll(
-            record.Nodes.Select(async node =>
-            {
-                await Machine(record, node).WaitListeningAsync(cancellation);
-                progress($"{node.Name, -5} daemon is listening ({Elapsed(start)})");
-            })
-        );
+        foreach (var node in record.Nodes)
+        {
+            await Machine(record, node).WaitListeningAsync(cancellation);
+            progress($"{node.Name, -5} daemon is listening ({Elapsed(start)})");
+        }
 
-        var formation = new ClusterFormation(this, record, progress);
+        var formation = new ClusterFormation(this, record, progress) { Patience = LeaderLimit };
         var images = Task.WhenAll(record.Nodes.Select(n => formation.LoadImageAsync(n.Name, options.Busybox, cancellation)));
         await Task.WhenAll(images, formation.FormAsync(cancellation));
         await formation.WaitReadyAsync([.. record.Nodes.Select(n => n.Name)], cancellation);

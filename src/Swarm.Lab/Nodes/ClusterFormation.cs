@@ -25,6 +25,9 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     private static readonly int ConcurrentJoins = 4 * Environment.ProcessorCount;
     private const int MaxJoinAttempts = 3;
 
+    /// <summary>How long to wait for a leader. Managers that compete with starting nodes for the CPUs may hold an election.</summary>
+    public TimeSpan Patience { get; init; }
+
     public async Task LoadImageAsync(string node, string? busybox, CancellationToken cancellation)
     {
         if (busybox is null)
@@ -73,7 +76,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     public async Task JoinAsync(string name, IReadOnlyList<string> through, CancellationToken cancellation)
     {
         var node = record.Node(name);
-        var (tokens, _) = await AskManagerAsync(through.Where(n => n != name), c => c.InspectSwarmAsync(cancellation));
+        var (tokens, _) = await AskManagerAsync(through.Where(n => n != name), c => c.InspectSwarmAsync(cancellation), cancellation);
         var request = new JoinRequest
         {
             ListenAddr = $"0.0.0.0:{Port}",
@@ -121,7 +124,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         var start = time.GetTimestamp();
         while (true)
         {
-            var (nodes, _) = await AskManagerAsync(names, c => c.NodesAsync(cancellation));
+            var (nodes, _) = await AskManagerAsync(names, c => c.NodesAsync(cancellation), cancellation);
             var views = nodes.Select(LabViews.Of).ToList();
             var missing = names.Where(n => !views.Any(v => v.Hostname == n && IsReady(v, record.Node(n).Role))).ToList();
             if (missing.Count == 0)
@@ -146,7 +149,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     public async Task ReleaseAsync(string name, IReadOnlyList<string> running, CancellationToken cancellation)
     {
         var others = running.Where(n => n != name).ToList();
-        var (nodes, manager) = await AskManagerAsync(others, c => c.NodesAsync(cancellation));
+        var (nodes, manager) = await AskManagerAsync(others, c => c.NodesAsync(cancellation), cancellation);
         var node = nodes.FirstOrDefault(n => n.Description?.Hostname == name);
         if (node is null)
         {
@@ -168,24 +171,37 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         await through.RemoveNodeAsync(node.ID, force: true, cancellation);
     }
 
-    /// <summary>Sends a request to each manager in turn until one answers.</summary>
-    private async Task<(T Answer, string Node)> AskManagerAsync<T>(IEnumerable<string> names, Func<EngineClient, Task<T>> ask)
+    /// <summary>Sends a request to each manager in turn until one answers, and repeats that while they have no leader.</summary>
+    private async Task<(T Answer, string Node)> AskManagerAsync<T>(
+        IEnumerable<string> names,
+        Func<EngineClient, Task<T>> ask,
+        CancellationToken cancellation
+    )
     {
-        Exception? last = null;
-        foreach (var name in names.Where(n => record.Node(n).Role == LabRole.Manager))
+        var start = lab.Host.Time.GetTimestamp();
+        while (true)
         {
-            using var client = lab.Connect(name);
-            try
+            Exception? last = null;
+            foreach (var name in names.Where(n => record.Node(n).Role == LabRole.Manager))
             {
-                return (await ask(client), name);
+                using var client = lab.Connect(name);
+                try
+                {
+                    return (await ask(client), name);
+                }
+                catch (Exception e) when (e is EngineUnreachableException or EngineClientException)
+                {
+                    last = last is EngineClientException ? last : e;
+                }
             }
-            catch (Exception e) when (e is EngineUnreachableException or EngineClientException)
-            {
-                last = e;
-            }
-        }
 
-        throw new LabException($"no manager of lab {record.Name} answers: {last?.Message ?? "none is running"}", last);
+            if (last is not EngineClientException || lab.Host.Time.GetElapsedTime(start) >= Patience)
+            {
+                throw new LabException($"no manager of lab {record.Name} answers: {last?.Message ?? "none is running"}", last);
+            }
+
+            await Task.Delay(PollInterval, lab.Host.Time, cancellation);
+        }
     }
 
     private static bool IsReady(NodeView view, LabRole role) =>

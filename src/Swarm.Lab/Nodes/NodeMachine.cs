@@ -110,6 +110,11 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
         ];
         var started = node with { Daemon = DetachedProcess.Start(command, Paths.Log, netns, node.Name, variables) };
+        if (node.Role == LabRole.Manager)
+        {
+            ManagerShare.Raise(started.Daemon, lab.Nodes.Length);
+        }
+
         if (node.CpuPercent is not null)
         {
             CpuLimit.Set(Paths.CgroupParent, node.CpuPercent, [started.Daemon.Pid]);
