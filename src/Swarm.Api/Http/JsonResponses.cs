@@ -9,7 +9,7 @@ namespace Swarm.Api.Http;
 /// <summary>Writes responses in Docker's format: JSON followed by a line feed.</summary>
 public static class JsonResponses
 {
-    private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    internal static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static async Task WriteJsonAsync<T>(
         this HttpContext context,

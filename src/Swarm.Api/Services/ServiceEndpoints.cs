@@ -15,6 +15,8 @@ namespace Swarm.Api.Services;
 /// <summary>The /services endpoints.</summary>
 public static class ServiceEndpoints
 {
+    private static readonly JsonCache<Model.Service, Service> Listed = new(one => ServiceWriter.Write(one), SwarmJson.Default.Service);
+
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks)
     {
         routes.MapGet("/services", context => ListAsync(context, access));
@@ -34,9 +36,14 @@ public static class ServiceEndpoints
         var filters = Filters.Read(context, "id", "label", "mode", "name", "runtime");
         var withStatus = context.QueryParsedBool("status");
         var view = await access.ReadAsync(context.RequestAborted);
-        var services = view
-            .Services.Where(one => !one.PendingDelete && Matches(one, filters))
-            .Select(one => ServiceWriter.Write(one, status: withStatus ? ServiceStatuses.Count(view, one) : null));
+        var found = view.Services.Where(one => !one.PendingDelete && Matches(one, filters));
+        if (!withStatus)
+        {
+            await Listed.WriteListAsync(context, found);
+            return;
+        }
+
+        var services = found.Select(one => ServiceWriter.Write(one, status: ServiceStatuses.Count(view, one)));
         await context.WriteJsonAsync<IReadOnlyList<Service>>([.. services], SwarmJson.Default.IReadOnlyListService);
     }
 
