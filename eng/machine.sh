@@ -14,7 +14,7 @@ die() {
 # command:Debian package, one a line; python3/MODULE is one of Python's, /PATH a file. The first group builds, the second runs a node, the third the tests, the last their virtual machines.
 build_needs=(clang:clang)
 node_needs=(crun:crun nft:nftables ip:iproute2 busybox:busybox-static mkfs.ext4:e2fsprogs)
-test_needs=(slirp4netns:slirp4netns pgrep:procps runc:runc openssl:openssl ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils docker-registry:docker-registry skopeo:skopeo socat:socat conntrack:conntrack iptables-nft:iptables ping:iputils-ping curl:curl pebble:pebble /usr/bin/mypy:mypy mmdebstrap:mmdebstrap chromium:chromium python3/docker:python3-docker /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross)
+test_needs=(slirp4netns:slirp4netns fuse-overlayfs:fuse-overlayfs pgrep:procps runc:runc openssl:openssl ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils docker-registry:docker-registry skopeo:skopeo socat:socat conntrack:conntrack iptables-nft:iptables ping:iputils-ping curl:curl pebble:pebble /usr/bin/mypy:mypy mmdebstrap:mmdebstrap chromium:chromium python3/docker:python3-docker /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross)
 machine_needs=(qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils ssh:openssh-client)
 
 # Debian's modules are those of Debian's python3, which need not be the first on the PATH.

@@ -7,7 +7,13 @@ namespace Swarm.Engine.Tests.Files;
 public sealed class FileSystemChangesTests
 {
     [RootFact]
-    public void Only_added_changed_and_deleted_files_are_listed()
+    public void Only_added_changed_and_deleted_files_are_listed() =>
+        Check((lowers, upper, work, merged) => OverlayMount.Mount(lowers, upper, work, merged));
+
+    [RootFact]
+    public void Marks_of_fuse_overlayfs_are_not_listed() => Check(FuseOverlay.Mount);
+
+    private static void Check(Action<IReadOnlyList<string>, string, string, string> mount)
     {
         using var folder = new TemporaryFolder();
         var (lower, upper, work, merged) = (Make(folder, "lower"), Make(folder, "upper"), Make(folder, "work"), Make(folder, "merged"));
@@ -18,7 +24,7 @@ public sealed class FileSystemChangesTests
             File.WriteAllText(path, "of the image");
         }
 
-        OverlayMount.Mount([lower], upper, work, merged);
+        mount([lower], upper, work, merged);
         try
         {
             File.Delete(Path.Combine(merged, "gone"));
