@@ -64,7 +64,7 @@ public sealed partial class Lab
                     return;
                 }
 
-                using (var held = HeldProcesses.Find([.. machines.Select(m => m.Processes)]))
+                using (var held = HeldProcesses.Find([.. machines.Select(m => m.Processes)], skips: OverlaySupport.IsServer))
                 {
                     held.Signal(Signal.Stop);
                 }

@@ -12,10 +12,11 @@ internal sealed class HeldProcesses : IDisposable
 
     private HeldProcesses(List<PidFd> handles, IReadOnlyList<NodeProcesses> nodes) => (_handles, _nodes) = (handles, nodes);
 
-    public static HeldProcesses Find(IReadOnlyList<NodeProcesses> nodes)
+    /// <param name="skips">Selects process ids to leave out.</param>
+    public static HeldProcesses Find(IReadOnlyList<NodeProcesses> nodes, Func<int, bool>? skips = null)
     {
         var found = new IReadOnlyList<ProcessEntry>[nodes.Count];
-        Parallel.For(0, nodes.Count, i => found[i] = nodes[i].Find());
+        Parallel.For(0, nodes.Count, i => found[i] = [.. nodes[i].Find().Where(p => skips?.Invoke(p.Identity.Pid) != true)]);
         return new HeldProcesses(Open(found.Select(f => f.Select(p => p.Identity))), nodes);
     }
 
