@@ -2,7 +2,7 @@ namespace Swarm.Lab.Processes;
 
 /// <summary>
 /// Gives the managers of a large lab the CPU time that machines of their own would have. Linux shares the CPUs equally between
-/// sessions (sched(7), autogroup), so a leader that answers a hundred busy nodes would get no more than one of them.
+/// sessions (sched(7), autogroup), so a leader that serves a hundred busy nodes would get only one worker's share.
 /// </summary>
 internal static class ManagerShare
 {
