@@ -28,7 +28,7 @@ internal static class TaskSpecReader
 
         return new TaskSpec
         {
-            Container = ContainerSpecReader.Read(task.ContainerSpec),
+            Container = ContainerSpecMapping.Read(task.ContainerSpec),
             Limits = Limits(task.Resources?.Limits),
             Reservations = Reservations(task.Resources?.Reservations),
             PidsLimit = task.Resources?.Limits?.Pids ?? 0,

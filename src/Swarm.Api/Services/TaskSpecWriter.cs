@@ -11,7 +11,7 @@ internal static class TaskSpecWriter
     internal static Wire.TaskSpec Write(TaskSpec task, bool defaults) =>
         new()
         {
-            ContainerSpec = ContainerSpecWriter.Write(task.Container, defaults),
+            ContainerSpec = ContainerSpecMapping.Write(task.Container, defaults),
             Resources = Requirements(task),
             RestartPolicy = task.Restart != new RestartPolicy() || defaults ? Restart(task.Restart, defaults) : null,
             Placement = Placement(task.Placement),
