@@ -46,7 +46,7 @@ internal sealed class CallConnection(IReadOnlyDictionary<string, CallSpec> calls
         try
         {
             var (status, text) = await _http.SendAsync(new Uri(request.Fill(call.Http!)), options, needsText: true, cancellation);
-            if (status == NotFound && request.Verb is StoreRequest.Read or StoreRequest.List)
+            if (status == NotFound && (request.ReturnsOne || request.ReturnsMany))
             {
                 return new StoreAnswer(Outcome.Ok, "");
             }

@@ -25,8 +25,7 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
         var (outcome, text) = await AskAsync(request, cancellation);
         var completed = history.Now;
         var values = StoreValues.In(text);
-        var isRead = request.Verb == StoreRequest.Read;
-        if (outcome == Outcome.Ok && isRead && values.Count != 1 && !string.IsNullOrWhiteSpace(text))
+        if (outcome == Outcome.Ok && request.ReturnsOne && values.Count != 1 && !string.IsNullOrWhiteSpace(text))
         {
             (outcome, text) = (Outcome.Unknown, "the answer is neither empty nor has it one value: " + text);
         }
@@ -43,8 +42,8 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
             Completed = completed,
             Outcome = outcome,
             Expected = request.Old,
-            Value = isOk && isRead ? values.SingleOrDefault() : request.Value,
-            Values = isOk && request.Verb == StoreRequest.List ? values : null,
+            Value = isOk && request.ReturnsOne ? values.SingleOrDefault() : request.Value,
+            Values = isOk && request.ReturnsMany ? values : null,
             Error = isOk ? null : Shortened(text),
         };
         history.Add(operation);
@@ -61,7 +60,7 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
 
         var timeout =
             spec.Timeout
-            + (request.Verb is StoreRequest.List or StoreRequest.Setup ? LongOperation : TimeSpan.Zero)
+            + (request.ReturnsMany || request.Verb == StoreRequest.Setup ? LongOperation : TimeSpan.Zero)
             + (_connection is null && spec.Program is not null ? ProgramStart : TimeSpan.Zero);
         using var limit = new CancellationTokenSource(timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);

@@ -107,12 +107,7 @@ internal sealed class StoreReader(CallReader calls)
         }
 
         var call = map.HasMap(verb) ? Detailed(map.Map(verb)) : new CallSpec(calls.Line(map, verb), null, HttpOptions.Get, null, null);
-        string[] needed = verb switch
-        {
-            StoreRequest.Add or StoreRequest.Write => [StoreRequest.ValueMark],
-            StoreRequest.Swap => [StoreRequest.OldMark, StoreRequest.ValueMark],
-            _ => [],
-        };
+        var needed = StoreRequest.MarksOf(verb);
         if (!needed.All(call.Uses))
         {
             throw map.Wrong(verb, $"'{verb}' must contain {string.Join(" and ", needed)}");

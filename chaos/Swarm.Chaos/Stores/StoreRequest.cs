@@ -31,6 +31,21 @@ internal sealed record StoreRequest(string Verb, string Key = "", string? Value 
             _ => throw new InvalidOperationException($"'{Verb}' is not recorded"),
         };
 
+    /// <summary>Whether the answer has one value, or is empty because there is none.</summary>
+    public bool ReturnsOne => Verb == Read;
+
+    /// <summary>Whether the answer has any number of values.</summary>
+    public bool ReturnsMany => Verb == List;
+
+    /// <summary>Returns the placeholders that a scenario's command or address for an operation must contain.</summary>
+    public static string[] MarksOf(string verb) =>
+        verb switch
+        {
+            Add or Write => [ValueMark],
+            Swap => [OldMark, ValueMark],
+            _ => [],
+        };
+
     /// <summary>Replaces the placeholders. Keys and values are letters and digits, so they need no quotes anywhere.</summary>
     public string Fill(string template) =>
         template
