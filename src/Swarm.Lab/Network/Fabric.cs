@@ -29,6 +29,11 @@ internal sealed class Fabric(LabHost host, string lab)
             return;
         }
 
+        if (UserSession.Current is null)
+        {
+            NamespaceDirectory.Prepare(MountTable.NamespaceFolder);
+        }
+
         using var netns = NetworkNamespace.Create(FabricFile);
         using var route = RouteSocket.In(netns);
         route.SetUp("lo");

@@ -1,0 +1,22 @@
+using Swarm.Lab.Network;
+using Swarm.Lab.Processes;
+
+namespace Swarm.Lab.Tests.Network;
+
+public sealed class NamespaceDirectoryTests
+{
+    [RootFact]
+    public void Labs_that_start_together_mount_the_directory_once()
+    {
+        using var folder = new TemporaryFolder();
+        try
+        {
+            Parallel.For(0, 8, _ => NamespaceDirectory.Prepare(folder["netns"]));
+            Assert.Single(MountTable.Read(), mount => mount.Target == folder["netns"]);
+        }
+        finally
+        {
+            MountTable.DetachBelow(folder.Path);
+        }
+    }
+}
