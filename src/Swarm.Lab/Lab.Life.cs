@@ -201,10 +201,10 @@ public sealed partial class Lab
 
     private async Task DemolishAsync(LabRecord record)
     {
-        // All daemons end first. Otherwise the remaining nodes would take over the tasks of the destroyed ones.
-        using (var daemons = HeldProcesses.Of(record.Nodes.Select(n => n.Daemon).OfType<ProcessIdentity>()))
+        // All nodes end together. Otherwise the remaining ones would take over the tasks of the destroyed ones.
+        using (var held = HeldProcesses.Find([.. record.Nodes.Select(node => Machine(record, node).Processes)]))
         {
-            daemons.Signal(Linux.Signal.Kill);
+            held.Kill();
         }
 
         await OnEachAsync(record, [.. record.Nodes.Select(n => n.Name)], machine => machine.Destroy());

@@ -15,9 +15,9 @@ internal sealed class HeldProcesses : IDisposable
     /// <param name="skips">Selects process ids to leave out.</param>
     public static HeldProcesses Find(IReadOnlyList<NodeProcesses> nodes, Func<int, bool>? skips = null)
     {
-        var found = new IReadOnlyList<ProcessEntry>[nodes.Count];
-        Parallel.For(0, nodes.Count, i => found[i] = [.. nodes[i].Find().Where(p => skips?.Invoke(p.Identity.Pid) != true)]);
-        return new HeldProcesses(Open(found.Select(f => f.Select(p => p.Identity))), nodes);
+        var census = new ProcessCensus();
+        var found = nodes.Select(node => node.Find(census).Select(process => process.Identity));
+        return new HeldProcesses(Open(found.Select(ofNode => ofNode.Where(process => skips?.Invoke(process.Pid) != true))), nodes);
     }
 
     /// <summary>Holds processes that are not in containers, such as daemons.</summary>

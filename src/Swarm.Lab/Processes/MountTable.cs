@@ -22,8 +22,10 @@ public static partial class MountTable
     public static IReadOnlyList<MountEntry> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
 
     /// <summary>Returns the identity of a named network namespace, or null if it does not exist.</summary>
-    public static string? NamespaceAt(string name) =>
-        Read().LastOrDefault(m => m.Type == "nsfs" && m.Target == $"{NamespaceFolder}/{name}")?.Root;
+    public static string? NamespaceAt(string name) => NamespaceAt(name, Read());
+
+    internal static string? NamespaceAt(string name, IReadOnlyList<MountEntry> mounts) =>
+        mounts.LastOrDefault(m => m.Type == "nsfs" && m.Target == $"{NamespaceFolder}/{name}")?.Root;
 
     /// <summary>Detaches every mount at or below a directory, latest first. Open files do not prevent it.</summary>
     /// <exception cref="LabException">A mount remains.</exception>

@@ -22,23 +22,9 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
     private const int MaxRounds = 20;
 
     /// <summary>Returns the running processes, parents before their children.</summary>
-    public IReadOnlyList<ProcessEntry> Find()
-    {
-        var all = ProcFs.All().Where(p => !p.Dead).ToList();
-        var netns = MountTable.NamespaceAt(paths.Namespace);
-        var members = all.Where(p => IsMember(p.Identity.Pid, netns)).Select(p => p.Identity.Pid).ToHashSet();
-        var children = all.ToLookup(p => p.Parent);
-        var queue = new Queue<int>(members);
-        while (queue.TryDequeue(out var pid))
-        {
-            foreach (var child in children[pid].Where(child => members.Add(child.Identity.Pid)))
-            {
-                queue.Enqueue(child.Identity.Pid);
-            }
-        }
+    public IReadOnlyList<ProcessEntry> Find() => Find(new ProcessCensus());
 
-        return [.. all.Where(p => members.Contains(p.Identity.Pid)).OrderBy(p => p.Identity.StartTime)];
-    }
+    internal IReadOnlyList<ProcessEntry> Find(ProcessCensus census) => census.Of(paths);
 
     /// <summary>Returns the processes that are not in the node's cgroup: daemon, shims and shells.</summary>
     public IEnumerable<ProcessEntry> Outside() =>
@@ -139,10 +125,6 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
             await Task.Delay(PollInterval, time, cancellation);
         }
     }
-
-    private bool IsMember(int pid, string? netns) =>
-        (netns is not null && ProcFs.NetworkNamespace(pid) == netns)
-        || (UserSession.Current is null && ProcFs.Cgroups(pid).Any(path => IsInside(path, "/" + paths.CgroupParent)));
 
     internal static bool IsInside(string path, string folder) => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }
