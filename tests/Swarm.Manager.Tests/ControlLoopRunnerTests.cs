@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Tests;
+
+public sealed class ControlLoopRunnerTests
+{
+    [Theory]
+    [InlineData(10, 30)]
+    [InlineData(5000, 100)]
+    public async Task Loop_that_worked_in_vain_rests_before_it_sees_the_next_commit(int workMilliseconds, int restMilliseconds)
+    {
+        var time = new FakeTimeProvider();
+        var store = new MemoryStore(time);
+        var loop = new IdleLoop(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(workMilliseconds));
+            Assert.True(store.CommitAsync(new StoreTransaction().Create(new Node { Id = "n1" }), default).IsCompletedSuccessfully);
+        });
+        var supervisor = new LoopSupervisor(new ConditionBoard(time), time, NullLogger.Instance);
+        using var stop = new CancellationTokenSource();
+        var running = new ControlLoopRunner(store, supervisor, time, NullLogger.Instance).RunAsync(loop, stop.Token);
+
+        time.Advance(TimeSpan.FromMilliseconds(restMilliseconds - 1));
+        Assert.False(loop.Observed.Task.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(1));
+        await loop.Observed.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await stop.CancelAsync();
+        await running;
+    }
+
+    /// <summary>Works once, and changes nothing.</summary>
+    private sealed class IdleLoop(Action work) : ControlLoop
+    {
+        internal TaskCompletionSource Observed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal override string Name => "idle";
+
+        protected override void Begin(StoreView view) => Mark("once");
+
+        internal override void Observe(StoreCommit commit) => Observed.TrySetResult();
+
+        protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now) => work();
+    }
+}
