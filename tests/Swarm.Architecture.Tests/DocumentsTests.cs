@@ -34,6 +34,14 @@ public sealed partial class DocumentsTests
         );
 
     [Fact]
+    public void Example_of_a_feature_is_the_one_that_is_tested() =>
+        Assert.Contains(
+            File.ReadAllText(Path.Combine(Repository.Root, "tests/Swarm.Manager.Tests/Features/ExampleLoop.cs")),
+            File.ReadAllText(Path.Combine(Repository.Root, "src/Swarm.Manager/Features/README.md")),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void Each_rule_of_the_security_guide_names_tests_that_exist()
     {
         var sources = Repository.Files("*Tests.cs").Select(File.ReadAllText).ToList();

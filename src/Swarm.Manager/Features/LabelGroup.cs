@@ -63,7 +63,7 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
     internal static TimeSpan? ParseDuration(ReadOnlySpan<char> text)
     {
         long seconds = 0;
-        while (!text.IsEmpty)
+        do
         {
             var end = text.IndexOfAny("smhd");
             if (end < 0 || !int.TryParse(text[..end], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
@@ -86,7 +86,7 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
             }
 
             text = text[(end + 1)..];
-        }
+        } while (!text.IsEmpty);
 
         return TimeSpan.FromSeconds(seconds);
     }

@@ -113,7 +113,7 @@ internal static partial class ScaleLabels
             : null;
 
     private static TimeSpan ParseCalm(string text) =>
-        text.Length > 0 && LabelGroup.ParseDuration(text) is { } calm && calm <= MaxCalm
+        LabelGroup.ParseDuration(text) is { } calm && calm <= MaxCalm
             ? calm
             : throw Invalid(Calm, "a duration up to 24h, such as 90s or 5m");
 
