@@ -11,6 +11,9 @@ namespace Swarm.Manager.Control;
 /// </summary>
 internal static class NetworkValidation
 {
+    private const string MtuOption = "com.docker.network.driver.mtu";
+    private const int SmallestMtu = 68; // RFC 791
+
     /// <exception cref="ControlException">The request is invalid.</exception>
     internal static void Check(Network requested)
     {
@@ -98,11 +101,22 @@ internal static class NetworkValidation
             throw ControlException.Invalid($"invalid vxlan id value \"{list}\" passed");
         }
 
+        if (requested.Driver.Options.GetValueOrDefault(MtuOption) is { Length: > 0 } mtu && !IsMtu(mtu))
+        {
+            throw ControlException.Invalid(
+                $"invalid value for option {MtuOption}: \"{mtu}\": use {SmallestMtu} to {ushort.MaxValue} bytes"
+            );
+        }
+
         if (requested.Ipam is { Name: not ("" or "default") } ipam)
         {
             throw ControlException.Invalid($"IPAM driver {ipam.Name} not found");
         }
     }
+
+    /// <remarks>0 stands for the default.</remarks>
+    private static bool IsMtu(string text) =>
+        ushort.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var bytes) && bytes is 0 or >= SmallestMtu;
 
     private static void CheckPools(Network requested)
     {
