@@ -107,7 +107,7 @@ public sealed partial class Lab
                         machine.StopDaemon();
                     }
                 });
-                _fabric.Build(record.Index); // does not survive a restart of this machine
+                PrepareMachine(record);
                 record = WithRelay(record); // replaces a dead one
                 ConnectOutside(record);
                 foreach (var name in nodes)

@@ -141,6 +141,7 @@ public sealed partial class Lab
                 await Task.WhenAll(machines.Select(m => Task.Run(m.ShutDown, cancellation)));
                 DisconnectOutside();
                 _fabric.Remove();
+                NodeMounts.Remove(Host, Name);
                 _store.Save(record with { Relay = null });
             },
             cancellation
@@ -156,7 +157,7 @@ public sealed partial class Lab
         var off = await ChangeAsync(
             record =>
             {
-                _fabric.Build(record.Index);
+                PrepareMachine(record);
                 foreach (var port in record.Ports)
                 {
                     _forwarders.Start(record, port);
@@ -211,8 +212,7 @@ public sealed partial class Lab
         DisconnectOutside();
         _fabric.Remove();
         CgroupTree.Remove($"swarm-{Name}");
-        MountTable.DetachBelow(Host.LabRun(Name));
-        MountTable.DetachBelow(Host.LabData(Name));
+        NodeMounts.Remove(Host, Name);
         if (Directory.Exists(Host.LabRun(Name)))
         {
             Directory.Delete(Host.LabRun(Name), recursive: true);
@@ -263,7 +263,7 @@ public sealed partial class Lab
     private async Task BuildAsync(LabRecord record, LabOptions options, LabProgress progress, CancellationToken cancellation)
     {
         var start = Host.Time.GetTimestamp();
-        _fabric.Build(record.Index);
+        PrepareMachine(record);
         foreach (var port in record.Ports)
         {
             _forwarders.Start(record, port);
@@ -288,6 +288,16 @@ public sealed partial class Lab
         await Task.WhenAll(images, formation.FormAsync(cancellation));
         await formation.WaitReadyAsync([.. record.Nodes.Select(n => n.Name)], cancellation);
         progress($"lab {Name} is up: {options.Managers} managers, {options.Workers} workers ({Elapsed(start)})");
+    }
+
+    /// <summary>Creates what all nodes need, and what `lab stop` or a restart of this machine removes. Idempotent.</summary>
+    private void PrepareMachine(LabRecord record)
+    {
+        if (!_fabric.Exists)
+        {
+            NodeMounts.Separate(Host, record);
+            _fabric.Build(record.Index);
+        }
     }
 
     private static NodeRecord NewNode(LabRecord record, LabRole role)

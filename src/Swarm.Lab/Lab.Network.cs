@@ -180,7 +180,7 @@ public sealed partial class Lab
             return record with { Relay = null };
         }
 
-        _fabric.Build(record.Index); // a stopped lab has no network
+        PrepareMachine(record); // a stopped lab has no network
         return record with { Relay = _relay.Configure(record) };
     }
 

@@ -24,7 +24,7 @@ public sealed partial class Lab
 
                 record = record with { Ports = [.. record.Ports, .. added] };
                 _store.Save(record);
-                _fabric.Build(record.Index); // a stopped lab has no network
+                PrepareMachine(record); // a stopped lab has no network
                 try
                 {
                     foreach (var port in ports)

@@ -15,7 +15,8 @@ internal static class LargeLabBenchmark
         List<double> ups = [],
             starts = [],
             replaced = [],
-            losses = [];
+            losses = [],
+            downs = [];
         for (var run = 0; run < runs; run++)
         {
             var watch = Stopwatch.StartNew();
@@ -26,13 +27,16 @@ internal static class LargeLabBenchmark
                 starts.Add(await Bench.StartAsync(client, Bench.Sleepers("many", Replicas)));
                 replaced.Add((await client.TasksAsync(CancellationToken.None)).Count - Replicas);
                 losses.Add(await LoseAsync(lab, "w1"));
+                watch.Restart();
             });
+            downs.Add(watch.Elapsed.TotalSeconds);
         }
 
         results.Add($"a lab of {Nodes} nodes comes up", ups, "s");
         results.Add($"{Replicas:N0} replicas on it, create to running", starts, "s");
         results.Add("tasks that were replaced meanwhile", replaced, "");
         results.Add("a worker that is killed right afterwards is down", losses, "s");
+        results.Add("the lab is taken down with its replicas", downs, "s");
     }
 
     private static async Task<double> LoseAsync(LabApi lab, string worker)

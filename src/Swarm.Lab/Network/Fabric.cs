@@ -19,16 +19,13 @@ internal sealed class Fabric(LabHost host, string lab)
 
     public string FabricFile => NamespaceFile($"swarm-{lab}-fabric");
 
+    public bool Exists => NetworkNamespace.IsNamespace(FabricFile);
+
     public static string NamespaceFile(string name) => Path.Combine(MountTable.NamespaceFolder, name);
 
-    /// <summary>Creates the namespace and its bridge. Idempotent.</summary>
+    /// <summary>Creates the namespace and its bridge.</summary>
     public void Build(int index)
     {
-        if (NetworkNamespace.IsNamespace(FabricFile))
-        {
-            return;
-        }
-
         if (UserSession.Current is null)
         {
             NamespaceDirectory.Prepare(MountTable.NamespaceFolder);
@@ -110,7 +107,7 @@ internal sealed class Fabric(LabHost host, string lab)
     /// <summary>Deletes the node's link and namespace. Idempotent.</summary>
     public void Detach(string node)
     {
-        if (NetworkNamespace.IsNamespace(FabricFile))
+        if (Exists)
         {
             // Delete the link explicitly. Otherwise it would exist until the namespace's last process exits, but its
             // name must be free at once.

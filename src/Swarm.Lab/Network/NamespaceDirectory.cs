@@ -24,7 +24,7 @@ internal static partial class NamespaceDirectory
                 throw LinuxError.Last("lock " + path);
             }
 
-            if (!MountTable.Read().Any(mount => NodeProcesses.IsInside(mount.Target, path)))
+            if (!MountTable.HasMounts(path))
             {
                 MountNamespace.MountWith("none", path, path, ["bind"]);
             }

@@ -109,7 +109,8 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
             .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
         ];
-        var started = node with { Daemon = DetachedProcess.Start(command, Paths.Log, netns, node.Name, variables) };
+        var mounts = new NodeMounts(host, lab.Name, Paths);
+        var started = node with { Daemon = DetachedProcess.Start(command, Paths.Log, netns, node.Name, variables, mounts.Enter) };
         if (node.Role == LabRole.Manager)
         {
             ManagerShare.Raise(started.Daemon, lab.Nodes.Length);

@@ -18,6 +18,7 @@ internal static partial class DetachedProcess
 
     /// <exception cref="LabException">A system call fails, or the file is not executable.</exception>
     /// <param name="variables">Environment variables, which take precedence over those of a daemon.</param>
+    /// <param name="enter">Enters further namespaces, on the thread that starts the process.</param>
     /// <param name="descriptors">Descriptors that the process inherits, numbered from 3.</param>
     public static ProcessIdentity Start(
         IReadOnlyList<string> command,
@@ -25,6 +26,7 @@ internal static partial class DetachedProcess
         NetworkNamespace network,
         string hostName,
         IReadOnlyList<string> variables,
+        Action? enter,
         params IReadOnlyList<int> descriptors
     ) =>
         network.Run(() =>
@@ -32,6 +34,7 @@ internal static partial class DetachedProcess
             // The new UTS namespace belongs to this thread, which ends with this action. The child process keeps it.
             Check(unshare(CloneNewUts) == 0 ? 0 : Marshal.GetLastPInvokeError(), "unshare a UTS namespace");
             Check(sethostname(hostName, (nuint)hostName.Length) == 0 ? 0 : Marshal.GetLastPInvokeError(), "set the host name");
+            enter?.Invoke();
             return Spawn(command, log, variables, descriptors);
         });
 
@@ -45,7 +48,7 @@ internal static partial class DetachedProcess
         NetworkNamespace network,
         string hostName,
         int descriptor
-    ) => StartReady(command, log, started => Start(command, log, network, hostName, [], descriptor, started));
+    ) => StartReady(command, log, started => Start(command, log, network, hostName, [], enter: null, descriptor, started));
 
     /// <summary>Starts a process in the namespaces of this one, and waits until it calls <see cref="Readiness.Report"/>.</summary>
     /// <exception cref="LabException">The process exits before. Its output is in the log.</exception>

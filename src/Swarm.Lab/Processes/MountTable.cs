@@ -27,6 +27,9 @@ public static partial class MountTable
     internal static string? NamespaceAt(string name, IReadOnlyList<MountEntry> mounts) =>
         mounts.LastOrDefault(m => m.Type == "nsfs" && m.Target == $"{NamespaceFolder}/{name}")?.Root;
 
+    /// <summary>Returns whether anything is mounted at or below a directory.</summary>
+    internal static bool HasMounts(string directory) => Read().Any(mount => NodeProcesses.IsInside(mount.Target, directory));
+
     /// <summary>Detaches every mount at or below a directory, latest first. Open files do not prevent it.</summary>
     /// <exception cref="LabException">A mount remains.</exception>
     public static void DetachBelow(string folder)
