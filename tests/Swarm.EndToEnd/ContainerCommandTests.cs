@@ -33,7 +33,12 @@ public sealed class ContainerCommandTests(LabFixture lab) : IAsyncLifetime
         Assert.Equal("there and back", await File.ReadAllTextAsync(Path.Combine(_folder, "out/sub/f")));
         var changes = (await lab.DockerOkAsync(Node, "diff", "cp")).Split('\n');
         Assert.Contains("A /root/sub/f", changes);
-        Assert.DoesNotContain(changes, c => c.Contains("/etc", StringComparison.Ordinal) || c.Contains("/data/", StringComparison.Ordinal));
+        Assert.DoesNotContain(changes, c => c.Contains("/data/", StringComparison.Ordinal));
+
+        // crun 0.17 copies the files on which it mounts to the container's layer (docs/guide/install.md).
+        var copiesUp = (await Shell.RunAsync("crun", ["--version"])).Output.StartsWith("crun version 0.17", StringComparison.Ordinal);
+        string[] inEtc = copiesUp ? ["C /etc", "C /etc/hostname", "C /etc/hosts", "C /etc/resolv.conf"] : [];
+        Assert.Equal(inEtc, changes.Where(c => c.Contains("/etc", StringComparison.Ordinal)));
         await lab.DockerOkAsync(Node, "cp", "cp:/etc/hostname", Path.Combine(_folder, "hostname"));
         Assert.Equal(
             await lab.DockerOkAsync(Node, "inspect", "-f", "{{.Config.Hostname}}", "cp"),
