@@ -141,7 +141,6 @@ public sealed partial class Lab
                 await Task.WhenAll(machines.Select(m => Task.Run(m.ShutDown, cancellation)));
                 DisconnectOutside();
                 _fabric.Remove();
-                NodeMounts.Remove(Host, Name);
                 _store.Save(record with { Relay = null });
             },
             cancellation
@@ -202,7 +201,13 @@ public sealed partial class Lab
 
     private async Task DemolishAsync(LabRecord record)
     {
-        // All nodes end together. Otherwise the remaining ones would take over the tasks of the destroyed ones.
+        // All daemons end first. Otherwise the remaining nodes would take over the tasks of the destroyed ones.
+        using (var daemons = HeldProcesses.Of(record.Nodes.Select(n => n.Daemon).OfType<ProcessIdentity>()))
+        {
+            daemons.Signal(Linux.Signal.Kill);
+        }
+
+        // One search for all nodes is much faster than one for each.
         using (var held = HeldProcesses.Find([.. record.Nodes.Select(node => Machine(record, node).Processes)]))
         {
             held.Kill();
@@ -212,7 +217,8 @@ public sealed partial class Lab
         DisconnectOutside();
         _fabric.Remove();
         CgroupTree.Remove($"swarm-{Name}");
-        NodeMounts.Remove(Host, Name);
+        MountTable.DetachBelow(Host.LabRun(Name));
+        MountTable.DetachBelow(Host.LabData(Name));
         if (Directory.Exists(Host.LabRun(Name)))
         {
             Directory.Delete(Host.LabRun(Name), recursive: true);

@@ -44,21 +44,19 @@ public sealed class LargeLabTests
             Assert.DoesNotContain(root, MountsOf(lab, "w16"), StringComparison.Ordinal);
 
             await lab.StopAsync(CancellationToken.None);
-            Assert.Empty(MountsOfLab());
-            await lab.RestartAsync(["m1"], CancellationToken.None);
+            await lab.RestartAsync(["m1", "w1"], CancellationToken.None);
+            await DockerAsync("w1", "start", "kept");
+            Assert.DoesNotContain(root, MountsOf(lab, "m1"), StringComparison.Ordinal);
         }
         finally
         {
             await LabApi.DownAsync(_host, Name, CancellationToken.None);
         }
 
-        Assert.Empty(MountsOfLab());
+        Assert.DoesNotContain(MountTable.Read(), mount => mount.Target.Contains(Name, StringComparison.Ordinal));
     }
 
     private static string MountsOf(LabApi lab, string node) => File.ReadAllText($"/proc/{lab.Record.Node(node).Daemon!.Pid}/mountinfo");
-
-    private static IEnumerable<MountEntry> MountsOfLab() =>
-        MountTable.Read().Where(mount => mount.Target.Contains(Name, StringComparison.Ordinal));
 
     private async Task<string> DockerAsync(string node, params string[] arguments)
     {

@@ -29,7 +29,15 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
 
     private string Filler => Path.Combine(paths.Data, FillerName);
 
-    public bool Mounted => MountTable.Read().Any(m => m.Target == paths.Data && m.Type == "ext4");
+    public bool Mounted
+    {
+        get
+        {
+            // Only the parent is resolved, because a broken disk cannot be opened.
+            var data = Path.Combine(MountTable.RealPath(paths.Home), Path.GetFileName(paths.Data));
+            return MountTable.Read().Any(m => m.Target == data && m.Type == "ext4");
+        }
+    }
 
     public DiskState State =>
         !Mounted ? DiskState.Off
@@ -156,7 +164,7 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
     /// </summary>
     private void MakeHomeShared()
     {
-        if (!MountTable.Read().Any(m => m.Target == paths.Home))
+        if (!MountTable.IsMountPoint(paths.Home))
         {
             MountNamespace.MakeShared(paths.Home);
         }

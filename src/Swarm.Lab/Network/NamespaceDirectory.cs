@@ -11,7 +11,7 @@ internal static partial class NamespaceDirectory
 
     /// <summary>
     /// Makes the directory a mount point. Otherwise the first `ip netns add` would do that, and its mount would hide the namespaces
-    /// of a running lab, so that they could not be removed. ip takes the same lock.
+    /// of a running lab, so that they could not be removed. ip takes the same lock, with flock(2).
     /// </summary>
     public static void Prepare(string path)
     {
@@ -24,7 +24,7 @@ internal static partial class NamespaceDirectory
                 throw LinuxError.Last("lock " + path);
             }
 
-            if (!MountTable.HasMounts(path))
+            if (!MountTable.In(path).Any())
             {
                 MountNamespace.MountWith("none", path, path, ["bind"]);
             }

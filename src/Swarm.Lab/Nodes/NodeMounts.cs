@@ -14,20 +14,28 @@ namespace Swarm.Lab.Nodes;
 /// </remarks>
 internal sealed class NodeMounts(LabHost host, string lab, LabPaths node)
 {
-    /// <summary>Smaller labs gain little, and keep the propagation of all mounts from and to this machine.</summary>
+    /// <summary>
+    /// Smaller labs gain little, and keep the propagation of all mounts from and to this machine. Labs with disks, which need that,
+    /// are never larger (<see cref="Disks.NodeDisk.MaxPerLab"/>).
+    /// </summary>
     private const int MaxNodesWithOneTable = 16;
 
-    /// <summary>Prepares a lab whose nodes are all off.</summary>
+    /// <summary>Prepares a lab whose nodes are all off. The mount of its run directory comes last, and shows that this is done.</summary>
     public static void Separate(LabHost host, LabRecord lab)
     {
-        if (lab.Nodes.Length > MaxNodesWithOneTable)
+        var (data, run) = (host.LabData(lab.Name), host.LabRun(lab.Name));
+        if (lab.Nodes.Length <= MaxNodesWithOneTable || MountTable.In(run).Any())
         {
-            Array.ForEach(DirectoriesOf(host, lab.Name), ShareIfUnused);
+            return;
+        }
+
+        // The user may have mounted a disk for the lab. It stays usable below the new mount, but one for a single node would not.
+        if (MountTable.In(data).All(mount => mount.Target == MountTable.RealPath(data)))
+        {
+            MountNamespace.MakeShared(data);
+            MountNamespace.MakeShared(RealDirectory.Create(run));
         }
     }
-
-    /// <summary>Detaches all mounts of a lab whose nodes are off.</summary>
-    public static void Remove(LabHost host, string lab) => Array.ForEach(DirectoriesOf(host, lab), MountTable.DetachBelow);
 
     /// <summary>
     /// Moves the calling thread, which must end afterwards, to a new table for the node's daemon. Does nothing unless the lab was
@@ -35,37 +43,29 @@ internal sealed class NodeMounts(LabHost host, string lab, LabPaths node)
     /// </summary>
     public void Enter()
     {
-        string[] own = [node.Data, node.Run];
-        if (!AreMounts(DirectoriesOf(host, lab)))
+        if (!MountTable.IsMountPoint(host.LabRun(lab)) || !TryShare(node.Data) || !TryShare(node.Run))
         {
             return;
         }
 
-        Array.ForEach(own, ShareIfUnused);
-        if (!AreMounts(own))
-        {
-            return; // An older program switched the node on, and its containers are in this machine's table alone.
-        }
-
-        using var data = MountTree.Clone(node.Data);
-        using var run = MountTree.Clone(node.Run);
+        using var data = MountTree.PeerOf(node.Data);
+        using var run = MountTree.PeerOf(node.Run);
         MountNamespace.Enter();
-        Array.ForEach(DirectoriesOf(host, lab), MountNamespace.DetachLazy);
+        MountNamespace.DetachLazy(host.LabData(lab));
+        MountNamespace.DetachLazy(host.LabRun(lab));
         data.Attach(node.Data);
         run.Attach(node.Run);
     }
 
-    private static string[] DirectoriesOf(LabHost host, string lab) => [host.LabData(lab), host.LabRun(lab)];
-
-    private static bool AreMounts(string[] directories) => !directories.Except(MountTable.Read().Select(mount => mount.Target)).Any();
-
-    /// <summary>Leaves a directory with mounts alone, because a new mount would hide them.</summary>
-    private static void ShareIfUnused(string directory)
+    /// <summary>Fails if an older program switched the node on and it has containers, whose mounts a new one would hide.</summary>
+    private static bool TryShare(string directory)
     {
-        if (!MountTable.HasMounts(directory))
+        if (MountTable.In(directory).Any())
         {
-            Directory.CreateDirectory(directory);
-            MountNamespace.MakeShared(directory);
+            return MountTable.IsMountPoint(directory);
         }
+
+        MountNamespace.MakeShared(directory);
+        return true;
     }
 }

@@ -18,7 +18,7 @@ internal static partial class DetachedProcess
 
     /// <exception cref="LabException">A system call fails, or the file is not executable.</exception>
     /// <param name="variables">Environment variables, which take precedence over those of a daemon.</param>
-    /// <param name="enter">Enters further namespaces, on the thread that starts the process.</param>
+    /// <param name="enter">Enters further namespaces, on the thread that starts the process. Its exceptions pass.</param>
     /// <param name="descriptors">Descriptors that the process inherits, numbered from 3.</param>
     public static ProcessIdentity Start(
         IReadOnlyList<string> command,

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
 
@@ -24,17 +25,29 @@ public static partial class MountTable
     /// <summary>Returns the identity of a named network namespace, or null if it does not exist.</summary>
     public static string? NamespaceAt(string name) => NamespaceAt(name, Read());
 
-    internal static string? NamespaceAt(string name, IReadOnlyList<MountEntry> mounts) =>
-        mounts.LastOrDefault(m => m.Type == "nsfs" && m.Target == $"{NamespaceFolder}/{name}")?.Root;
+    internal static string? NamespaceAt(string name, IReadOnlyList<MountEntry> mounts)
+    {
+        var file = Path.Combine(RealPath(NamespaceFolder), name);
+        return mounts.LastOrDefault(m => m.Type == "nsfs" && m.Target == file)?.Root;
+    }
 
-    /// <summary>Returns whether anything is mounted at or below a directory.</summary>
-    internal static bool HasMounts(string directory) => Read().Any(mount => NodeProcesses.IsInside(mount.Target, directory));
+    /// <summary>Returns the mounts at or below a directory.</summary>
+    internal static IEnumerable<MountEntry> In(string directory)
+    {
+        var real = RealPath(directory);
+        return Read().Where(mount => NodeProcesses.IsInside(mount.Target, real));
+    }
+
+    internal static bool IsMountPoint(string directory) => Read().Select(mount => mount.Target).Contains(RealPath(directory));
+
+    /// <summary>Returns a directory's path as the table has it, without symbolic links.</summary>
+    internal static string RealPath(string directory) => Directory.Exists(directory) ? RealDirectory.Create(directory) : directory;
 
     /// <summary>Detaches every mount at or below a directory, latest first. Open files do not prevent it.</summary>
     /// <exception cref="LabException">A mount remains.</exception>
     public static void DetachBelow(string folder)
     {
-        foreach (var mount in Read().Where(m => NodeProcesses.IsInside(m.Target, folder)).Reverse())
+        foreach (var mount in In(folder).Reverse())
         {
             if (umount2(mount.Target, Detach) != 0 && Marshal.GetLastPInvokeError() is not (NotMounted or NoSuchFile) and var error)
             {
@@ -42,7 +55,7 @@ public static partial class MountTable
             }
         }
 
-        if (Read().FirstOrDefault(m => NodeProcesses.IsInside(m.Target, folder)) is { } left)
+        if (In(folder).FirstOrDefault() is { } left)
         {
             throw new LabException($"cannot delete {folder}: {left.Target} is still mounted");
         }

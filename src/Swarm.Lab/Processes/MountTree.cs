@@ -4,8 +4,7 @@ using Swarm.Linux;
 namespace Swarm.Lab.Processes;
 
 /// <summary>
-/// A copy of a mount and all below it, which can be attached in another mount namespace: open_tree(2), move_mount(2). Copies of
-/// shared mounts are peers of their originals.
+/// A copy of a mount and all below it, which can be attached in another mount namespace: open_tree(2), move_mount(2).
 /// </summary>
 internal sealed partial class MountTree(int descriptor) : IDisposable
 {
@@ -16,9 +15,16 @@ internal sealed partial class MountTree(int descriptor) : IDisposable
     private const int WorkingDirectory = -100; // AT_FDCWD
     private const uint RecursiveClone = 0x8001; // AT_RECURSIVE | OPEN_TREE_CLONE
     private const uint FromDescriptor = 4; // MOVE_MOUNT_F_EMPTY_PATH
+    private const nuint Shared = 1 << 20; // MS_SHARED
 
-    public static MountTree Clone(string path)
+    /// <summary>Makes a mount shared and copies it. Later mounts below the one then appear below the other, too.</summary>
+    public static MountTree PeerOf(string path)
     {
+        if (mount(null, path, null, Shared, 0) != 0)
+        {
+            throw LinuxError.Last("share " + path);
+        }
+
         var descriptor = open_tree(OpenTree, WorkingDirectory, path, RecursiveClone | FileDescriptors.CloseOnExec);
         if (descriptor < 0)
         {
@@ -37,6 +43,9 @@ internal sealed partial class MountTree(int descriptor) : IDisposable
     }
 
     public void Dispose() => FileDescriptors.Close(descriptor);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int mount(string? source, string target, string? type, nuint flags, nint data);
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial long open_tree(long number, long directory, string path, ulong flags);

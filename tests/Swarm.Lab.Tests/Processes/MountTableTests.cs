@@ -1,4 +1,5 @@
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Tests.Processes;
 
@@ -28,5 +29,15 @@ public sealed class MountTableTests
         MountTable.DetachBelow(folder.FullName);
         Assert.True(folder.Exists);
         folder.Delete();
+    }
+
+    [RootFact]
+    public void Mounts_are_detached_through_a_symbolic_link()
+    {
+        using var folder = new TemporaryFolder();
+        MountNamespace.MountNew("tmpfs", "tmpfs", folder.Make("disk/lab/node"), "size=64k");
+        File.CreateSymbolicLink(folder["labs"], folder["disk"]);
+        MountTable.DetachBelow(folder["labs/lab"]);
+        Assert.DoesNotContain(MountTable.Read(), mount => mount.Target == folder["disk/lab/node"]);
     }
 }
