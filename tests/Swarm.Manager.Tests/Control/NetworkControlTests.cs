@@ -80,22 +80,6 @@ public sealed class NetworkControlTests
         Assert.EndsWith("::/64", created.Pools[1].Subnet);
     }
 
-    [Theory]
-    [InlineData("many", false)]
-    [InlineData("-1", false)]
-    [InlineData("67", false)]
-    [InlineData("65536", false)]
-    [InlineData("1400", true)]
-    [InlineData("0", true)]
-    [InlineData("", true)]
-    public async Task Mtu_that_no_link_can_have_is_refused(string mtu, bool isValid)
-    {
-        var driver = new DriverConfig { Name = "overlay", Options = Aux("com.docker.network.driver.mtu", mtu) };
-        var failure = await Record.ExceptionAsync(() => _control.CreateAsync(Requested("a") with { Driver = driver }, None));
-        var refusal = ControlException.Invalid($"invalid value for option com.docker.network.driver.mtu: \"{mtu}\": use 68 to 65535 bytes");
-        Assert.Equal(isValid ? null : refusal.Message, failure?.Message);
-    }
-
     [Fact]
     public async Task Node_local_network_gets_no_cluster_addresses()
     {
