@@ -89,6 +89,11 @@ internal static class ExecCommand
         CancellationToken cancellation
     )
     {
+        if (IdPrefix.Resembles(name) && await IsNameOfServiceOnlyAsync(engine, name, cancellation))
+        {
+            return new ExecReference(await engine.CreateTaskExecAsync(name, request, cancellation), IsInTask: true);
+        }
+
         try
         {
             return await engine.CreateExecAsync(name, request, cancellation);
@@ -103,6 +108,25 @@ internal static class ExecCommand
             {
                 throw missing;
             }
+        }
+    }
+
+    private static async Task<bool> IsNameOfServiceOnlyAsync(EngineClient engine, string name, CancellationToken cancellation)
+    {
+        if (await engine.ContainersAsync(all: true, cancellation, KeyValuePair.Create("name", $"^/?{name}$")) is [_, ..])
+        {
+            return false;
+        }
+
+        try
+        {
+            var services = await engine.ServicesAsync(cancellation, KeyValuePair.Create("name", name));
+            return services.Any(service => service.Spec?.Name == name);
+        }
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden)
+        {
+            // The engine is no manager, or does not show services to this client.
+            return false;
         }
     }
 }

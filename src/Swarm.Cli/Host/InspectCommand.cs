@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Images;
 using Swarm.Api.Wire;
@@ -45,13 +46,20 @@ internal static class InspectCommand
 
     private static async Task<Inspected> FindAsync(Invocation call, string name, List<Kind> kinds, bool withSize)
     {
+        Inspected? byPrefix = null;
         foreach (var kind in kinds)
         {
             var query = new QueryString().Add("size", withSize && kind.Name == "container");
             var path = $"/{kind.Name}s/{ApiPath.Segments(name)}{kind.Suffix}{query}";
             try
             {
-                return new Inspected(await call.Session.Engine.JsonAsync(HttpMethod.Get, path, call.Cancellation), kind.Type);
+                var found = new Inspected(await call.Session.Engine.JsonAsync(HttpMethod.Get, path, call.Cancellation), kind.Type);
+                if (!IsFoundByPrefix(found.Json, name))
+                {
+                    return found;
+                }
+
+                byPrefix ??= found;
             }
             catch (EngineClientException e) when (kinds.Count > 1 && IsElsewhere(e.Status))
             {
@@ -59,7 +67,17 @@ internal static class InspectCommand
             }
         }
 
-        throw new CommandException($"Error: No such object: {name}");
+        return byPrefix ?? throw new CommandException($"Error: No such object: {name}");
+    }
+
+    /// <summary>Containers, images and networks have an "Id". An object of a later kind that has the name takes precedence.</summary>
+    private static bool IsFoundByPrefix(JsonElement found, string name)
+    {
+        return IdPrefix.Resembles(name)
+            && Text("Id").Split(':')[^1].StartsWith(name, StringComparison.Ordinal)
+            && Text("Name").TrimStart('/') != name;
+
+        string Text(string field) => found.TryGetProperty(field, out var value) ? value.ToString() : "";
     }
 
     /// <summary>Workers return 503 for objects of the cluster, and some names are invalid for other kinds.</summary>
