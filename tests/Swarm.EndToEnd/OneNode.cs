@@ -129,7 +129,9 @@ internal sealed class OneNode : IAsyncDisposable
                 Path.Combine(Paths.Run, name)
             ),
         ];
-        string[] shared = [".ground", ".nothing"]; // created once and shared by all containers
+
+        // These are created once and shared by all containers. Newer versions of crun keep compiled seccomp filters in .cache.
+        string[] shared = [".ground", ".nothing", ".cache"];
         foreach (
             var entry in folders
                 .Where(Directory.Exists)
