@@ -12,4 +12,14 @@ public sealed class RootFactAttribute : FactAttribute
             Skip = "needs root, /usr/bin/crun and /usr/bin/busybox";
         }
     }
+
+    /// <param name="program">The path of one more program that the test needs.</param>
+    public RootFactAttribute(string program)
+        : this()
+    {
+        if (!File.Exists(program))
+        {
+            Skip = $"needs {program}";
+        }
+    }
 }

@@ -10,7 +10,7 @@ public sealed class FileSystemChangesTests
     public void Only_added_changed_and_deleted_files_are_listed() =>
         Check((lowers, upper, work, merged) => OverlayMount.Mount(lowers, upper, work, merged));
 
-    [RootFact]
+    [RootFact("/usr/bin/fuse-overlayfs")]
     public void Marks_of_fuse_overlayfs_are_not_listed() => Check(FuseOverlay.Mount);
 
     private static void Check(Action<IReadOnlyList<string>, string, string, string> mount)
