@@ -8,6 +8,7 @@ using Swarm.Engine.Build.Mounts;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Images;
 using Swarm.Engine.UserNamespaces;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Build;
@@ -36,7 +37,7 @@ public sealed partial class ImageBuilder
         Contexts = new CacheDirectories(folder + "-contexts", IdMap.None);
         FolderCopies = new FolderCopies(Contexts, local.Layers.Ids.Root);
         Directory.CreateDirectory(folder);
-        foreach (var leftover in Directory.EnumerateDirectories(folder))
+        foreach (var leftover in Directory.EnumerateDirectories(folder).Where(OwnNames.IsBuildFolder))
         {
             Tree.Delete(leftover);
         }

@@ -32,6 +32,7 @@ internal static partial class NodeDaemon
         {
             LogLimitations(logger, options);
             await Checkups.OldestVersions.RequireAsync(stop);
+            DockerRoot.Refuse(options.DataRoot);
             using var pid = options.PidFile is { } pidFile ? PidFile.Write(pidFile) : null;
             using var claim = DataRootClaim.Take(options.DataRoot);
             var dataRoot = RealDirectory.Create(options.DataRoot);
@@ -88,6 +89,8 @@ internal static partial class NodeDaemon
             await using var background = new BackgroundLoops(engine.Tasks.Conditions, time, logger);
             background.Run("supervisor's watchdog", supervisor.WatchAsync);
             background.Run("memory trim", cancellation => MemoryTrim.RunAsync(time, cancellation));
+            var unknownFiles = new UnknownFiles(options.DataRoot, options.ExecRoot, engine.Engine, engine.Tasks.Conditions, time);
+            background.Run("unknown files", unknownFiles.WatchAsync);
             var failed = await WaitForStopAsync(stop, fatal.Task);
             supervisor.Stopping();
             var shutdown = new MachineShutdown(supervisor, time, logger);

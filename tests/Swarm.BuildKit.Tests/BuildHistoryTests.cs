@@ -22,13 +22,15 @@ public sealed class BuildHistoryTests
         }
 
         history.Delete("../7");
-        File.WriteAllBytes(Path.Combine(folder["history"], "half"), [100, 1]);
+        File.WriteAllBytes(Path.Combine(folder["history"], new string('a', 64) + ".tmp"), [100, 1]);
+        File.WriteAllText(folder["history/notes"], "of someone else");
         history.Start(Record("running", 99), new BuildLog());
         Assert.Equal(409, Assert.Throws<EngineException>(() => history.Delete("running")).Status);
 
         var expected = Enumerable.Range(1, BuildHistory.MaxRecords).Where(second => second != 7).Reverse().ToList();
         Assert.Equal(expected.Select(second => $"../{second}"), Open(folder["history"]).List().Select(record => record.Ref));
-        Assert.Equal(expected.Count, Directory.GetFiles(folder["history"]).Length);
+        Assert.Equal(expected.Count + 1, Directory.GetFiles(folder["history"]).Length);
+        Assert.True(File.Exists(folder["history/notes"]));
     }
 
     [Fact]

@@ -17,7 +17,8 @@ internal sealed class HistoryFiles(string folder)
     public List<BuildHistoryRecord> ReadAll(Action<Exception, string> damaged)
     {
         var records = new List<BuildHistoryRecord>();
-        foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder) : [])
+        var files = Directory.Exists(folder) ? Directory.GetFiles(folder) : [];
+        foreach (var path in files.Where(OwnNames.IsBuildRecord))
         {
             try
             {

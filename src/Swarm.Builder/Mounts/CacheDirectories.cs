@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Engine.Archives;
 using Swarm.Engine.UserNamespaces;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Build.Mounts;
@@ -33,7 +34,7 @@ public sealed class CacheDirectories
             [
                 .. Directory
                     .EnumerateDirectories(_root)
-                    .Where(folder => File.Exists(Path.Combine(folder, Name)))
+                    .Where(folder => OwnNames.IsHash(folder) && File.Exists(Path.Combine(folder, Name)))
                     .Select(folder => new CacheDirectory(
                         Path.GetFileName(folder),
                         File.ReadAllText(Path.Combine(folder, Name)),
@@ -75,7 +76,7 @@ public sealed class CacheDirectories
         {
             var uses = Directory
                 .EnumerateDirectories(_root)
-                .Where(folder => !_inUse.ContainsKey(folder))
+                .Where(folder => OwnNames.IsHash(folder) && !_inUse.ContainsKey(folder))
                 .ToDictionary(folder => folder, folder => File.GetLastWriteTimeUtc(Path.Combine(folder, Name)));
             var newest = uses.Values.DefaultIfEmpty().Max();
             foreach (var folder in uses.Keys.Where(folder => newest - uses[folder] > MaxUnusedAge))

@@ -25,7 +25,8 @@ internal sealed class PrivateFolders(string root, IdMap ids)
 
         // The runtime mounts the files as the containers' root user, who needs to traverse this directory.
         File.SetUnixFileMode(root, ids.IsNone ? own : own | UnixFileMode.OtherExecute);
-        foreach (var folder in Directory.GetDirectories(root).Where(folder => !owners.Contains(Path.GetFileName(folder))))
+        var folders = Directory.GetDirectories(root).Where(OwnNames.IsPrivateFolder);
+        foreach (var folder in folders.Where(folder => !owners.Contains(Path.GetFileName(folder))))
         {
             Remove(Path.GetFileName(folder));
         }

@@ -6,6 +6,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Layers;
 using Swarm.Engine.Shim;
 using Swarm.Lab.Nodes;
+using Swarm.Linux;
 
 namespace Swarm.Daemon;
 
@@ -21,7 +22,11 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
     public async Task CleanUpAsync(CancellationToken cancellation)
     {
         Directory.CreateDirectory(folder);
-        var steps = Directory.EnumerateFiles(folder).Select(file => Path.GetFileName(file)!).ToHashSet();
+        var steps = Directory
+            .EnumerateFiles(folder)
+            .Where(file => OwnNames.IsUnique(file))
+            .Select(file => Path.GetFileName(file)!)
+            .ToHashSet();
         foreach (
             var container in engine
                 .Containers.Where(container =>

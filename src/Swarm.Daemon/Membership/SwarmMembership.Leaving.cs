@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine;
-using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking;
 using Swarm.Rpc;
@@ -90,11 +89,7 @@ internal sealed partial class SwarmMembership
     private void DeleteClusterData()
     {
         _keys = null;
-        if (Directory.Exists(directory))
-        {
-            Directory.Delete(directory, recursive: true);
-            DurableFile.SyncDirectory(Path.GetDirectoryName(directory)!);
-        }
+        ClusterFiles.Delete(directory);
     }
 
     /// <summary>Completes the cleanup of a daemon that died while leaving its cluster.</summary>

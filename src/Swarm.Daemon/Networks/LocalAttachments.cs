@@ -68,7 +68,7 @@ internal sealed class LocalAttachments
     /// </summary>
     private IEnumerable<ContainerAttachment> Load()
     {
-        foreach (var path in Directory.GetFiles(_folder))
+        foreach (var path in Directory.GetFiles(_folder).Where(OwnNames.IsAttachment))
         {
             ContainerAttachment? attachment = null;
             try

@@ -55,7 +55,7 @@ public sealed class ContainerStore
     /// <param name="isOrphan">Returns whether no container has the id.</param>
     public void RemoveBundles(Func<string, bool> isOrphan)
     {
-        foreach (var bundle in Directory.EnumerateDirectories(_bundles))
+        foreach (var bundle in Directory.EnumerateDirectories(_bundles).Where(OwnNames.IsHash))
         {
             if (isOrphan(Path.GetFileName(bundle)) && !File.Exists(Path.Combine(bundle, ShimLoop.SocketName)))
             {
@@ -158,15 +158,14 @@ public sealed class ContainerStore
         [
             .. Directory
                 .EnumerateDirectories(_root)
-                .Select(folder => (Folder: folder, Name: Path.GetFileName(folder)))
-                .Where(f => f.Name.StartsWith(Creating, StringComparison.Ordinal) || f.Name.StartsWith(Removing, StringComparison.Ordinal))
-                .Select(f => (f.Name[(f.Name.IndexOf('-') + 1)..], ReadRecord(f.Folder))),
+                .Where(OwnNames.IsUnfinishedContainer)
+                .Select(folder => (folder[(folder.LastIndexOf('-') + 1)..], ReadRecord(folder))),
         ];
 
     public IReadOnlyList<(ContainerRecord Record, ContainerState State)> Load()
     {
         List<(ContainerRecord, ContainerState)> found = [];
-        foreach (var folder in Directory.EnumerateDirectories(_root).Where(f => !Path.GetFileName(f).StartsWith('.')))
+        foreach (var folder in Directory.EnumerateDirectories(_root).Where(OwnNames.IsHash))
         {
             if (ReadRecord(folder) is { } record)
             {

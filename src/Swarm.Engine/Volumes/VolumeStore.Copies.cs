@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;
@@ -51,13 +50,13 @@ public sealed partial class VolumeStore
         {
             var live = All.Where(volume => !volume.Anonymous)
                 .Select(volume => new StoredCopy(CopyIdOf(volume), volume, DataPath(volume.Name), true, false));
-            return [.. live, .. Directory.EnumerateDirectories(_root).Where(IsCopy).Select(ReadCopy)];
+            return [.. live, .. Directory.EnumerateDirectories(_root).Where(OwnNames.IsVolumeCopy).Select(ReadCopy)];
         }
     }
 
     /// <summary>Makes a whole copy the live one of its volume, and sets the previous one aside. Idempotent.</summary>
     /// <param name="ensureIdle">Throws if a container runs with the named volume. Called while the creation of volumes is blocked.</param>
-    /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use.</exception>
+    /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use, or unknown.</exception>
     public void Install(string copyId, Action<string> ensureIdle)
     {
         lock (_lock)
@@ -74,7 +73,7 @@ public sealed partial class VolumeStore
                     SetAside(previous, ensureIdle);
                 }
 
-                // A creation or removal that failed leaves a directory that is no volume.
+                RefuseUnknownData(record.Name);
                 DeleteFiles(Path.Combine(_root, record.Name));
                 Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
                 _volumes = _volumes.Add(record.Name, record);
@@ -121,7 +120,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Returns the incoming copy with this id, which is created if need be, or <c>null</c> if the copy is whole already.</summary>
-    /// <exception cref="EngineException">400: the id or the name is invalid.</exception>
+    /// <exception cref="EngineException">400: the id or the name is invalid. 409: unknown files have the name.</exception>
     public IncomingCopy? OpenIncoming(string copyId, string name, IReadOnlyDictionary<string, string> labels)
     {
         if (
@@ -137,6 +136,12 @@ public sealed partial class VolumeStore
         if (FindCopy(copyId)?.Record is not null)
         {
             return null;
+        }
+
+        // A move that cannot end must fail before it stops the tasks.
+        lock (_lock)
+        {
+            RefuseUnknownData(name);
         }
 
         var folder = Path.Combine(_root, IncomingPrefix + copyId);
@@ -155,27 +160,19 @@ public sealed partial class VolumeStore
         return new IncomingCopy(name, Path.Combine(folder, DataName), () => WriteRecord(folder, record));
     }
 
-    private static bool IsCopy(string folder) => HasPrefix(folder, IncomingPrefix) || HasPrefix(folder, AsidePrefix);
-
-    private static bool HasPrefix(string folder, string prefix) =>
-        Path.GetFileName(folder) is var name
-        && name.Length == prefix.Length + CopyIdLength
-        && name.StartsWith(prefix, StringComparison.Ordinal);
-
     private static string CopyIdOf(VolumeRecord volume) =>
         volume.CopyId
         ?? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{volume.Name} {volume.Created.UtcTicks}")))[..CopyIdLength];
 
     private static StoredCopy ReadCopy(string folder)
     {
-        var file = Path.Combine(folder, RecordName);
-        var record = File.Exists(file) ? JsonSerializer.Deserialize(File.ReadAllBytes(file), VolumeJson.Default.VolumeRecord) : null;
+        var record = ReadRecord(folder);
         return new StoredCopy(
             folder[^CopyIdLength..],
             record,
             Path.Combine(folder, DataName),
             false,
-            record is not null && HasPrefix(folder, AsidePrefix)
+            record is not null && Path.GetFileName(folder).StartsWith(AsidePrefix, StringComparison.Ordinal)
         );
     }
 

@@ -12,8 +12,8 @@ using Swarm.Linux;
 namespace Swarm.Engine.Volumes;
 
 /// <summary>
-/// The local volumes: DataRoot/volumes/NAME/{volume.json, _data}. A volume exists once its volume.json is durable.
-/// Directories without that file are incomplete and are deleted at the next start.
+/// The local volumes: DataRoot/volumes/NAME/{volume.json, _data}. A directory is a volume if its volume.json has its name.
+/// Any other may hold the data of someone else, and is left alone.
 /// </summary>
 public sealed partial class VolumeStore
 {
@@ -47,17 +47,16 @@ public sealed partial class VolumeStore
     {
         (_root, _owner, _time, _events) = (options.VolumesPath, options.Ids.Root, time, events);
         Directory.CreateDirectory(_root);
-        foreach (var folder in Directory.EnumerateDirectories(_root).Where(folder => !IsCopy(folder)))
+        foreach (var folder in Directory.GetDirectories(_root).Where(folder => !OwnNames.IsVolumeCopy(folder)))
         {
-            var file = Path.Combine(folder, RecordName);
-            if (!File.Exists(file))
+            if (OwnNames.IsUnfinishedVolume(folder))
             {
                 DeleteFiles(folder);
-                continue;
             }
-
-            var record = JsonSerializer.Deserialize(File.ReadAllBytes(file), VolumeJson.Default.VolumeRecord)!;
-            _volumes = _volumes.Add(record.Name, record);
+            else if (ReadRecord(folder) is { } record && record.Name == Path.GetFileName(folder))
+            {
+                _volumes = _volumes.Add(record.Name, record);
+            }
         }
     }
 
@@ -70,7 +69,7 @@ public sealed partial class VolumeStore
     public static string AnonymousName() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 
     /// <summary>Returns the volume with this name and creates it if it does not exist.</summary>
-    /// <exception cref="EngineException">400: invalid name or option. 404: unknown driver.</exception>
+    /// <exception cref="EngineException">400: invalid name or option. 404: unknown driver. 409: unknown files have the name.</exception>
     public VolumeRecord Create(VolumeCreateRequest request, bool anonymous)
     {
         request = request with { Labels = GoNulls.Texts(request.Labels), DriverOpts = GoNulls.Texts(request.DriverOpts) };
@@ -114,10 +113,9 @@ public sealed partial class VolumeStore
                 Labels = request.Labels ?? [],
                 Options = request.DriverOpts ?? [],
             };
-            var folder = Path.Combine(_root, name);
-            CreateData(folder);
-            WriteRecord(folder, record);
+            CreateFolder(record);
             _volumes = _volumes.Add(name, record);
+            DurableFile.SyncDirectory(_root);
             _events.Publish("volume", "create", name, Driver);
             return record;
         }
@@ -143,15 +141,14 @@ public sealed partial class VolumeStore
                 return false;
             }
 
-            _volumes = _volumes.Remove(name);
-            var folder = Path.Combine(_root, name);
-
             // The directory may have been deleted manually.
-            if (Directory.Exists(folder))
+            var folder = Path.Combine(_root, name);
+            var rest = Directory.Exists(folder) ? BeginRemoval(folder) : null;
+            _volumes = _volumes.Remove(name);
+            if (rest is not null)
             {
-                File.Delete(Path.Combine(folder, RecordName));
-                DurableFile.SyncDirectory(folder);
-                DeleteFiles(folder);
+                DurableFile.SyncDirectory(_root);
+                DeleteFiles(rest);
             }
 
             _events.Publish("volume", "destroy", name, Driver);
@@ -203,8 +200,16 @@ public sealed partial class VolumeStore
 
     private void WriteRecord(string folder, VolumeRecord record)
     {
-        DurableFile.Write(Path.Combine(folder, RecordName), JsonSerializer.SerializeToUtf8Bytes(record, VolumeJson.Default.VolumeRecord));
+        DurableFile.Write(Path.Combine(folder, RecordName), Encode(record));
         DurableFile.SyncDirectory(_root);
+    }
+
+    private static byte[] Encode(VolumeRecord record) => JsonSerializer.SerializeToUtf8Bytes(record, VolumeJson.Default.VolumeRecord);
+
+    private static VolumeRecord? ReadRecord(string folder)
+    {
+        var file = Path.Combine(folder, RecordName);
+        return File.Exists(file) ? JsonSerializer.Deserialize(File.ReadAllBytes(file), VolumeJson.Default.VolumeRecord) : null;
     }
 
     private VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");

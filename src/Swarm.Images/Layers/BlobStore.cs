@@ -24,7 +24,7 @@ public sealed class BlobStore
         _ingest = Path.Combine(root, "ingest");
         Directory.CreateDirectory(_folder);
         Directory.CreateDirectory(_ingest);
-        foreach (var leftover in Directory.EnumerateFiles(_ingest).Where(file => !file.EndsWith(Partial, StringComparison.Ordinal)))
+        foreach (var leftover in Directory.EnumerateFiles(_ingest).Where(file => OwnNames.IsUnique(file)))
         {
             File.Delete(leftover);
         }
@@ -213,7 +213,8 @@ public sealed class BlobStore
     /// <summary>Deletes partial downloads that were last written before <paramref name="before"/>.</summary>
     public void DropPartials(DateTimeOffset before)
     {
-        foreach (var file in new DirectoryInfo(_ingest).EnumerateFiles().Where(file => file.LastWriteTimeUtc < before.UtcDateTime))
+        var unfinished = new DirectoryInfo(_ingest).EnumerateFiles().Where(file => OwnNames.IsUnfinishedBlob(file.Name));
+        foreach (var file in unfinished.Where(file => file.LastWriteTimeUtc < before.UtcDateTime))
         {
             file.Delete();
         }

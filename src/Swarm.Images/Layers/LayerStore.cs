@@ -38,7 +38,7 @@ public sealed class LayerStore
         Ids = ids ?? IdMap.None;
         _root = Path.GetFullPath(root);
         Directory.CreateDirectory(_root);
-        foreach (var leftover in Directory.EnumerateDirectories(_root, Temporary + "*"))
+        foreach (var leftover in Directory.EnumerateDirectories(_root).Where(OwnNames.IsUnfinishedLayer))
         {
             Tree.Delete(leftover);
         }

@@ -45,7 +45,7 @@ public sealed class RootfsStore : IRootfsStore
         _layers = layers;
         InitLayer.Ensure(Path.Combine(_root, InitLayerName), layers.Ids.Root);
         Directory.CreateDirectory(Path.Combine(_root, EmptyLayerName), DirectoryMode);
-        foreach (var leftover in Directory.EnumerateDirectories(_root, Temporary + "*"))
+        foreach (var leftover in Directory.EnumerateDirectories(_root).Where(OwnNames.IsUnfinishedRootfs))
         {
             OverlayMount.Unmount(Path.Combine(leftover, "merged"));
             Tree.Delete(leftover);
@@ -53,7 +53,7 @@ public sealed class RootfsStore : IRootfsStore
 
         _containers = Directory
             .EnumerateDirectories(_root)
-            .Where(folder => !Path.GetFileName(folder).StartsWith('.'))
+            .Where(folder => !Path.GetFileName(folder).Contains('.') && File.Exists(Path.Combine(folder, "lower.json")))
             .ToImmutableDictionary(folder => Path.GetFileName(folder), ReadLower);
         _layers.Lease(_containers.Values.SelectMany(chain => chain));
     }

@@ -73,7 +73,9 @@ internal sealed class SandboxStore(string runFolder)
     /// <summary>Deletes namespaces without a sandbox, which a crash during an attachment leaves.</summary>
     public void DeleteStrayNamespaces()
     {
-        foreach (var path in Directory.GetFiles(_namespaces).Where(path => !_all.ContainsKey(Path.GetFileName(path))))
+        foreach (
+            var path in Directory.GetFiles(_namespaces).Where(path => OwnNames.IsHash(path) && !_all.ContainsKey(Path.GetFileName(path)))
+        )
         {
             NetworkNamespace.Delete(path);
         }

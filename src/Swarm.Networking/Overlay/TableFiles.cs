@@ -84,7 +84,10 @@ internal sealed class TableFiles
                 // Such as the temporary file of an interrupted write.
             }
 
-            File.Delete(path);
+            if (OwnNames.IsNetworkTable(path))
+            {
+                File.Delete(path);
+            }
         }
 
         return (File.Exists(_node) ? File.ReadAllText(_node) : "", tables.ToImmutable());

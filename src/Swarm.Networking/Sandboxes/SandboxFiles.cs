@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Swarm.Linux;
 
 namespace Swarm.Networking.Sandboxes;
 
@@ -32,7 +33,7 @@ internal sealed class SandboxFiles
     /// </summary>
     public IEnumerable<(string ContainerId, ContainerSandbox? Sandbox)> Load()
     {
-        foreach (var temporary in Directory.GetFiles(Folder, "*.tmp"))
+        foreach (var temporary in Directory.GetFiles(Folder, "*.tmp").Where(OwnNames.IsSandbox))
         {
             File.Delete(temporary);
         }
@@ -49,10 +50,12 @@ internal sealed class SandboxFiles
                 sandbox = null;
             }
 
-            yield return (
-                Path.GetFileNameWithoutExtension(path),
-                sandbox is { Endpoints.IsDefault: false, Requested.IsDefault: false, Ports.IsDefault: false } ? sandbox : null
-            );
+            var id = Path.GetFileNameWithoutExtension(path);
+            if (sandbox?.ContainerId == id || OwnNames.IsSandbox(path))
+            {
+                var isWhole = sandbox is { Endpoints.IsDefault: false, Requested.IsDefault: false, Ports.IsDefault: false };
+                yield return (id, isWhole ? sandbox : null);
+            }
         }
     }
 

@@ -66,12 +66,35 @@ public sealed class VolumeRemovalTests : IDisposable
     public void The_next_start_completes_a_removal_and_keeps_the_files_of_the_device()
     {
         MountWithFile();
-        File.Delete(Path.Combine(VolumeFolder, "volume.json"));
+        Directory.Move(VolumeFolder, _folder[$"data/volumes/.removing-{Guid.NewGuid():N}"]);
 
         Assert.Empty(Open().All);
 
-        Assert.False(Directory.Exists(VolumeFolder));
+        Assert.Empty(Directory.GetFileSystemEntries(_folder["data/volumes"]));
         Assert.True(File.Exists(HostFile));
+    }
+
+    [Fact]
+    public void A_manual_copy_of_a_volume_is_left_alone()
+    {
+        var copy = Path.Combine(_folder.Make("data/volumes/bound.bak"), "volume.json");
+        File.Copy(Path.Combine(VolumeFolder, "volume.json"), copy);
+
+        Open().Remove(Name);
+
+        Assert.Empty(Open().All);
+        Assert.True(File.Exists(copy));
+    }
+
+    [Fact]
+    public void A_creation_that_an_earlier_version_began_can_be_repeated()
+    {
+        _folder.Make("data/volumes/half/_data");
+        File.WriteAllText(_folder["data/volumes/half/volume.json.tmp"], "{");
+
+        Open().Create(new VolumeCreateRequest { Name = "half" }, anonymous: false);
+
+        Assert.NotNull(Open().Find("half"));
     }
 
     [Fact]

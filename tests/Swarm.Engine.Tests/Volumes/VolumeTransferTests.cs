@@ -217,6 +217,19 @@ public sealed class VolumeTransferTests : IDisposable
         Assert.Equal("kept\n", Run(_target.DataPath(Name), "cat f"));
     }
 
+    [Fact]
+    public void A_copy_does_not_replace_unknown_files()
+    {
+        var whole = _folder.Make($"target/volumes/.incoming-{CopyId}");
+        File.Copy(_folder[$"source/volumes/{Name}/volume.json"], Path.Combine(whole, "volume.json"));
+        Run(_folder.Make($"target/volumes/{Name}/_data"), "echo kept >f");
+
+        Assert.Throws<EngineException>(() => _target.Install(CopyId, _ => { }));
+        Assert.Throws<EngineException>(() => _target.OpenIncoming(new string('f', 24), Name, new Dictionary<string, string>()));
+
+        Assert.Equal("kept\n", Run(_target.DataPath(Name), "cat f"));
+    }
+
     private static string Run(string folder, string script)
     {
         var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", "exec 2>&1\n" + script])

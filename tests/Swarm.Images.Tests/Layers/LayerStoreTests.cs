@@ -236,11 +236,11 @@ public sealed class LayerStoreTests : IDisposable
     [Fact]
     public void Leftovers_of_a_crash_are_deleted_at_startup()
     {
-        Directory.CreateDirectory(_folder["layers/tmp-dead/diff"]);
-        Directory.CreateDirectory(_folder["rootfs/.tmp-dead/upper"]);
+        Directory.CreateDirectory(_folder["layers/tmp-0123456789abcdef0123456789abcdef/diff"]);
+        Directory.CreateDirectory(_folder["rootfs/.tmp-0123456789abcdef0123456789abcdef/upper"]);
         _ = new RootfsStore(_folder["rootfs"], new LayerStore(_folder["layers"]));
-        Assert.False(Directory.Exists(_folder["layers/tmp-dead"]));
-        Assert.False(Directory.Exists(_folder["rootfs/.tmp-dead"]));
+        Assert.False(Directory.Exists(_folder["layers/tmp-0123456789abcdef0123456789abcdef"]));
+        Assert.False(Directory.Exists(_folder["rootfs/.tmp-0123456789abcdef0123456789abcdef"]));
     }
 
     [Theory]

@@ -147,7 +147,7 @@ public sealed class LifeTests
         await net.Bridge.AttachAsync("kept", "kept", [], default);
         await net.StopAsync();
         NetworkNamespace.Delete(net.Bridge.NamespacePath("gone"));
-        var stray = net.Bridge.NamespacePath("stray");
+        var stray = net.Bridge.NamespacePath(new string('a', 64));
         NetworkNamespace.Create(stray).Dispose();
         net.Nft("add element inet swarm_swarm0 published { tcp . 9 : 172.17.0.9 . 9 }".Split(' '));
 
@@ -163,7 +163,8 @@ public sealed class LifeTests
     {
         await using var net = await Topology.StartAsync();
         await net.StopAsync();
-        var half = net.Bridge.NamespacePath("half");
+        var id = new string('a', 64);
+        var half = net.Bridge.NamespacePath(id);
         using (var ns = NetworkNamespace.Create(half))
         using (var route = RouteSocket.In(net.Host))
         {
@@ -177,7 +178,7 @@ public sealed class LifeTests
             Assert.Null(route.FindLink("sv0123456789ab"));
         }
 
-        Assert.Equal(IPAddress.Parse("172.17.0.2"), (await net.Bridge.AttachAsync("half", "half", [], default)).Address);
+        Assert.Equal(IPAddress.Parse("172.17.0.2"), (await net.Bridge.AttachAsync(id, "half", [], default)).Address);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Linux;
 using Swarm.Store.Consensus.Raft.Disk;
 
 namespace Swarm.Store.Consensus.Raft;
@@ -36,7 +37,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
         _snapshotEvery = snapshotEvery;
         _logger = logger;
         Directory.CreateDirectory(directory);
-        foreach (var temporary in Directory.GetFiles(directory, "*.tmp"))
+        foreach (var temporary in Directory.GetFiles(directory, "*.tmp").Where(OwnNames.IsSnapshot))
         {
             disk.Delete(temporary);
         }

@@ -1,3 +1,5 @@
+using Swarm.Linux;
+
 namespace Swarm.Store.Consensus.Raft.Disk;
 
 /// <summary>Finds and verifies the segments of a log when it is opened.</summary>
@@ -12,7 +14,7 @@ internal static class SegmentFiles
     internal static List<LogSegment> Open(IRaftDisk disk, DataKeys keys, string directory, long snapshotIndex, long markIndex)
     {
         Directory.CreateDirectory(directory);
-        foreach (var temporary in Directory.GetFiles(directory, "*.tmp"))
+        foreach (var temporary in Directory.GetFiles(directory, "*.tmp").Where(OwnNames.IsLogSegment))
         {
             disk.Delete(temporary);
         }
