@@ -21,15 +21,15 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
     /// <inheritdoc cref="CommandLine.RefuseEndpoint"/>
     public Func<EngineEndpoint, string?> RefuseEndpoint { get; init; } = static _ => null;
 
-    /// <summary>The standard output for messages, which quote names and errors that others have chosen.</summary>
+    /// <summary>The standard output for messages, which quote names and errors that others have chosen. Not buffered.</summary>
     public TextWriter Out => field ??= new PrintableWriter(RawOut);
 
     /// <summary>The standard error for messages.</summary>
     public TextWriter Error => field ??= new PrintableWriter(RawError, masksPasswords: true);
 
     /// <summary>
-    /// For data, the output of containers, and our own escape sequences. Buffered; flushed when the command ends, and before anything
-    /// is written to the standard output directly.
+    /// For data, the output of containers, and our own escape sequences. Buffered; flushed by each message, when the command ends,
+    /// and before anything is written to the standard output directly.
     /// </summary>
     public TextWriter RawOut { get; } =
         new StreamWriter(streams.Output, new UTF8Encoding(false), 16 * 1024, leaveOpen: true) { NewLine = "\n" };
@@ -74,7 +74,6 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
         using var hidden = isHidden && Streams.InputTerminal is { } terminal ? Terminal.HideInput(terminal) : null;
         await Out.WriteAsync(question);
-        await FlushAsync();
 
         // A pending read cannot be cancelled. It ends with the process.
         var answer = Streams.ReadLineAsync(cancellation);
