@@ -58,8 +58,7 @@ public sealed partial class EngineClient : IDisposable
     {
         if (PrefersBlocking && !cancellation.CanBeCanceled)
         {
-            return JsonSerializer.Deserialize(ReadBytes(path), answer)
-                ?? throw new EngineClientException(System.Net.HttpStatusCode.OK, $"GET {path} returned null");
+            return JsonSerializer.Deserialize(ReadBytes(path), answer) ?? OfNull(answer, System.Net.HttpStatusCode.OK, $"GET {path}");
         }
 
         return await CallAsync(HttpMethod.Get, path, null, answer, cancellation);
@@ -84,12 +83,24 @@ public sealed partial class EngineClient : IDisposable
         {
             await using var stream = await response.Content.ReadAsStreamAsync(cancellation);
             return await JsonSerializer.DeserializeAsync(stream, answer, cancellation)
-                ?? throw new EngineClientException(response.StatusCode, $"{method} {path} returned null");
+                ?? OfNull(answer, response.StatusCode, $"{method} {path}");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
             throw new EngineUnreachableException(Endpoint, e);
         }
+    }
+
+    /// <summary>Returns the value of the answer `null`, which is how Go encodes a list to which nothing was added.</summary>
+    /// <exception cref="EngineClientException">The answer is not a list.</exception>
+    private static T OfNull<T>(JsonTypeInfo<T> answer, System.Net.HttpStatusCode status, string request)
+    {
+        if (answer.Kind != JsonTypeInfoKind.Enumerable)
+        {
+            throw new EngineClientException(status, $"{request} returned null");
+        }
+
+        return JsonSerializer.Deserialize("[]"u8, answer)!;
     }
 
     /// <summary>Sends a request and ignores the response body.</summary>
