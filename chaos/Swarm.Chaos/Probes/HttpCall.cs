@@ -28,17 +28,14 @@ internal sealed class HttpCall(Connect connect) : IDisposable
         using var request = new HttpRequestMessage(new HttpMethod(options.Method), address);
         request.Headers.ConnectionClose = true;
 
-        // .NET repeats a request without content if the connection closes, and a write must be sent only once.
-        if (options.Body is not null || needsText)
-        {
-            request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(options.Body ?? ""));
-        }
+        // .NET repeats a request without content if the connection closes, which would hide a failure, or write twice.
+        request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(options.Body ?? ""));
 
         foreach (var (name, value) in options.Headers)
         {
             if (!request.Headers.TryAddWithoutValidation(name, value))
             {
-                request.Content?.Headers.TryAddWithoutValidation(name, value);
+                request.Content.Headers.TryAddWithoutValidation(name, value);
             }
         }
 
