@@ -15,9 +15,10 @@ public sealed class ReleasedDataTests : IAsyncLifetime
     public async Task DisposeAsync() => await _environment.DisposeAsync();
 
     [Theory]
-    [InlineData("25764fb", 4, "0/0 (2/2 completed)", "1/1", "3/3")]
-    [InlineData("6a584857", 3, "0/0 (1/1 completed)", "1/1", "2/2")]
-    public async Task Data_root_of_a_released_version_opens_completely(string commit, int tasks, params string[] replicas)
+    [InlineData("25764fb", "failover", 4, "0/0 (2/2 completed)", "1/1", "3/3")]
+    [InlineData("6a584857", "failover", 3, "0/0 (1/1 completed)", "1/1", "2/2")]
+    [InlineData("3b693a1f", "wait", 4, "1/1", "3/3")]
+    public async Task Data_root_of_a_released_version_opens_completely(string commit, string policy, int tasks, params string[] replicas)
     {
         // Restores the address and hostname that the node had.
         const string setUp =
@@ -58,7 +59,7 @@ public sealed class ReleasedDataTests : IAsyncLifetime
             }
 
             Assert.Equal(expected.TrimEnd('\n'), string.Join('\n', output));
-            Assert.Equal("failover", (await _environment.InsideAsync(LabFixture.Binary, "-H", daemon.Host, "volume", "policy")).Output);
+            Assert.Equal(policy, (await _environment.InsideAsync(LabFixture.Binary, "-H", daemon.Host, "volume", "policy")).Output);
         }
         finally
         {
