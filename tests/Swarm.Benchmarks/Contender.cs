@@ -19,6 +19,7 @@ internal sealed record Contender(string Name, string Binary, string Daemon, stri
     /// <summary>Runs <paramref name="measure"/> in a temporary lab.</summary>
     public async Task InLabAsync(string name, int managers, int workers, Func<LabApi, Task> measure)
     {
+        name = Environment.GetEnvironmentVariable("SWARM_LAB_PREFIX") + name;
         if (LabApi.Names(Bench.Host).Contains(name))
         {
             await LabApi.DownAsync(Bench.Host, name, CancellationToken.None);

@@ -1,6 +1,7 @@
 using Swarm.Benchmarks;
 using Swarm.Benchmarks.Convergence;
 using Swarm.Benchmarks.Ingress;
+using Swarm.Benchmarks.Mishaps;
 
 // Prints the measurements of docs/performance.md. The script `run` provides the binary and the peers, and passes its arguments on.
 if (Environment.GetEnvironmentVariable("SWARM_BINARY") is not { } named || !File.Exists(named) || File.Exists(named + ".dll"))
@@ -25,6 +26,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["services"] = OnEach(ServiceBenchmark.MeasureAsync),
     ["orchestration"] = OnEach(OrchestrationBenchmark.MeasureAsync),
     ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
+    ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),
     ["large"] = () => LargeLabBenchmark.MeasureAsync(binary, runs, results),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(binary, runs, results),

@@ -25,7 +25,7 @@ internal sealed class Results
         {
             var ours = row.Where(one => one.Subject == Swarm).ToList();
             var peers = row.Except(ours).ToList();
-            var ratios = ours.SelectMany(our => peers.Select(peer => Number(our.Median / peer.Median)));
+            var ratios = ours.SelectMany(our => peers.Where(peer => peer.Median != 0).Select(peer => Number(our.Median / peer.Median)));
             string[] cells = [row.Key, List(ours), List(peers.Select(peer => $"{peer.Subject}: {peer}")), List(ratios)];
             text.Append(CultureInfo.InvariantCulture, $"| {string.Join(" | ", cells)} |\n");
         }
