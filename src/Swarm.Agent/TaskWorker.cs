@@ -129,12 +129,11 @@ internal sealed partial class TaskWorker
             throw new TaskFailedException("the node restarted while the task ran") { IsExitUnknown = true };
         }
 
-        if (hasContainer)
+        if (found is { Running: true })
         {
-            // WaitAsync reports the exit, immediately if the container has already exited.
-            Report(TaskState.Running, "started", container: found!.Container ?? found.Exit?.Container);
+            await BecomeHealthyAsync(found.Container, cancellation);
         }
-        else
+        else if (!hasContainer)
         {
             await PrepareAndStartAsync(cancellation);
         }
@@ -196,8 +195,14 @@ internal sealed partial class TaskWorker
         }
 
         // Release the semaphore first: the first health check may take place a minute from now.
+        await BecomeHealthyAsync(container, cancellation);
+    }
+
+    /// <summary>An adopted container is checked too. Managers that already know it as running ignore the earlier state.</summary>
+    private async Task BecomeHealthyAsync(ContainerStatus? container, CancellationToken cancellation)
+    {
         var healthy = _context.Executor.BecomeHealthyAsync(_task, cancellation);
-        if (!healthy.IsCompleted)
+        if (!healthy.IsCompletedSuccessfully)
         {
             // Users look into this container to learn why it is not healthy.
             Report(TaskState.Starting, "starting", container: container);

@@ -1,0 +1,58 @@
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Scheduling;
+
+/// <summary>Places tasks one by one if their nodes differ: each may be bound by a volume, or take the room of its predecessor.</summary>
+internal sealed partial class SchedulingLoop
+{
+    /// <summary>The marks of such groups whose tasks had to wait.</summary>
+    private readonly HashSet<string> _postponed = new(StringComparer.Ordinal);
+
+    /// <summary>The volumes that the current batch writes. A transaction can write an object only once.</summary>
+    private readonly HashSet<string> _boundVolumes = new(StringComparer.Ordinal);
+
+    private void PlaceOneByOne(WaitingGroup group, StoreView view, FilterPipeline filters, ChangeBatch batch, DateTimeOffset now)
+    {
+        var placement = new VolumePlacement(view, _nodes, filters, now);
+        using var predecessors = new Predecessors(view, _nodes, group.Tasks.First());
+        foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
+        {
+            predecessors.MakeRoomFor(task);
+            var (node, reason) = NamedVolume.MayBeIn(task.Spec) ? placement.Choose(task) : placement.Best(task, _nodes.CandidatesFor(task));
+            var volumes = node is null ? [] : placement.Bind(task, node);
+            if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))
+            {
+                _postponed.Add(group.Mark);
+                if (task.Status.Error != reason)
+                {
+                    Explain(task, reason, batch);
+                }
+            }
+            else if (batch.HasRoom(1 + volumes.Count))
+            {
+                Assign(task with { ExclusiveVolumes = [.. volumes.Select(volume => volume.Name)] }, node, batch, now);
+                foreach (var volume in volumes)
+                {
+                    batch.Transaction.Update(volume);
+                    _boundVolumes.Add(volume.Id);
+                }
+            }
+        }
+    }
+
+    private void MarkPostponed(StoreCommit commit)
+    {
+        if (_postponed.Count > 0 && (_freed.Count > 0 || commit.Changes.Any(change => change.Table != TableKind.Task)))
+        {
+            foreach (var mark in _postponed)
+            {
+                Mark(mark);
+            }
+
+            _postponed.Clear();
+        }
+    }
+}
