@@ -45,6 +45,7 @@ public sealed partial class ManagerLoops(
         CancellationTokenSource? leading = null;
         var loops = Task.CompletedTask;
         long term = 0;
+        var hasSeenLeader = false;
         try
         {
             await foreach (var leadership in store.WatchLeadershipAsync(cancellation))
@@ -66,8 +67,10 @@ public sealed partial class ManagerLoops(
                     term = leadership.Term;
                     LogStarting(term);
                     leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                    loops = LeadAsync(leading.Token);
+                    loops = LeadAsync(isColdStart: !hasSeenLeader, leading.Token);
                 }
+
+                hasSeenLeader |= leadership.LeaderId is not null;
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested) { }
@@ -80,7 +83,7 @@ public sealed partial class ManagerLoops(
         }
     }
 
-    private Task LeadAsync(CancellationToken leading)
+    private Task LeadAsync(bool isColdStart, CancellationToken leading)
     {
         var term = new LeaderTerm(store, time, random, loggers, leading)
         {
@@ -95,7 +98,7 @@ public sealed partial class ManagerLoops(
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new ReapingLoop()),
             term.RunAsync(new KeyRotationLoop()),
-            dispatcher.LeadAsync(term.Supervisor, leading),
+            dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),
             LabelFeatures.LeadAsync(term),
             .. Others.Select(loop => term.RunAsync(loop.Name, loop.RunAsync)),
         ]);

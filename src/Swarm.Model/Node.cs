@@ -67,6 +67,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(8)]
     public ImmutableArray<NetworkAttachment> Networks { get; init; } = [];
 
+    /// <summary>When a user drained the node, or <c>null</c> if it is not drained or the time is unknown.</summary>
+    [Key(9)]
+    public DateTimeOffset? DrainedAt { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -186,6 +190,14 @@ public sealed record NodeStatus : VersionedRecord
     /// <summary>The problems that the node reports. Empty while it is down.</summary>
     [Key(5)]
     public ImmutableArray<Condition> Conditions { get; init; } = [];
+
+    /// <summary>When the node was last found Down, or came back from being Down; <c>null</c> if neither is known.</summary>
+    [Key(6)]
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Whether the node went Down with most others or in a cold start. Its tasks are then replaced only after a wait.</summary>
+    [Key(7)]
+    public bool IsAwaited { get; init; }
 }
 
 [MessagePackObject]

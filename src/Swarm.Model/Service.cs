@@ -191,6 +191,14 @@ public sealed record UpdateStatus : VersionedRecord
     /// <summary>Whether this is a rebalance, which moves tasks to other nodes without changing the spec.</summary>
     [Key(4)]
     public bool IsRebalance { get; init; }
+
+    /// <summary>The slots in which a new task has failed: their numbers, or the ids of a global service's nodes.</summary>
+    [Key(5)]
+    public ImmutableArray<string> FailedSlots { get; init; } = [];
+
+    /// <summary>When the last of them failed.</summary>
+    [Key(6)]
+    public DateTimeOffset? FailedAt { get; init; }
 }
 
 public enum UpdateState : byte

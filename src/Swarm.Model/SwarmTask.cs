@@ -108,6 +108,22 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(17)]
     public ImmutableArray<string> ExclusiveVolumes { get; init; } = [];
 
+    /// <summary>The task that still had the slot when this one was created to succeed it, or empty.</summary>
+    [Key(18)]
+    public string PredecessorId { get; init; } = "";
+
+    /// <summary>Whether the task was given up before it got the slot from its predecessor.</summary>
+    [Key(19)]
+    public bool IsWithdrawn { get; init; }
+
+    /// <summary>How long the task had been running at its last report, by its node's clock.</summary>
+    [Key(20)]
+    public TimeSpan Uptime { get; init; }
+
+    /// <summary>Whether the task was placed while many nodes were off, and may move when they are back.</summary>
+    [Key(21)]
+    public bool IsProvisional { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 

@@ -68,6 +68,14 @@ internal sealed class ServiceCluster
         );
     }
 
+    /// <summary>Catches up before and after the given time.</summary>
+    internal void Pass(TimeSpan time)
+    {
+        CatchUp();
+        Loops.Time.Advance(time);
+        CatchUp();
+    }
+
     /// <summary>Lets the loops decide and the agents follow until nothing is left to do.</summary>
     internal void CatchUp()
     {

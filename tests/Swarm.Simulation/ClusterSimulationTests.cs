@@ -6,14 +6,18 @@ namespace Swarm.Simulation;
 
 /// <summary>
 /// Simulates whole clusters under seeded faults. A failure prints its log and seed. SWARM_SIM_SEED=n replays that seed
-/// in each scenario, and SWARM_SIM_RUNS=n changes the number of seeds.
+/// in each scenario and prints all changes, and SWARM_SIM_RUNS=n changes the number of seeds.
 /// </summary>
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
     /// <summary>Number of seeds per scenario.</summary>
     private const int DefaultRuns = 500;
     private const int Steps = 40;
+    private const int Mishaps = 10;
     private static readonly TimeSpan MaxConvergence = TimeSpan.FromMinutes(3);
+
+    /// <summary>A drain may take five minutes.</summary>
+    private static readonly TimeSpan MaxAftermath = TimeSpan.FromMinutes(7);
 
     /// <summary>
     /// Automatic rebalancing moves a limited number of tasks at a time, half a minute apart, and avoids nodes with many
@@ -42,6 +46,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void No_acknowledged_order_is_lost_and_no_two_servers_run_at_once() => SimulateAll(Scenario.Volumes, DefaultRuns / 2);
 
+    /// <summary>Laws 13 to 17, with slow starts, bad versions, restart limits, and faults that are never healed.</summary>
+    [Fact]
+    public void Services_survive_mishaps_and_updates_end_on_the_available_nodes() => SimulateAll(Scenario.Mishaps);
+
     /// <summary>
     /// Seeds that failed in the past. 549: an exit that was recorded but not reported before the daemon died was never
     /// reported. 103: a node's return crossed with a deletion.
@@ -63,7 +71,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     {
         if (Environment.GetEnvironmentVariable("SWARM_SIM_SEED") is { Length: > 0 } seed)
         {
-            Simulate(int.Parse(seed), scenario).ForEach(output.WriteLine);
+            Simulate(int.Parse(seed), scenario, output.WriteLine).ForEach(output.WriteLine);
             return;
         }
 
@@ -91,9 +99,15 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>Simulates one cluster and returns the log of what happened.</summary>
-    private static List<string> Simulate(int seed, Scenario scenario = Scenario.Plain)
+    private static List<string> Simulate(int seed, Scenario scenario = Scenario.Plain, Action<string>? trace = null)
     {
         var world = new SimulatedCluster(seed, machines: 3 + (seed % 3), scenario);
+        world.Checks.Trace = trace;
+        if (scenario == Scenario.Mishaps)
+        {
+            return SimulateMishaps(world);
+        }
+
         var workload = new Workload(world, scenario);
         try
         {
@@ -105,16 +119,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
             workload.HealAll();
             world.Run(TimeSpan.FromSeconds(1));
-            var limit = world.Time.Elapsed + (scenario == Scenario.Stacks ? MaxRebalancing : MaxConvergence);
-            while (Convergence.Differences(world) is { Count: > 0 } differences)
-            {
-                if (world.Time.Elapsed > limit)
-                {
-                    throw new InvariantException("not converged: " + string.Join("\n  ", differences));
-                }
-
-                world.Run(TimeSpan.FromMilliseconds(100));
-            }
+            Converge(world, scenario == Scenario.Stacks ? MaxRebalancing : MaxConvergence, () => Convergence.Differences(world));
         }
         catch (Exception error)
         {
@@ -122,5 +127,42 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         }
 
         return [.. workload.Log, $"{world.Time.Elapsed} converged at index {world.Store.View.Index}"];
+    }
+
+    private static List<string> SimulateMishaps(SimulatedCluster world)
+    {
+        var workload = new MishapWorkload(world);
+        try
+        {
+            workload.Deploy();
+            for (var step = 0; step < Mishaps; step++)
+            {
+                workload.Step();
+                world.Run(TimeSpan.FromMilliseconds(world.Random.Next(15_000)));
+            }
+
+            world.Run(TimeSpan.FromSeconds(10));
+            Converge(world, MaxAftermath, () => [.. Aftermath.Differences(world.Store.View)]);
+        }
+        catch (Exception error)
+        {
+            throw new InvalidOperationException($"{error.Message}\n{string.Join('\n', workload.Log)}", error);
+        }
+
+        return workload.Log;
+    }
+
+    private static void Converge(SimulatedCluster world, TimeSpan within, Func<List<string>> compare)
+    {
+        var limit = world.Time.Elapsed + within;
+        while (compare() is { Count: > 0 } differences)
+        {
+            if (world.Time.Elapsed > limit)
+            {
+                throw new InvariantException("not converged: " + string.Join("\n  ", differences));
+            }
+
+            world.Run(TimeSpan.FromMilliseconds(100));
+        }
     }
 }

@@ -70,7 +70,10 @@ public sealed class VolumeTests
         _world.Call(home.Link.Cut);
         _world.Run(TimeSpan.FromMinutes(1));
 
-        Assert.StartsWith($"waiting for volume data: its node {home.Id} is down; bring the node back", Active("db").Single().Status.Error);
+        Assert.StartsWith(
+            $"waiting for volume data: its node {home.Id} is down; bring the node back",
+            Active("db").Single(task => task.NodeId.Length == 0).Status.Error
+        );
         Assert.Equal($"the data of volume data is on node {home.Id}, which is down", Assert.Single(Conditions()).Message);
         _world.Call(home.Link.Heal);
         Assert.Same(home, Run(Db));
@@ -214,11 +217,13 @@ public sealed class VolumeTests
     }
 
     [Fact]
-    public void A_drain_stops_a_task_that_no_other_node_may_run()
+    public void A_drain_stops_a_task_that_no_other_node_may_run_at_its_deadline()
     {
         var home = Run(On(Db, _world.Machines[2]));
 
         SetAvailability(home, NodeAvailability.Drain);
+        _world.Run(TimeSpan.FromMinutes(4));
+        Assert.Single(home.Executor.Running);
         Until(() => !home.Executor.Running.Any() && Active("db").Single().Status.Error.StartsWith("no suitable node"));
         Assert.Equal("node node2 is drained, but still has the data of volume data", Assert.Single(Conditions()).Message);
 

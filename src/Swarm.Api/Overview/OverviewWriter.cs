@@ -100,7 +100,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     {
         List<(SwarmTask, Wire.TaskOverview)> shown = [];
         var slots = view.TasksOfService(service.Id)
-            .Where(task => task.JobIteration == service.Job?.Iteration || IsRunning(task))
+            .Where(task => (task.JobIteration == service.Job?.Iteration && !task.IsWithdrawn) || IsRunning(task))
             .GroupBy(task => (task.Slot, Node: service.Spec.Mode.IsPerNode() ? HostnameOf(task) : ""))
             .OrderBy(slot => slot.Key);
         foreach (var slot in slots)
@@ -140,7 +140,9 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     private string NoteOf(SwarmTask task, SwarmTask? previous) =>
         task switch
         {
-            { Status.State: TaskState.Running } => task.DesiredState > TaskState.Running ? "stopping" : "",
+            { Status.State: TaskState.Running } => task.DesiredState > TaskState.Running
+                ? "stopping"
+                : Tasks.SilentTasks.StatusOf(view, task).Error,
             { Status.Error: { Length: > 0 } error } => error,
             { Restarts: > 0 } when previous is not null => previous.Status.Error is { Length: > 0 } error
                 ? $"restarting after: {error}"

@@ -39,7 +39,7 @@ public static class TaskEndpoints
                 && filters.Labels("label", one.ServiceLabels)
                 && (services.Count == 0 || services.Contains(one.ServiceId))
                 && (nodes.Count == 0 || nodes.Contains(one.NodeId))
-                && (states.Count == 0 || states.Contains(TaskMapping.Desired(one)))
+                && (states.Count == 0 || states.Contains(TaskMapping.Desired(view, one)))
                 && (freshness is null || IsUpToDate(view, one, freshness))
             )
             .Select(one => TaskMapping.Write(view, one));

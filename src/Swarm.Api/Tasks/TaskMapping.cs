@@ -22,8 +22,8 @@ internal static class TaskMapping
             ServiceID = task.ServiceId,
             Slot = NullIfDefault(SlotOf(task)),
             NodeID = NullIfEmpty(task.NodeId),
-            Status = Status(task.Status),
-            DesiredState = Desired(task),
+            Status = Status(SilentTasks.StatusOf(view, task)),
+            DesiredState = Desired(view, task),
             NetworksAttachments = NullIfEmpty(task.Networks, attachment => Attachment(view, attachment)),
             JobIteration = task.JobIteration is { } iteration ? Version(iteration) : null,
             AssignedGenericResources = NullIfEmpty(task.AssignedGeneric, TaskSpecWriter.Generic),
@@ -32,8 +32,12 @@ internal static class TaskMapping
     /// <summary>
     /// The desired state of a job's task is shown as complete. Internally it is running until the task completes.
     /// </summary>
-    internal static string Desired(SwarmTask task) =>
-        task is { JobIteration: not null, DesiredState: TaskState.Running } ? "complete" : State(task.DesiredState);
+    internal static string Desired(StoreView view, SwarmTask task) =>
+        SilentTasks.DesiredStateOf(view, task) switch
+        {
+            TaskState.Running when task.JobIteration is not null => "complete",
+            var state => State(state),
+        };
 
     /// <summary>Jobs count their slots from 0 and services from 1, as in Docker.</summary>
     private static ulong SlotOf(SwarmTask task) => task is { JobIteration: not null, Slot: > 0 } ? task.Slot - 1 : task.Slot;

@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -40,7 +41,11 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
             && view.Services.Find(task.ServiceId) is { } service
         )
         {
-            return NetworksOf(service.Spec, ingress);
+            var inherited =
+                NodeHealth.AwaitedPredecessorOf(view, task) is { } predecessor && !NodeHealth.IsStopped(view, predecessor)
+                    ? predecessor.Networks
+                    : [];
+            return NetworksOf(service.Spec, ingress).Except(inherited.Select(attachment => attachment.NetworkId));
         }
 
         return task.Status.State.IsTerminal() ? [] : task.Networks.Select(attachment => attachment.NetworkId);

@@ -61,7 +61,9 @@ internal sealed partial class AllocationLoop
                         Timestamp = now,
                         Message = "pending task scheduling",
                         Error = "",
-                        HostPorts = HostPorts.Of(service.Spec),
+
+                        // A task that keeps an earlier spec brings its own.
+                        HostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts,
                     },
                 }
             );

@@ -1,6 +1,7 @@
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Networks;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -103,6 +104,13 @@ public sealed class NetworkControl(IObjectStore store, IdSource ids, TimeProvide
         )
         {
             throw ControlException.FailedPrecondition($"network {network.Id} is in use by task {task.Id}");
+        }
+
+        if (RollbackNeeds.UserOf(view, spec => spec.Networks.Any(requested => requested.Target == network.Id)) is { } updating)
+        {
+            throw ControlException.FailedPrecondition(
+                $"network {network.Id} is in use by service {updating.Id}, until its update has completed"
+            );
         }
     }
 

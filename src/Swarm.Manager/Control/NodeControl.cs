@@ -29,7 +29,9 @@ public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
                 }
 
                 Commits.EnsureVersion(node.Meta.Version, version);
-                var updated = node with { Spec = spec };
+                var drainedAt =
+                    node.Spec.Availability == NodeAvailability.Drain ? node.DrainedAt : (time ?? TimeProvider.System).GetUtcNow();
+                var updated = node with { Spec = spec, DrainedAt = spec.Availability == NodeAvailability.Drain ? drainedAt : null };
                 return (transaction.Update(updated), updated);
             },
             nameTaken: null,

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Security;
@@ -82,6 +83,17 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
                     throw ControlException.Invalid(
                         $"{kind.Name} '{record.Annotations.Name}' is in use by the following "
                             + $"service{(users.Count == 1 ? "" : "s")}: {string.Join(", ", users)}"
+                    );
+                }
+
+                if (
+                    RollbackNeeds.UserOf(view, spec => kind.References(spec.Container).Any(reference => reference.Id == record.Id)) is
+                    { } user
+                )
+                {
+                    throw ControlException.Invalid(
+                        $"{kind.Name} '{record.Annotations.Name}' is in use by the following service: {user.Spec.Annotations.Name}, "
+                            + "until its update has completed"
                     );
                 }
 

@@ -90,12 +90,9 @@ public sealed class ServiceControl(
                 EnsureUpdatable(service.Spec, spec);
                 Commits.EnsureVersion(service.Meta.Version, version);
                 References.Check(view, spec, service.Id);
-                var updated = service with
+                var updated = RollbackNeeds.WithSpec(view, service, ScaleRule.WithReplicas(spec, service.Spec)) with
                 {
-                    Spec = ScaleRule.WithReplicas(spec, service.Spec),
-                    PreviousSpec = service.Spec,
                     SpecVersion = version,
-                    UpdateStatus = null,
                     Job = NextIteration(service, spec),
                 };
                 updated = ImageHistory.Updated(updated, service.Spec.Task.Container.Image, time.GetUtcNow());
@@ -189,6 +186,11 @@ public sealed class ServiceControl(
                     throw ControlException.FailedPrecondition($"service {service.Id} is being updated: rebalance it after the update");
                 }
 
+                if (!dryRun && RollingUpdate.Unfinished(service) is { } pause)
+                {
+                    throw ControlException.FailedPrecondition($"service {service.Id} must be updated or rolled back first: {pause}");
+                }
+
                 var moves = RebalancePlan.Of(view, service, budget, time.GetUtcNow(), withVolumes);
                 var transaction = new StoreTransaction();
                 var volumes = new VolumeMap(view);
@@ -236,7 +238,7 @@ public sealed class ServiceControl(
     private IEnumerable<IStoreObject> Begin(TaskMove move, VolumeMap volumes) =>
         volumes.Of(move.Task) is [var volume, ..]
             ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
-            : new[] { move.Task with { IsRelocating = true } };
+            : new[] { move.Task with { IsRelocating = true, IsProvisional = false } };
 
     private static ServiceSpec WithAuth(ServiceSpec spec, ServiceSpec before) =>
         spec.Task.Container.RegistryAuth.Length > 0

@@ -60,13 +60,13 @@ public sealed class Dispatcher(
         Term().DetachNetworkAsync(caller, request, cancellation);
 
     /// <summary>Serves requests for one term of leadership.</summary>
-    internal Task LeadAsync(LoopSupervisor supervisor, CancellationToken cancellation) =>
-        supervisor.RunAsync(new("dispatcher", token => ServeAsync(supervisor, token)), Pause, cancellation);
+    internal Task LeadAsync(LoopSupervisor supervisor, bool isColdStart, CancellationToken cancellation) =>
+        supervisor.RunAsync(new("dispatcher", token => ServeAsync(supervisor, isColdStart, token)), Pause, cancellation);
 
-    private async Task ServeAsync(LoopSupervisor supervisor, CancellationToken cancellation)
+    private async Task ServeAsync(LoopSupervisor supervisor, bool isColdStart, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var term = new DispatcherTerm(store, time, random, loggers, supervisor, stop.Token);
+        var term = new DispatcherTerm(store, time, random, loggers, supervisor, isColdStart, stop.Token);
         _term = term;
         try
         {

@@ -36,6 +36,7 @@ internal sealed class DispatcherTerm
         Random random,
         ILoggerFactory loggers,
         LoopSupervisor supervisor,
+        bool isColdStart,
         CancellationToken leading
     )
     {
@@ -43,7 +44,7 @@ internal sealed class DispatcherTerm
         _sessions = new SessionTable(time);
         _writer = new StatusWriter(store, loggers.CreateLogger<StatusWriter>());
         _runner = new ControlLoopRunner(store, supervisor, time, loggers.CreateLogger<ControlLoopRunner>());
-        _liveness = new LivenessLoop(_sessions, time);
+        _liveness = new LivenessLoop(_sessions, time, isColdStart);
         _tables = new NetworkTables(store);
         _drains = new DrainTracker(_sessions, time);
         _proxy = new ProxyFeed(store.View);
@@ -225,6 +226,7 @@ internal sealed class DispatcherTerm
                         RpcAddress = request.Address,
                         DataPathAddress = request.DataPathAddress,
                         Conditions = Checked(request.Conditions),
+                        Since = node.Status.State == NodeState.Down ? _time.GetUtcNow() : node.Status.Since,
                     },
                 },
             cancellation

@@ -11,7 +11,8 @@ namespace Swarm.Manager.Dispatch;
 /// disconnected, so the grace period is doubled: a network partition must not restart the whole cluster. Recent
 /// <see cref="Lateness"/> extends it too.
 /// </summary>
-internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : ControlLoop
+/// <param name="isColdStart">Whether this manager has seen no leader since its start, so that other nodes may still be booting.</param>
+internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, bool isColdStart = false) : ControlLoop
 {
     /// <summary>Number of silent heartbeat periods after which a node is Suspect or Down.</summary>
     internal const int SuspectPeriods = 2;
@@ -93,7 +94,12 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
         if (silence >= grace)
         {
             session?.End();
-            Write(node, NodeState.Down, "heartbeat failure", batch);
+            if (node.Status.State != NodeState.Down)
+            {
+                var isAwaited = (isColdStart && session is null) || AreMostSilent(view, now);
+                var status = node.Status with { Conditions = [], Since = now, IsAwaited = isAwaited };
+                Write(node with { Status = status }, NodeState.Down, "heartbeat failure", batch);
+            }
         }
         else if (session is null || session.StreamBroken || silence >= period * SuspectPeriods)
         {
@@ -120,14 +126,33 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time) : C
         }
     }
 
+    /// <summary>
+    /// Machines seldom die together, so the network or the leader is the likelier cause. Heartbeats are up to a period apart: when the
+    /// first node is found Down, the others have only just become suspect. Nodes that went down earlier do not count at all.
+    /// </summary>
+    private bool AreMostSilent(StoreView view, DateTimeOffset now)
+    {
+        var period = PeriodOf(view);
+        var nodes = view
+            .Nodes.Where(node =>
+                node.Status.State switch
+                {
+                    NodeState.Down => now - node.Status.Since < (node.Status.IsAwaited ? NodeHealth.Patience : period),
+                    var state => state != NodeState.Unknown,
+                }
+            )
+            .ToList();
+        var silent = nodes.Count(node => SilenceOf(sessions.Find(node.Id)) >= period * (SuspectPeriods - 0.5));
+        return silent > 1 && silent * 2 > nodes.Count;
+    }
+
     private TimeSpan SilenceOf(NodeSession? session) => time.GetElapsedTime(session?.LastSeen ?? _termStart);
 
     private static void Write(Node node, NodeState state, string message, ChangeBatch batch)
     {
         if (node.Status.State != state)
         {
-            var status = node.Status with { State = state, Message = message };
-            batch.Update(node with { Status = state == NodeState.Down ? status with { Conditions = [] } : status });
+            batch.Update(node with { Status = node.Status with { State = state, Message = message } });
         }
     }
 }

@@ -16,6 +16,10 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     /// <summary>Tasks in this network, by node.</summary>
     private readonly Dictionary<string, SortedSet<string>> _tasks = new(StringComparer.Ordinal);
 
+    /// <summary>Tasks of services that would serve if their nodes were not Down.</summary>
+    private readonly SortedSet<string> _silent = new(StringComparer.Ordinal);
+
+    private bool _areSilentDecided;
     private ImmutableSortedDictionary<string, NetworkEndpoint> _endpoints = Empty<NetworkEndpoint>();
     private ImmutableSortedDictionary<string, NetworkService> _services = Empty<NetworkService>();
     private ImmutableSortedDictionary<string, NetworkPeer> _peers = Empty<NetworkPeer>();
@@ -29,6 +33,8 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     /// <summary>Returns the table if it differs from <paramref name="before"/>, otherwise <c>null</c>.</summary>
     internal NetworkTable? Changed(long index, NetworkTable? before)
     {
+        DecideSilent();
+
         // If the current number is the same, at most the start time was corrected. That is no reason to send the table
         // again.
         var keys = before?.Keys is { } held && held.Current == Keys?.Current ? held : Keys;
@@ -56,6 +62,8 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     /// <param name="task">The task, or <c>null</c> if it is not or no longer attached.</param>
     internal void UpdateEndpoint(StoreView view, string taskId, SwarmTask? task)
     {
+        _silent.Remove(taskId);
+        _areSilentDecided = false;
         var attachment = task?.Networks.FirstOrDefault(one => one.NetworkId == Network.Id);
         var before = _endpoints.GetValueOrDefault(taskId);
         if (attachment is null || task is null)
@@ -69,16 +77,21 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             return;
         }
 
+        var node = view.Nodes.Find(task.NodeId);
+        var isServing =
+            (task.Status.State == TaskState.Running || ServesWhileStarting(view, task)) && task.DesiredState <= TaskState.Running;
+        if (isServing && node?.Status.State == NodeState.Down && task.ServiceId.Length > 0)
+        {
+            _silent.Add(taskId);
+        }
+
         var endpoint = new NetworkEndpoint
         {
             NodeId = task.NodeId,
             Addresses = attachment.Addresses,
             Names = task.Spec.Attached is null ? [task.Name] : attachment.Aliases,
             ServiceId = task.ServiceId,
-            IsServing =
-                (task.Status.State == TaskState.Running || ServesWhileStarting(view, task))
-                && task.DesiredState <= TaskState.Running
-                && view.Nodes.Find(task.NodeId) is { Status.State: not NodeState.Down },
+            IsServing = isServing && node is { Status.State: not NodeState.Down },
         };
         _endpoints = Set(_endpoints, taskId, endpoint);
         if (before is null)
@@ -149,6 +162,26 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         {
             _peers = _peers.Remove(nodeId);
         }
+    }
+
+    /// <summary>Keeps the silent tasks of a service that has no other. They may still answer, and without them nothing does.</summary>
+    private void DecideSilent()
+    {
+        if (_areSilentDecided || _silent.Count == 0)
+        {
+            return;
+        }
+
+        var served = _endpoints
+            .Where(one => one.Value.IsServing && !_silent.Contains(one.Key))
+            .Select(one => one.Value.ServiceId)
+            .ToHashSet();
+        foreach (var id in _silent)
+        {
+            _endpoints = Set(_endpoints, id, _endpoints[id] with { IsServing = !served.Contains(_endpoints[id].ServiceId) });
+        }
+
+        _areSilentDecided = true;
     }
 
     private bool ServesWhileStarting(StoreView view, SwarmTask task) =>

@@ -41,7 +41,8 @@ internal static class StatusRules
             || status.Message != task.Status.Message
             || status.Error != task.Status.Error
             || status.Container != task.Status.Container;
-        return isNew ? task with { Status = status } : null;
+        var uptime = task.Status.State == TaskState.Running ? task.Uptime + (status.Timestamp - task.Status.Timestamp) : TimeSpan.Zero;
+        return isNew ? task with { Status = status, Uptime = uptime } : null;
     }
 
     private static bool IsReportedByAgents(TaskState state) =>

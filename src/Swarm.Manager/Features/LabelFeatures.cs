@@ -4,6 +4,7 @@ using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Sites;
+using Swarm.Manager.Slots;
 using Swarm.Manager.Timing;
 using Swarm.Manager.Updates;
 using Swarm.Manager.Volumes;
@@ -19,6 +20,7 @@ public static class LabelFeatures
     [
         new(spec => DependencyLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(DependencyLabel.Name))),
         new(spec => DiscoveryLabel.Check(spec.Annotations.Labels)),
+        new(Deadlines.Check),
         new(spec => RebalanceLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(RebalanceLabel.Name)))
         {
             Lead = term => term.RunAsync(new RebalancingLoop()),

@@ -6,6 +6,9 @@ namespace Swarm.Manager.Loops;
 /// <summary>Common rules of the control loops for tasks and nodes.</summary>
 internal static class NodeHealth
 {
+    /// <summary>How long the tasks of a node that is Down are left alone if replacing them would probably do harm.</summary>
+    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
+
     /// <summary>Returns whether the node was removed or is Down, so that its tasks cannot be reached.</summary>
     internal static bool IsLost(Node? node) => node is null || node.Status.State == NodeState.Down;
 
@@ -19,6 +22,20 @@ internal static class NodeHealth
 
     /// <summary>Returns whether the task ended without being told to.</summary>
     internal static bool EndedByItself(SwarmTask task) => task.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected;
+
+    /// <summary>Returns whether the task ended by itself before it had run for this long. A restart of its node does not count.</summary>
+    internal static bool EndedWithin(SwarmTask task, TimeSpan time) =>
+        EndedByItself(task) && !task.Status.IsExitUnknown && task.Uptime <= time;
+
+    /// <summary>Returns the task that must stop before this one starts, and whose resources it may therefore count on.</summary>
+    internal static SwarmTask? AwaitedPredecessorOf(StoreView view, SwarmTask task) =>
+        task.DesiredState == TaskState.Ready
+        && view.Tasks.Find(task.PredecessorId) is { Status.State: >= TaskState.Assigned and <= TaskState.Running } predecessor
+            ? predecessor
+            : null;
+
+    /// <summary>Returns when a node was drained. If it was not, its last change is the latest that can have made it unsuitable.</summary>
+    internal static DateTimeOffset UnsuitableSince(Node node) => node.DrainedAt ?? node.Meta.UpdatedAt;
 
     /// <summary>Returns whether the node is ready for tasks: neither paused nor drained.</summary>
     internal static bool TakesTasks(Node node) => node.Status.State == NodeState.Ready && node.Spec.Availability == NodeAvailability.Active;

@@ -10,19 +10,17 @@ internal static class GlobalJob
 {
     internal static void Apply(ServicePass pass)
     {
-        var isEligible = GlobalSlots.NodesOf(pass);
+        var isEligible = GlobalSlots.NodesOf(pass.Service.Spec.Task);
         var progress = JobSlots.Sort(pass);
         foreach (var slot in progress.Active)
         {
             if (pass.View.Nodes.Find(slot.Key.NodeId) is { } node && isEligible(node))
             {
                 pass.Kept.Add(slot);
-                continue;
             }
-
-            foreach (var task in slot.Live)
+            else
             {
-                pass.Stop(task);
+                GlobalSlots.Vacate(pass, slot);
             }
         }
 

@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Model;
@@ -14,63 +13,59 @@ internal static class GlobalSlots
 {
     internal static void Apply(ServicePass pass)
     {
-        var isEligible = NodesOf(pass);
-        var kept = new HashSet<SlotKey>();
-        foreach (var node in pass.View.Nodes)
+        var isEligible = NodesOf(pass.Service.Spec.Task);
+        foreach (var slot in pass.Slots.Values.Where(slot => slot.Holder is not null || SlotRules.IsExhausted(pass, slot)))
         {
-            var key = new SlotKey(0, node.Id);
-            pass.Slots.TryGetValue(key, out var slot);
-            if (!isEligible(node) && !StaysOnPaused(pass, node, slot))
-            {
-                continue;
-            }
-
-            kept.Add(key);
-            if (slot is { Live.Count: > 0 } || (slot is not null && IsExhausted(pass, slot)))
+            if (pass.View.Nodes.Find(slot.Key.NodeId) is { } node && (isEligible(node) || Stays(pass, node, slot)))
             {
                 pass.Kept.Add(slot);
             }
-            else if (MayStart(pass, node))
+            else
             {
-                pass.Start(key, TaskState.Running);
+                Vacate(pass, slot);
             }
         }
 
-        foreach (var (key, slot) in pass.Slots)
+        var model = SpecChoice.ForNewSlot(pass);
+        var taken = pass.Kept.Select(slot => slot.Key.NodeId).ToHashSet();
+        foreach (var node in pass.View.Nodes.Where(model is null ? isEligible : NodesOf(model.Spec)))
         {
-            if (!kept.Contains(key))
+            if (!taken.Contains(node.Id) && MayStart(pass, node))
             {
-                foreach (var task in slot.Live)
-                {
-                    pass.Stop(task);
-                }
+                pass.Start(new SlotKey(0, node.Id), TaskState.Running, model);
             }
         }
     }
 
-    /// <summary>Returns a predicate for the nodes that the service should run on.</summary>
-    internal static Func<Node, bool> NodesOf(ServicePass pass)
+    /// <summary>Returns a predicate for the nodes on which tasks with this spec should run.</summary>
+    internal static Func<Node, bool> NodesOf(TaskSpec spec)
     {
-        var placement = pass.Service.Spec.Task.Placement;
-        var constraints = Constraint.Parse(placement.Constraints, out _) ?? [];
+        var constraints = Constraint.Parse(spec.Placement.Constraints, out _) ?? [];
         return node =>
-            !NodeHealth.IsDrained(node) && constraints.All(one => one.IsSatisfiedBy(node)) && PlatformFilter.Accepts(placement, node);
+            !NodeHealth.IsDrained(node) && constraints.All(one => one.IsSatisfiedBy(node)) && PlatformFilter.Accepts(spec.Placement, node);
+    }
+
+    /// <summary>Returns whether the slot is that of a node on which the current spec should not run.</summary>
+    internal static bool IsExcluded(ServicePass pass, SlotKey slot) =>
+        pass.View.Nodes.Find(slot.NodeId) is { } node && !NodesOf(pass.Service.Spec.Task)(node);
+
+    internal static bool MayStart(ServicePass pass, Node node) =>
+        NodeHealth.TakesTasks(node)
+        && pass.View.TasksOnNode(node.Id).All(task => task.ServiceId != pass.Service.Id || pass.IsStopped(task));
+
+    /// <summary>Stops the tasks of a node that is no longer eligible. No other node could take them.</summary>
+    internal static void Vacate(ServicePass pass, Slot slot)
+    {
+        foreach (var task in slot.Live)
+        {
+            pass.Stop(task, StopReasons.Of(pass.View.Nodes.Find(slot.Key.NodeId)) ?? StopReasons.Unsuitable);
+        }
     }
 
     /// <summary>
-    /// Returns whether a paused node keeps its task. It does even if its labels have changed, until the service itself
-    /// changes.
+    /// A task whose node only the new spec excludes is left to the update. A paused node keeps its task even if its labels have changed.
     /// </summary>
-    private static bool StaysOnPaused(ServicePass pass, Node node, Slot? slot) =>
-        node.Spec.Availability == NodeAvailability.Pause && slot is { Live.Count: > 0 } && !slot.Live.Any(pass.HasDrifted);
-
-    internal static bool MayStart(ServicePass pass, Node node) => NodeHealth.TakesTasks(node) && IsFree(pass, node.Id);
-
-    private static bool IsExhausted(ServicePass pass, Slot slot) =>
-        NodeHealth.EndedByItself(slot.Newest)
-        && !pass.HasDrifted(slot.Newest)
-        && !RestartRules.Allows(pass.Service.Spec.Task.Restart, slot.Newest, slot.Tasks);
-
-    private static bool IsFree(ServicePass pass, string nodeId) =>
-        pass.View.TasksOnNode(nodeId).All(task => task.ServiceId != pass.Service.Id || pass.IsStopped(task));
+    private static bool Stays(ServicePass pass, Node node, Slot slot) =>
+        slot.LastHolder is { } holder
+        && (pass.HasDrifted(holder) ? NodesOf(holder.Spec)(node) : node.Spec.Availability == NodeAvailability.Pause);
 }

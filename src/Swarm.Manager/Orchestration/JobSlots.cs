@@ -21,7 +21,9 @@ internal static class JobSlots
         foreach (var slot in pass.Slots.Values)
         {
             StopEarlierIterations(pass, slot);
-            var current = slot.Tasks.Where(task => !pass.IsStale(task)).ToList();
+            var current = slot
+                .Tasks.Where(task => !pass.IsStale(task) && (!task.IsWithdrawn || task.Status.State == TaskState.Complete))
+                .ToList();
             if (current.Count == 0)
             {
                 continue;
@@ -30,7 +32,7 @@ internal static class JobSlots
             if (current.Exists(task => task.Status.State == TaskState.Complete))
             {
                 progress.Complete.Add(slot.Key);
-                StopOthers(pass, current);
+                StopOthers(pass, current, StopReasons.CompletedElsewhere);
             }
             else if (current.Exists(task => task.DesiredState <= TaskState.Running) && !IsExhausted(pass, slot, current))
             {
@@ -40,7 +42,7 @@ internal static class JobSlots
             else if (IsExhausted(pass, slot, current))
             {
                 progress.Failed.Add(slot.Key);
-                StopOthers(pass, current);
+                StopOthers(pass, current, StopReasons.RunEnded);
             }
         }
 
@@ -55,7 +57,14 @@ internal static class JobSlots
         var waiting = current.Where(task => task.DesiredState <= TaskState.Running && task.Status.State < TaskState.Assigned);
         foreach (var task in waiting.Where(pass.IsOutdated))
         {
-            pass.Replace(task, slot.Key, task.DesiredState);
+            if (task.Id == slot.Successor?.Id)
+            {
+                pass.Withdraw(task, StopReasons.Update);
+            }
+            else
+            {
+                pass.Replace(task, StopReasons.Update, task.DesiredState, model: null);
+            }
         }
     }
 
@@ -65,7 +74,6 @@ internal static class JobSlots
     /// </summary>
     internal static bool IsOver(ServicePass pass) =>
         pass.Kept.TrueForAll(slot => pass.Service.Spec.Mode.IsPerNode() && NodeHealth.IsLost(pass.View.Nodes.Find(slot.Key.NodeId)))
-        && !pass.Batch.Overflowed
         && pass.Slots.Values.All(slot => slot.Tasks.All(pass.IsStopped))
         && (!pass.Service.Spec.Mode.IsPerNode() || pass.View.Nodes.All(node => node.Status.State is NodeState.Ready or NodeState.Down));
 
@@ -75,7 +83,7 @@ internal static class JobSlots
         foreach (var slot in pass.Slots.Values)
         {
             StopEarlierIterations(pass, slot);
-            StopOthers(pass, [.. slot.Live]);
+            StopOthers(pass, [.. slot.Live], StopReasons.RunEnded);
         }
     }
 
@@ -88,7 +96,7 @@ internal static class JobSlots
     /// until the job runs again.
     /// </summary>
     private static bool IsExhausted(ServicePass pass, Slot slot, List<SwarmTask> current) =>
-        current.TrueForAll(task => task.Status.State.IsTerminal())
+        current.TrueForAll(task => task.Status.State >= TaskState.Assigned && pass.IsStopped(task))
         && NodeHealth.EndedByItself(current[^1])
         && !RestartRules.Allows(pass.Service.Spec.Task.Restart, current[^1], slot.Tasks);
 
@@ -97,15 +105,15 @@ internal static class JobSlots
     {
         foreach (var task in slot.Tasks.Where(task => pass.IsStale(task) && task.DesiredState <= TaskState.Running))
         {
-            pass.SetDesiredState(task, TaskState.Shutdown);
+            pass.Stop(task, StopReasons.NextRun);
         }
     }
 
-    private static void StopOthers(ServicePass pass, List<SwarmTask> current)
+    private static void StopOthers(ServicePass pass, List<SwarmTask> current, string reason)
     {
         foreach (var task in current.Where(task => task.Status.State != TaskState.Complete && task.DesiredState <= TaskState.Running))
         {
-            pass.SetDesiredState(task, TaskState.Shutdown);
+            pass.Stop(task, reason);
         }
     }
 }

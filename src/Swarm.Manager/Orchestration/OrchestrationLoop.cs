@@ -10,7 +10,7 @@ namespace Swarm.Manager.Orchestration;
 
 /// <summary>
 /// Creates and stops the tasks of services until they match the services' specs. Writes new tasks, desired states and
-/// update statuses.
+/// update statuses. Each pass chooses the slots of a service by its mode, classifies them, and then acts on them.
 /// </summary>
 internal sealed class OrchestrationLoop(Random random) : ControlLoop
 {
@@ -80,7 +80,6 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             return;
         }
 
-        var changesBefore = batch.Transaction.Count;
         switch (service.Spec.Mode)
         {
             case ServiceMode.Replicated:
@@ -100,21 +99,29 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                 return;
         }
 
-        foreach (var slot in pass.Kept)
+        var slots = pass.Kept.ConvertAll(slot => SlotClassifier.Classify(pass, slot));
+        if (RollingUpdate.Judge(pass, slots) is { } judged)
         {
-            SlotRules.Apply(pass, slot);
+            batch.Update(judged);
+            return;
         }
 
-        if (!service.Spec.Mode.IsJob())
+        SlotRules.Apply(pass, slots);
+        if (!pass.HasActed && Review(pass, slots) is { } reviewed)
         {
-            RollingUpdate.Apply(pass);
-        }
-        else if (service is { Cron: not null, Job: { } job } && batch.Transaction.Count == changesBefore && JobSlots.IsOver(pass))
-        {
-            // A node that joins later must not continue a scheduled run.
-            batch.Update(service with { Job = job with { IsHeld = true } });
+            batch.Update(reviewed);
         }
     }
+
+    private static Service? Review(ServicePass pass, List<SlotState> slots) =>
+        pass.Service switch
+        {
+            { Job: null } => RollingUpdate.Review(pass, slots),
+
+            // A node that joins later must not continue a scheduled run.
+            { Cron: not null, Job: { } job } when JobSlots.IsOver(pass) => pass.Service with { Job = job with { IsHeld = true } },
+            _ => null,
+        };
 
     private void MarkServicesOf(StoreView view, Node node)
     {
@@ -153,6 +160,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         old is null
         || now is null
         || old.Status.State != now.Status.State
+        || old.Status.Error != now.Status.Error
         || old.DesiredState != now.DesiredState
         || old.IsRelocating != now.IsRelocating;
 }

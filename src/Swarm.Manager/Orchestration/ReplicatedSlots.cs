@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -12,7 +11,7 @@ internal static class ReplicatedSlots
     internal static void Apply(ServicePass pass)
     {
         var wanted = pass.Service.Spec.Replicas;
-        var occupied = pass.Slots.Values.Where(slot => slot.Live.Count > 0 || IsExhausted(pass, slot)).ToList();
+        var occupied = pass.Slots.Values.Where(slot => slot.Live.Count > 0 || SlotRules.IsExhausted(pass, slot)).ToList();
         if ((ulong)occupied.Count > wanted)
         {
             foreach (var slot in InRemovalOrder(pass, occupied).Take(occupied.Count - (int)wanted))
@@ -27,18 +26,9 @@ internal static class ReplicatedSlots
     }
 
     /// <summary>
-    /// Returns whether the last task ended and the restart policy allows no other one. The slot then stays as it is
-    /// until the spec changes.
-    /// </summary>
-    private static bool IsExhausted(ServicePass pass, Slot slot) =>
-        slot.Live.Count == 0
-        && NodeHealth.EndedByItself(slot.Newest)
-        && !pass.HasDrifted(slot.Newest)
-        && !RestartRules.Allows(pass.Service.Spec.Task.Restart, slot.Newest, slot.Tasks);
-
-    /// <summary>
-    /// Orders slots for removal: first those without a running task, then those on the nodes with the most tasks of the
-    /// service, then the newest. The slot on the node with the service's data stays. Slots with data of their own go by number alone.
+    /// Orders slots for removal: first those without a running task, then those on drained nodes, then those on the nodes with the most
+    /// tasks of the service, then the newest. The slot on the node with the service's data stays. Slots with data of their own go by
+    /// number alone.
     /// </summary>
     private static IEnumerable<Slot> InRemovalOrder(ServicePass pass, List<Slot> occupied)
     {
@@ -51,13 +41,19 @@ internal static class ReplicatedSlots
         return occupied
             .Select(slot =>
             {
-                var node = slot.Live.FirstOrDefault(task => task.Status.State == TaskState.Running)?.NodeId;
+                var node = slot.Live.FirstOrDefault(task => task.Status.State == TaskState.Running && !pass.IsStopped(task))?.NodeId;
                 // The third task on a node has position 3, so it is removed before the second task of another node.
                 var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
-                return (Slot: slot, Runs: node is not null, Position: position);
+                return (
+                    Slot: slot,
+                    Runs: node is not null,
+                    Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home),
+                    Position: position
+                );
             })
             .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
             .ThenBy(one => one.Runs)
+            .ThenBy(one => one.Stays)
             .ThenByDescending(one => one.Position)
             .ThenByDescending(one => one.Slot.Key)
             .Select(one => one.Slot);
@@ -91,6 +87,7 @@ internal static class ReplicatedSlots
                 .Take(int.CreateSaturating(missing));
         }
 
+        var model = SpecChoice.ForNewSlot(pass);
         foreach (
             var number in numbers
                 .Where(number => !taken.Contains(number))
@@ -98,7 +95,7 @@ internal static class ReplicatedSlots
                 .TakeWhile(_ => pass.Batch.HasRoom(1))
         )
         {
-            pass.Start(new SlotKey(number, ""), TaskState.Running);
+            pass.Start(new SlotKey(number, ""), TaskState.Running, model);
         }
     }
 

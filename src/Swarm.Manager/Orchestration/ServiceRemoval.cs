@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -15,7 +16,7 @@ internal static class ServiceRemoval
     {
         foreach (var task in view.TasksOfService(serviceId))
         {
-            if (task.DesiredState != TaskState.Remove && !batch.Update(task with { DesiredState = TaskState.Remove }))
+            if (task.DesiredState != TaskState.Remove && !batch.Update(task.Stopped(StopReasons.ServiceRemoved, TaskState.Remove)))
             {
                 return;
             }

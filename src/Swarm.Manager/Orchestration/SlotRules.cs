@@ -6,146 +6,123 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;
 
-/// <summary>
-/// Maintains a slot: replaces tasks that have ended or lost their node, starts waiting tasks, and stops surplus ones.
-/// </summary>
+/// <summary>Acts on the slots of a service, each by its condition.</summary>
 internal static class SlotRules
 {
-    internal static void Apply(ServicePass pass, Slot slot)
+    internal static void Apply(ServicePass pass, List<SlotState> slots)
     {
-        var active = new List<SwarmTask>();
-        foreach (var task in slot.Live)
-        {
-            if (task.Status.State.IsTerminal())
-            {
-                Replace(pass, slot, task);
-            }
-            else if (MustMove(pass, task))
-            {
-                Evacuate(pass, slot, task);
-            }
-            else
-            {
-                active.Add(task);
-            }
-        }
+        var budget = new Budget(pass, slots);
 
-        StopSurplus(pass, active);
-        foreach (var task in active)
+        // An update begins where it has nothing to lose.
+        foreach (var state in slots.OrderBy(state => state.Slot.HasRunning).TakeWhile(_ => !pass.Batch.Overflowed))
         {
-            if (task.DesiredState == TaskState.Ready)
+            if (state.Slot.Holder is { } holder && !state.Slot.Live.Any(pass.IsTouched))
             {
-                StartIfDue(pass, slot, task);
+                Apply(pass, state, holder, budget);
+                StartIfDue(pass, state.Slot, holder);
             }
         }
     }
 
-    private static void Replace(ServicePass pass, Slot slot, SwarmTask ended)
+    /// <summary>Returns whether the last task ended and the restart policy allows no other. The slot then stays until an update.</summary>
+    internal static bool IsExhausted(ServicePass pass, Slot slot) =>
+        slot is { Holder: null, LastHolder: { } last } && !MayFollow(pass, slot, last);
+
+    private static void Apply(ServicePass pass, SlotState state, SwarmTask holder, Budget budget)
     {
-        var policy = pass.Service.Spec.Task.Restart;
-        if (
-            HasOther(pass, slot, ended)
-            || (NodeHealth.EndedByItself(ended) && !pass.HasDrifted(ended) && !RestartRules.Allows(policy, ended, slot.Tasks))
-        )
+        switch (state.Condition)
         {
-            pass.SetDesiredState(ended, TaskState.Shutdown);
+            case SlotCondition.Ended or SlotCondition.Evicted when state.Slot.Successor is { } successor:
+                Bequeath(pass, state, holder, successor);
+                break;
+            case var _ when state.Slot.Successor is not null:
+                Handover.Continue(pass, state, budget);
+                break;
+            case SlotCondition.Ended:
+                Restart(pass, state.Slot, holder);
+                break;
+            case SlotCondition.Evicted:
+                var isFree = state.Slot.Tasks.All(pass.IsStopped);
+                var model = SpecChoice.ForReplacement(pass, state.Slot.Key, holder);
+                pass.Replace(holder, state.Reason, isFree ? TaskState.Running : TaskState.Ready, model);
+                break;
+            case SlotCondition.Outdated when holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && budget.TryUpdate():
+                pass.Replace(holder, state.Reason, TaskState.Ready, model: null);
+                break;
+            case SlotCondition.Silent:
+            case SlotCondition.Leaving when budget.TryMove():
+            case SlotCondition.Outdated when budget.TryUpdate():
+                Handover.Begin(pass, state);
+                break;
+            case SlotCondition.Excluded when pass.IsSpecProven:
+                pass.Stop(holder, state.Reason);
+                break;
+            case SlotCondition.Steady when holder.IsRelocating && state.Progress == SlotProgress.Failed:
+                pass.Write(holder with { IsRelocating = false, IsProvisional = false });
+                break;
+        }
+    }
+
+    /// <summary>Leaves the slot to its successor, or withdraws it, so that the next pass treats the holder like any other.</summary>
+    private static void Bequeath(ServicePass pass, SlotState state, SwarmTask holder, SwarmTask next)
+    {
+        var isAllowed = MayFollow(pass, state.Slot, holder) || holder.Status.IsExitUnknown;
+        var hasSpec = pass.HasSpecOf(next, holder) || pass.HasSpecOf(next, SpecChoice.ForReplacement(pass, state.Slot.Key, holder));
+        var hasTakenOver = next.Status.State == TaskState.Running || MoveGate.HasFailedOver(holder, next);
+        if (hasTakenOver || (isAllowed && hasSpec && !next.Status.State.IsTerminal()))
+        {
+            pass.Stop(holder, state.Reason);
+        }
+        else
+        {
+            pass.Withdraw(next, StopReasons.Superseded);
+        }
+    }
+
+    private static void Restart(ServicePass pass, Slot slot, SwarmTask ended)
+    {
+        if (!MayFollow(pass, slot, ended))
+        {
+            pass.Stop(ended, reason: "");
             return;
         }
+
+        var model = SpecChoice.ForReplacement(pass, slot.Key, ended);
+        var isRetry = NodeHealth.EndedByItself(ended) && pass.HasSpecOf(ended, model);
 
         // The task was rejected before it was due to start. Its replacement must not start earlier than it would have.
+        if (isRetry && ended.DesiredState == TaskState.Ready && !HasWaited(pass, slot, ended))
+        {
+            return;
+        }
+
+        var hasDelay = isRetry && RestartRules.DelayAfter(pass.PolicyOf(ended), slot.Holders) > TimeSpan.Zero;
+        pass.Replace(ended, reason: "", hasDelay || !pass.AreOthersStopped(slot, ended) ? TaskState.Ready : TaskState.Running, model);
+    }
+
+    /// <summary>Returns whether the slot may get another task after this one. A new spec gets a new chance.</summary>
+    private static bool MayFollow(ServicePass pass, Slot slot, SwarmTask last) =>
+        !NodeHealth.EndedByItself(last)
+        || (pass.HasDrifted(last) && !SpecChoice.IsSpared(pass, slot.Key))
+        || RestartRules.Allows(pass.PolicyOf(last), last, slot.Tasks);
+
+    private static void StartIfDue(ServicePass pass, Slot slot, SwarmTask holder)
+    {
         if (
-            ended.DesiredState == TaskState.Ready
-            && NodeHealth.EndedByItself(ended)
-            && !pass.HasDrifted(ended)
-            && !HasWaited(pass, slot, ended)
+            holder is { DesiredState: TaskState.Ready, Status.State: <= TaskState.Ready }
+            && slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped)
+            && HasWaited(pass, slot, holder)
         )
         {
-            return;
-        }
-
-        var hasDelay = NodeHealth.EndedByItself(ended) && RestartRules.DelayAfter(policy, slot.Tasks) > TimeSpan.Zero;
-        pass.Replace(ended, slot.Key, hasDelay || !OthersStopped(pass, slot, ended) ? TaskState.Ready : TaskState.Running);
-    }
-
-    private static void Evacuate(ServicePass pass, Slot slot, SwarmTask task)
-    {
-        if (HasOther(pass, slot, task))
-        {
-            pass.Stop(task);
-            return;
-        }
-
-        // A drained node still responds, so its task stops before the new one starts. A lost node cannot be waited for.
-        var stopped = pass.IsStopped(task) && OthersStopped(pass, slot, task);
-        pass.Replace(task, slot.Key, stopped ? TaskState.Running : TaskState.Ready);
-    }
-
-    private static bool MustMove(ServicePass pass, SwarmTask task)
-    {
-        if (task.NodeId.Length == 0)
-        {
-            return false;
-        }
-
-        // Global services choose their nodes themselves, but a task may still not fit its node.
-        var node = pass.View.Nodes.Find(task.NodeId);
-        var isEvicted =
-            (!pass.Service.Spec.Mode.IsPerNode() && (NodeHealth.IsLost(node) || NodeHealth.IsDrained(node!)))
-            || pass.MisplacementOf(task) is not null;
-        return MoveGate.Stops(pass, task) || (isEvicted && MoveGate.Holds(pass, task) is null);
-    }
-
-    private static void StopSurplus(ServicePass pass, List<SwarmTask> active)
-    {
-        if (active.Count < 2)
-        {
-            return;
-        }
-
-        // During a start-first update, the old task runs until the new one is running. Otherwise only one task per slot
-        // is allowed. A new task with a volume of its own would wait for the old one for ever.
-        var fresh = active.Where(task => !pass.IsStale(task)).OrderByDescending(task => task.Status.State).ToList();
-        var keep = fresh.FirstOrDefault() ?? active.OrderByDescending(task => task.Status.State).First();
-        var stopsOldTasks = fresh.Count == 0 || keep.Status.State == TaskState.Running || pass.Volumes.Of(keep).Count > 0;
-        foreach (var task in active.ToList())
-        {
-            if (task != keep && (stopsOldTasks || !pass.IsStale(task)))
-            {
-                pass.SetDesiredState(task, TaskState.Shutdown);
-                active.Remove(task);
-            }
+            pass.Release(holder);
         }
     }
 
-    private static void StartIfDue(ServicePass pass, Slot slot, SwarmTask waiting)
-    {
-        if (!slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped))
-        {
-            return;
-        }
-
-        if (HasWaited(pass, slot, waiting))
-        {
-            pass.SetDesiredState(waiting, TaskState.Running);
-        }
-    }
-
-    /// <summary>Returns whether the restart delay after the previous task has passed.</summary>
-    private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting)
-    {
-        var before = slot.Tasks.Where(task => task.Id != waiting.Id && task.DesiredState > TaskState.Running).ToList();
-
-        // Count from the commit that created the replacement, by the managers' clock, since the clocks of nodes may
-        // differ by hours. If the failed task had another spec, the new one is tried at once.
-        return before.Count == 0
-            || !NodeHealth.EndedByItself(before[^1])
-            || pass.HasDrifted(before[^1])
-            || pass.HasPassed(waiting.Meta.CreatedAt, RestartRules.DelayAfter(pass.Service.Spec.Task.Restart, before));
-    }
-
-    private static bool HasOther(ServicePass pass, Slot slot, SwarmTask except) =>
-        slot.Live.Any(task => task != except && !pass.IsTouched(task) && !task.Status.State.IsTerminal() && !MustMove(pass, task));
-
-    private static bool OthersStopped(ServicePass pass, Slot slot, SwarmTask except) =>
-        slot.Tasks.All(task => task == except || pass.IsStopped(task));
+    /// <summary>The restart delay counts from the creation of the replacement, by the managers' clock: those of nodes may differ.</summary>
+    private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting) =>
+        waiting.Restarts == 0
+        || pass.HasPassed(
+            waiting.Meta.CreatedAt,
+            RestartRules.DelayAfter(pass.PolicyOf(waiting), slot.Holders.Where(task => task.DesiredState > TaskState.Running))
+        );
 }

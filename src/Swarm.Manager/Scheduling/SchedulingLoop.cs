@@ -1,6 +1,7 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -74,7 +75,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
             MarkUnplaced();
         }
 
-        MarkWaitingForVolumes(commit);
+        MarkPostponed(commit);
     }
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
@@ -94,7 +95,11 @@ internal sealed partial class SchedulingLoop : ControlLoop
     private void Place(WaitingGroup group, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         group.UnmetFilters = null;
-        if (view.Services.Find(group.Key.ServiceId) is { } service && DependencyGate.Reason(view, service) is { } reason)
+        if (
+            view.Services.Find(group.Key.ServiceId) is { } service
+            && DependencyGate.Reason(view, service) is { } reason
+            && !new SpecDrift(view, service).HasDrifted(group.Tasks.First())
+        )
         {
             foreach (var task in group.Tasks.TakeWhile(_ => batch.HasRoom(1)).Where(task => task.Status.Error != reason))
             {
@@ -107,9 +112,11 @@ internal sealed partial class SchedulingLoop : ControlLoop
         // Within a group, host ports differ only if the node chooses them, so the first task represents all.
         var first = group.Tasks.First();
         var filters = new FilterPipeline(new TaskNeeds(first));
-        if (NamedVolume.MayBeIn(first.Spec))
+        if (
+            NamedVolume.MayBeIn(first.Spec) || group.Tasks.Any(task => task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 })
+        )
         {
-            PlaceWithVolumes(group, new VolumePlacement(view, _nodes, filters, now), batch, now);
+            PlaceOneByOne(group, view, filters, batch, now);
             return;
         }
 

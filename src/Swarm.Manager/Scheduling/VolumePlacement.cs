@@ -140,7 +140,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     /// <summary>A task that no volume binds still prefers the node of its predecessor, unless another replica runs there.</summary>
     private NodeInfo? Previous(SwarmTask task)
     {
-        _bySlot ??= view.TasksOfService(task.ServiceId).Where(one => one.NodeId.Length > 0).ToLookup(one => one.Slot);
+        _bySlot ??= view.TasksOfService(task.ServiceId).Where(one => one.NodeId.Length > 0 && !one.IsWithdrawn).ToLookup(one => one.Slot);
         if (
             _bySlot[task.Slot].MaxBy(one => one.Meta.CreatedAt) is not { Status.Container: not null } last
             || nodes.Find(last.NodeId) is not { } node
@@ -152,7 +152,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         return node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, now) && filters.Accepts(node) ? node : null;
     }
 
-    private (NodeInfo?, string) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
+    internal (NodeInfo?, string) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
     {
         var best = new Spread(task, NodeBranches.Of(candidates, task.Spec.Placement.SpreadOver), filters, now).Best;
         return (best, best is null ? filters.Explain(candidates) : "");

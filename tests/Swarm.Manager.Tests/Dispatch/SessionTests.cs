@@ -32,7 +32,7 @@ public sealed class SessionTests
         var store = new DeposedStore(new MemoryStore(new FakeTimeProvider()));
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
         var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
-        var leading = dispatcher.LeadAsync(Supervisor, end.Token);
+        var leading = dispatcher.LeadAsync(Supervisor, isColdStart: false, end.Token);
         await using (var first = dispatcher.SessionAsync(Caller, Request, end.Token).GetAsyncEnumerator(end.Token))
         {
             Assert.True(await first.MoveNextAsync());
@@ -54,7 +54,7 @@ public sealed class SessionTests
         var store = new MemoryStore(new FakeTimeProvider());
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
         var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
-        var leading = dispatcher.LeadAsync(Supervisor, end.Token);
+        var leading = dispatcher.LeadAsync(Supervisor, isColdStart: false, end.Token);
         var request = Request with { Description = new NodeDescription { Hostname = "a\n\e]0;M" } };
         await using (var session = dispatcher.SessionAsync(Caller, request, end.Token).GetAsyncEnumerator(end.Token))
         {

@@ -7,13 +7,15 @@ public sealed class ChangedNodeTests
 {
     private const string Reason = "assigned node no longer meets constraints";
 
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
+
     [Fact]
     public void Task_moves_with_its_label_to_another_node_and_reports_the_reason()
     {
         var cluster = Labelled("node0");
         Label(cluster, "node0", null);
         cluster.CatchUp();
-        Assert.Equal(TaskState.Pending, Assert.Single(cluster.Live).Status.State);
+        Assert.Equal([TaskState.Pending, TaskState.Running], cluster.Live.Select(task => task.Status.State).Order());
         Label(cluster, "node1", "1");
         cluster.CatchUp();
         Assert.Equal("node1", Assert.Single(cluster.Running).NodeId);
@@ -27,6 +29,8 @@ public sealed class ChangedNodeTests
         var cluster = Labelled("node0");
         Label(cluster, "node1", "1");
         Label(cluster, "node0", null);
+        cluster.Loops.Settle();
+        cluster.Loops.AgentsCatchUp();
         cluster.Loops.Settle();
         Assert.Equal(("node1", TaskState.Ready), (cluster.Live.Single().NodeId, cluster.Live.Single().DesiredState));
         cluster.Loops.Report(cluster.Running.Single(), TaskState.Shutdown);
@@ -63,7 +67,7 @@ public sealed class ChangedNodeTests
             cluster.CatchUp();
             Assert.Single(cluster.Running);
             Availability(cluster, NodeAvailability.Active);
-            cluster.CatchUp();
+            cluster.Pass(Deadline);
             Assert.Empty(cluster.Running);
         }
     }
@@ -101,7 +105,7 @@ public sealed class ChangedNodeTests
         var cluster = new ServiceCluster(nodes: 1);
         cluster.Create(Reserving(600) with { Mode = mode, Replicas = 1 });
         Shrink(cluster, 512);
-        cluster.CatchUp();
+        cluster.Pass(Deadline);
         Assert.Empty(cluster.Running);
         Assert.Equal("no suitable node (insufficient resources on 1 node)", Assert.Single(cluster.Live).Status.Error);
         Assert.Contains(cluster.Loops.View.Tasks, task => task.Status.Error.StartsWith(Reason, StringComparison.Ordinal));
@@ -119,7 +123,7 @@ public sealed class ChangedNodeTests
             .Select(task => task.Id)
             .ToList();
         Shrink(cluster, 600);
-        cluster.CatchUp();
+        cluster.Pass(Deadline);
         Assert.Equal(oldest.Order(), cluster.Running.Select(task => task.Id).Order());
     }
 
@@ -170,7 +174,7 @@ public sealed class ChangedNodeTests
         cluster.Create(Constrained(constraint)(new ServiceSpec { Replicas = 1 }));
         Assert.Single(cluster.Running);
         cluster.Loops.Node("node0", change);
-        cluster.CatchUp();
+        cluster.Pass(Deadline);
         Assert.Empty(cluster.Running);
     }
 

@@ -37,9 +37,13 @@ public sealed class ReplicatedServiceTests
         Create(new ServiceSpec { Replicas = 4 });
         _cluster.Node("node0", node => node with { Spec = node.Spec with { Availability = NodeAvailability.Drain } });
         _cluster.Settle();
-        Assert.Equal(2, Live.Count(task => task.DesiredState == TaskState.Ready));
-        CatchUp();
-        CatchUp();
+        Assert.Single(Live, task => task.DesiredState == TaskState.Ready);
+        for (var i = 0; i < 6; i++)
+        {
+            CatchUp();
+            Assert.InRange(Running.Count(), 3, 4);
+        }
+
         Assert.All(Running, task => Assert.Equal("node1", task.NodeId));
         Assert.Equal(4, Running.Count());
     }
@@ -173,8 +177,9 @@ public sealed class ReplicatedServiceTests
         _cluster.Settle();
         Assert.Equal(UpdateState.Updating, Service(id).UpdateStatus!.State);
         Assert.Equal(1, _cluster.View.Tasks.Count(task => task.Spec.ForceUpdate == 1));
-        for (var i = 0; i < 12; i++)
+        for (var i = 0; i < 20; i++)
         {
+            _cluster.Time.Advance(TimeSpan.FromSeconds(1));
             CatchUp();
             Assert.True(Running.Count() >= 3);
         }

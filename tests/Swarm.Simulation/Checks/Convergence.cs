@@ -47,7 +47,7 @@ public static class Convergence
                 );
             }
 
-            if (!cannotRun && tasks.Any(task => !IsUpToDate(task, service.Spec.Task)))
+            if (!cannotRun && tasks.Any(task => !IsUpToDate(task, service.Spec.Task) && !HasFailedIn(service, task)))
             {
                 differences.Add($"{service.Spec.Annotations.Name} is not updated: {service.UpdateStatus}");
             }
@@ -154,6 +154,10 @@ public static class Convergence
         service.UpdateStatus?.Message.Contains("waiting for a free address", StringComparison.Ordinal) == true
         && (view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task)) || NetworkLaws.CannotJoin(view, service));
 
+    /// <summary>An update that tolerates failures tries each slot once.</summary>
+    internal static bool HasFailedIn(Service service, SwarmTask task) =>
+        service.UpdateStatus?.FailedSlots.Contains(task.Slot > 0 ? $"{task.Slot}" : task.NodeId) == true;
+
     /// <summary>A task that meets new constraints is not replaced. Simulated constraints name a node's id.</summary>
     private static bool IsUpToDate(SwarmTask task, TaskSpec spec) =>
         Codec.AreEqual(task.Spec with { Placement = task.Spec.Placement with { Constraints = spec.Placement.Constraints } }, spec)
@@ -204,7 +208,7 @@ public static class Convergence
         }
     }
 
-    private static string Describe(SwarmTask task) =>
+    internal static string Describe(SwarmTask task) =>
         $"{task.Name} on {(task.NodeId.Length == 0 ? "no node" : task.NodeId)} {task.Status.State} wants "
         + $"{task.DesiredState} {task.Status.Message} {task.Status.Error}".TrimEnd();
 }

@@ -8,17 +8,22 @@ namespace Swarm.Simulation.Checks;
 /// <summary>Checks the laws of docs/architecture/tasks.md that can be verified after every step.</summary>
 public sealed class Invariants(SimulatedCluster world)
 {
-    /// <summary>Lease plus grace period: how long two tasks of one slot may run after a fault.</summary>
+    /// <summary>How long two tasks of one slot may run after a fault.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(8);
 
     private readonly List<string> _violations = [];
     private readonly StoreWatch _watch = world.Store.Watch();
     private readonly NetworkLaws _networks = new(world);
     private readonly RolloutLaws _rollouts = new(world);
+    private readonly ServingLaws _serving = new(world);
+    private readonly AttemptLaws _attempts = new(world);
     private readonly Dictionary<string, TimeSpan> _lastDown = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SortedSet<string>> _held = new(StringComparer.Ordinal);
     private TimeSpan _leaderSince;
     private long _term;
+
+    /// <summary>Receives a line for each change of a task, a node or an update.</summary>
+    public Action<string>? Trace { get; set; }
 
     public VolumeLaws Volumes { get; } = new(world);
 
@@ -38,8 +43,11 @@ public sealed class Invariants(SimulatedCluster world)
         while (_watch.Commits.TryRead(out var commit))
         {
             _violations.AddRange(_rollouts.OnCommit(commit));
+            _violations.AddRange(_serving.OnCommit(commit));
+            _violations.AddRange(_attempts.OnCommit(commit));
             foreach (var change in commit.Changes)
             {
+                Trace?.Invoke($"{world.Time.Elapsed} {Describe(change)}");
                 _violations.AddRange(_networks.OnChange(change));
                 if (change.Old is Node { Status.State: NodeState.Down } node)
                 {
@@ -89,6 +97,11 @@ public sealed class Invariants(SimulatedCluster world)
     public void OnStart(string nodeId, SwarmTask task, bool wasStarted)
     {
         Require(!wasStarted, $"task {task.Id} was started a second time on {nodeId}");
+        var neighbours = world.Machines.Single(one => one.Id == nodeId).Executor.RunningTasks;
+        Require(
+            task.Spec.Reservations is null || Reservations.Fit(world.Store.View, nodeId, neighbours.Append(task)),
+            $"task {task.Id} starts on {nodeId} before its memory is free"
+        );
         if (_term != world.Term)
         {
             (_term, _leaderSince) = (world.Term, world.Time.Elapsed);
@@ -139,6 +152,15 @@ public sealed class Invariants(SimulatedCluster world)
             }
         }
     }
+
+    private static string Describe(StoreChange change) =>
+        change.New switch
+        {
+            SwarmTask task => $"{Convergence.Describe(task)} ({task.Spec.Container.Image}, version {task.SpecVersion})",
+            Node node => $"{node.Id} is {node.Status.State} and {node.Spec.Availability}",
+            Service service => $"{service.Spec.Annotations.Name} has version {service.SpecVersion}: {service.UpdateStatus?.Message}",
+            var other => $"{change.Table} {change.Object.Id} is {(other is null ? "deleted" : "written")}",
+        };
 
     /// <summary>A rebalance starts the replacement first.</summary>
     private bool IsLeaving(SwarmTask task) => world.Store.View.Tasks.Find(task.Id) is { IsRelocating: true };

@@ -25,6 +25,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
                 now?.UpdateStatus?.State == UpdateState.RollbackStarted
                 && old is not null
                 && old.UpdateStatus?.State != UpdateState.RollbackStarted
+                && old.SpecVersion != now.SpecVersion
                 && (old.PreviousSpec is null || !Codec.AreEqual(now.Spec, old.PreviousSpec))
             )
             {
@@ -63,8 +64,8 @@ internal sealed class RolloutLaws(SimulatedCluster world)
         && !Codec.AreEqual(old.Spec, service.Spec.Task);
 
     /// <summary>
-    /// Returns whether no task of the slot runs because of the update, not because of a failure, a node or its recent
-    /// creation.
+    /// Returns whether no task of the slot runs because of the update, not because of a failure, a node, a lack of room or
+    /// its recent creation.
     /// </summary>
     private bool IsDown(StoreView view, Service service, List<SwarmTask> slot)
     {
@@ -74,9 +75,14 @@ internal sealed class RolloutLaws(SimulatedCluster world)
                 task.Status.State is TaskState.Failed or TaskState.Rejected or TaskState.Complete or TaskState.Orphaned
                 && (task.Meta.CreatedAt >= service.UpdateStatus!.StartedAt || task.Meta.UpdatedAt + Unseen > now)
             )
+            && !slot.Exists(task => task.DesiredState <= TaskState.Running && HasJustLackedRoom(task, now))
             && slot.TrueForAll(task => task.Status.State.IsTerminal() || IsOnAvailableNode(view, task))
             && (slot.Count > 1 || slot[0].Meta.CreatedAt + Unseen <= now);
     }
+
+    private static bool HasJustLackedRoom(SwarmTask task, DateTimeOffset now) =>
+        task.Status is { State: TaskState.Pending, Error.Length: > 0 }
+        || (task.Status.State == TaskState.Assigned && task.Meta.UpdatedAt + Unseen > now);
 
     private static bool IsOnAvailableNode(StoreView view, SwarmTask task) =>
         task.NodeId.Length == 0

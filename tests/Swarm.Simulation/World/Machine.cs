@@ -60,10 +60,45 @@ public sealed class Machine
         _daemon = null;
     }
 
+    public void Suffer(Outage outage)
+    {
+        Action begin = outage switch
+        {
+            Outage.Cut => Link.Cut,
+            Outage.Stall => Link.Stall,
+            Outage.Daemon => StopDaemon,
+            _ => () => PowerCut(losesUnsynced: false),
+        };
+        begin();
+    }
+
+    public void Heal()
+    {
+        Volumes.IsFull = false;
+        if (Link.IsCut || Link.IsStalled)
+        {
+            Link.Heal();
+        }
+
+        if (!IsUp)
+        {
+            Start();
+        }
+    }
+
     public void PowerCut(bool losesUnsynced)
     {
         StopDaemon();
         Executor.PowerCut(losesUnsynced);
         Journal.PowerCut(losesUnsynced);
     }
+}
+
+/// <summary>The ways in which a machine falls silent. Its containers survive all but the last.</summary>
+public enum Outage
+{
+    Cut,
+    Stall,
+    Daemon,
+    Power,
 }

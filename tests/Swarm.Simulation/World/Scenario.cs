@@ -25,4 +25,7 @@ public enum Scenario
 
     /// <summary>Services take orders into volumes, which move between the nodes. Disks fill up.</summary>
     Volumes,
+
+    /// <summary>The workload of <see cref="MishapWorkload"/>.</summary>
+    Mishaps,
 }

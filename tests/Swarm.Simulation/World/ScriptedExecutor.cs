@@ -13,6 +13,13 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
 
     public IEnumerable<string> Running => _containers.Where(one => one.Value.IsRunning).Select(one => one.Key);
 
+    /// <summary>The tasks whose containers would answer a request now.</summary>
+    public IEnumerable<SwarmTask> Serving =>
+        _containers.Values.Where(container => container.IsRunning && IsHealthy(container)).Select(container => container.Task);
+
+    /// <summary>Number of containers that have been started.</summary>
+    public int Starts { get; private set; }
+
     public IEnumerable<string> All => _containers.Keys;
 
     /// <summary>Simulates a power cut: all containers stop, and their exit status is lost.</summary>
@@ -59,7 +66,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
 
         progress("pulling");
         await SpendAsync(5, world.Random.Next(10) == 0 ? 3000 : 200, cancellation);
-        if (task.Spec.Container.Image.Contains("missing", StringComparison.Ordinal) || Fails(50))
+        if (task.Spec.Container.Image.Contains(Images.Missing, StringComparison.Ordinal) || Fails(50))
         {
             throw new TaskRejectedException($"No such image: {task.Spec.Container.Image}");
         }
@@ -78,9 +85,11 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         world.Checks.OnStart(nodeId, task, container.WasStarted);
         container.WasStarted = true;
         container.IsRunning = true;
+        container.StartedAt = world.Time.Elapsed;
+        Starts++;
         world.Checks.OnOrder(nodeId, task);
         await SpendAsync(2, 100, cancellation);
-        if (Fails(50))
+        if (Fails(50) || Images.NameOf(task.Spec) == Images.Broken)
         {
             throw new TaskFailedException("unhealthy container");
         }
@@ -88,7 +97,23 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         return Status(task.Id, 0);
     }
 
-    public Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+    public async Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation)
+    {
+        var container = _containers[task.Id];
+        if (Images.NameOf(task.Spec) == Images.Hanging)
+        {
+            await container.Ended.Task.WaitAsync(cancellation);
+        }
+        else if (!IsHealthy(container))
+        {
+            await ReachAgeAsync(container, Images.StartTime, cancellation);
+        }
+
+        if (!IsHealthy(container) || (!container.IsRunning && task.JobIteration is null))
+        {
+            throw new TaskFailedException("unhealthy container");
+        }
+    }
 
     /// <summary>
     /// Waits for the container to exit. A job's container exits by itself after a while, sometimes with an error.
@@ -100,6 +125,12 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         {
             await SpendAsync(20, 3000, cancellation);
             End(task.Id, container, Fails(4) ? 1 : 0);
+        }
+
+        if (Images.NameOf(task.Spec) == Images.Crashing)
+        {
+            await ReachAgeAsync(container, Images.CrashTime, cancellation);
+            End(task.Id, container, 1);
         }
 
         return await container.Ended.Task.WaitAsync(cancellation);
@@ -147,6 +178,20 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     internal IEnumerable<SwarmTask> RunningTasks =>
         _containers.Values.Where(container => container.IsRunning).Select(container => container.Task);
 
+    private bool IsHealthy(Container container) =>
+        Images.NameOf(container.Task.Spec) switch
+        {
+            Images.Slow => world.Time.Elapsed >= container.StartedAt + Images.StartTime,
+            Images.Broken or Images.Unhealthy or Images.Hanging => false,
+            _ => true,
+        };
+
+    private Task ReachAgeAsync(Container container, TimeSpan age, CancellationToken cancellation)
+    {
+        var left = Math.Ceiling((container.StartedAt + age - world.Time.Elapsed).TotalMilliseconds);
+        return Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, left)), world.Time, cancellation);
+    }
+
     private void End(string id, Container container, int exitCode)
     {
         if (container.IsRunning)
@@ -169,6 +214,8 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         internal SwarmTask Task { get; } = task;
 
         internal bool WasStarted { get; set; }
+
+        internal TimeSpan StartedAt { get; set; }
 
         internal bool IsRunning { get; set; }
 

@@ -44,7 +44,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
                 break;
             case >= 16 when scenario == Scenario.Volumes:
                 // Data only moves between nodes that work.
-                Do($"healing of {machine.Id}", () => Heal(machine));
+                Do($"healing of {machine.Id}", machine.Heal);
                 SetAvailability(machine, NodeAvailability.Active);
                 Lead(random.Next(3));
                 break;
@@ -114,7 +114,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
                 Relabel(machine);
                 break;
             default:
-                Do($"healing of {machine.Id}", () => Heal(machine));
+                Do($"healing of {machine.Id}", machine.Heal);
                 break;
         }
     }
@@ -125,25 +125,11 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
         world.IsFaulty = false;
         foreach (var machine in world.Machines)
         {
-            Do($"healing of {machine.Id}", () => Heal(machine));
+            Do($"healing of {machine.Id}", machine.Heal);
             SetAvailability(machine, NodeAvailability.Active);
         }
 
         Lead(0);
-    }
-
-    private static void Heal(Machine machine)
-    {
-        machine.Volumes.IsFull = false;
-        if (machine.Link.IsCut || machine.Link.IsStalled)
-        {
-            machine.Link.Heal();
-        }
-
-        if (!machine.IsUp)
-        {
-            machine.Start();
-        }
     }
 
     private void Lead(int manager)
@@ -223,7 +209,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
             is not {
                 PendingDelete: false,
                 Spec.Mode: ServiceMode.Replicated,
-                UpdateStatus: null or { State: not (UpdateState.Updating or UpdateState.RollbackStarted) }
+                UpdateStatus: null or { State: UpdateState.Completed or UpdateState.RollbackCompleted }
             } service
         )
         {

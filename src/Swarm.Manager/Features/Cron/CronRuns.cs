@@ -67,7 +67,7 @@ internal static class CronRuns
             { State: UpdateState.Completed }
                 when !view.TasksOfService(service.Id).Any(task => task.Spec.ForceUpdate == service.Spec.Task.ForceUpdate) =>
                 OutcomeWithoutTasks(service),
-            { State: UpdateState.Completed, Message: RollingUpdate.CompletedMessage } => (CronRunState.Succeeded, ""),
+            { State: UpdateState.Completed, FailedSlots.IsEmpty: true } => (CronRunState.Succeeded, ""),
             { State: UpdateState.Completed or UpdateState.Paused } status => (CronRunState.Failed, status.Message),
             _ => null,
         };

@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Slots;
 using Swarm.Model;
@@ -56,7 +57,7 @@ internal static class DependencyGate
                 ? null
                 : $"waiting for service {dependency.Service} to start",
             DependencyCondition.Healthy => present.Exists(task =>
-                task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
+                task is { Status.State: TaskState.Running, DesiredState: TaskState.Running } && !NodeHealth.IsStopped(view, task)
             )
                 ? null
                 : $"waiting for service {dependency.Service} to be healthy",

@@ -47,7 +47,15 @@ internal sealed class RebalancePlan
 
     /// <param name="limit">Maximum number of moves, greater than 0.</param>
     /// <param name="withVolumes">Whether tasks that a volume binds to their node may move.</param>
-    internal static IReadOnlyList<TaskMove> Of(StoreView view, Service service, int limit, DateTimeOffset now, bool withVolumes = false)
+    /// <param name="mayMove">Limits the tasks further.</param>
+    internal static IReadOnlyList<TaskMove> Of(
+        StoreView view,
+        Service service,
+        int limit,
+        DateTimeOffset now,
+        bool withVolumes = false,
+        Func<SwarmTask, bool>? mayMove = null
+    )
     {
         var volumes = new VolumeMap(view);
         var running = view.TasksOfService(service.Id)
@@ -55,6 +63,7 @@ internal sealed class RebalancePlan
                 task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
                 && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
                 && (withVolumes || volumes.Of(task).Count == 0)
+                && mayMove?.Invoke(task) != false
             )
             .ToList();
         return running.Count == 0 ? [] : [.. new RebalancePlan(view, service, running, now).Moves().Take(limit)];

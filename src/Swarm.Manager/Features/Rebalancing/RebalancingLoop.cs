@@ -8,6 +8,7 @@ namespace Swarm.Manager.Rebalancing;
 /// Rebalances services that request it (<see cref="RebalanceLabel"/>) some time after nodes were added, removed or
 /// recovered. Moves as many tasks at a time as the label says. As with a manual rebalance, an update replaces the
 /// tasks: if one fails on its new node, the update is paused, and nothing moves until the user intervenes.
+/// Of other services, only the tasks move that were placed after a blackout, while their own nodes were still off.
 /// </summary>
 internal sealed class RebalancingLoop : ControlLoop
 {
@@ -15,6 +16,9 @@ internal sealed class RebalancingLoop : ControlLoop
     /// Minimum time since the last change of a node. A recovering node is often followed by others, or fails again.
     /// </summary>
     internal static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(30);
+
+    /// <summary>A node that returns later than this has not merely been slow to boot.</summary>
+    private static readonly TimeSpan ProvisionalTime = TimeSpan.FromHours(1);
 
     private readonly HashSet<string> _scheduled = new(StringComparer.Ordinal);
 
@@ -35,8 +39,11 @@ internal sealed class RebalancingLoop : ControlLoop
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
                     ScheduleAll(commit.View);
                     break;
-                case Service when change.New is Service service && BudgetOf(service) is not null:
+                case Service when change.New is Service service && IsConcerned(commit.View, service):
                     Schedule(service.Id, QuietPeriod);
+                    break;
+                case SwarmTask { IsProvisional: true, Status.State: TaskState.Running } task:
+                    Schedule(task.ServiceId, QuietPeriod);
                     break;
             }
         }
@@ -45,7 +52,7 @@ internal sealed class RebalancingLoop : ControlLoop
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         _scheduled.Remove(key);
-        if (view.Services.Find(key) is not { } service || BudgetOf(service) is not { } budget || !MayMove(service))
+        if (view.Services.Find(key) is not { } service || !IsConcerned(view, service) || !MayMove(service))
         {
             return;
         }
@@ -58,11 +65,21 @@ internal sealed class RebalancingLoop : ControlLoop
             return;
         }
 
-        foreach (var move in RebalancePlan.Of(view, service, budget, now).TakeWhile(_ => batch.HasRoom(1)))
+        var budget = BudgetOf(service);
+        var moves = RebalancePlan.Of(view, service, budget ?? int.MaxValue, now, mayMove: task =>
+            budget is not null || (task.IsProvisional && now - task.Meta.CreatedAt < ProvisionalTime)
+        );
+        foreach (var move in moves.TakeWhile(_ => batch.HasRoom(1)))
         {
-            batch.Update(move.Task with { IsRelocating = true });
+            batch.Update(move.Task with { IsRelocating = true, IsProvisional = budget is null });
         }
     }
+
+    /// <summary>The label `off` also keeps provisional tasks where they are.</summary>
+    private static bool IsConcerned(StoreView view, Service service) =>
+        service.Spec.Annotations.Labels.ContainsKey(RebalanceLabel.Name)
+            ? BudgetOf(service) is not null
+            : view.TasksOfService(service.Id).Any(task => task is { IsProvisional: true, DesiredState: <= TaskState.Running });
 
     private static bool MayMove(Service service) =>
         service.UpdateStatus?.State
@@ -76,7 +93,7 @@ internal sealed class RebalancingLoop : ControlLoop
 
     private void ScheduleAll(StoreView view)
     {
-        foreach (var service in view.Services.Where(service => BudgetOf(service) is not null))
+        foreach (var service in view.Services.Where(service => IsConcerned(view, service)))
         {
             Schedule(service.Id, QuietPeriod);
         }

@@ -1,4 +1,5 @@
 using Swarm.Manager.Load;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 using static System.FormattableString;
@@ -25,6 +26,7 @@ internal sealed record ScaleDemand(ulong Replicas, string Reason)
         // A task that no node can take has no load. If it counted as unmeasured, a service that outgrew the cluster would never shrink.
         var usages = view.TasksOfService(service.Id)
             .Where(task => task.DesiredState <= TaskState.Running && task.NodeId.Length > 0)
+            .Where(task => !NodeHealth.IsLost(view.Nodes.Find(task.NodeId)))
             .Select(task => task.Status.State == TaskState.Running ? load.Tasks.GetValueOrDefault(task.Id) : null)
             .ToList();
         var isComplete =

@@ -7,11 +7,12 @@ public sealed class UpdateSettings
 {
     public const string Label = "swarm.update";
 
+    internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(15);
+
     private const string Digest = "digest";
     private const string CredentialsLabel = Label + ".credentials";
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(15);
 
     private readonly UpdateWindow? _window;
     private readonly TimeZoneInfo _zone;

@@ -66,7 +66,7 @@ internal sealed class VolumeMap(StoreView view)
         from user in volume.Users
         let service = View.Services.FindByName(user.ServiceName)
         where service is not null
-        let task = Prototype(service, user.Slot)
+        let task = NextTaskOf(service, user.Slot)
         where ClaimsOf(task).Any(claim => claim.Name == volume.Name)
         select task;
 
@@ -104,4 +104,15 @@ internal sealed class VolumeMap(StoreView view)
             );
 
     internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
+
+    /// <summary>A slot that a paused update has not reached, or in which it has failed, keeps the spec that it has.</summary>
+    private SwarmTask NextTaskOf(Service service, ulong slot)
+    {
+        var prototype = Prototype(service, slot);
+        var isKept =
+            service.UpdateStatus is { } update
+            && (update.State is UpdateState.Paused or UpdateState.RollbackPaused || update.FailedSlots.Contains($"{slot}"));
+        var live = View.TasksOfService(service.Id).Where(task => task.Slot == slot && task.DesiredState <= TaskState.Running);
+        return isKept && live.MinBy(task => task.Meta.CreatedAt) is { } holder ? prototype with { Spec = holder.Spec } : prototype;
+    }
 }

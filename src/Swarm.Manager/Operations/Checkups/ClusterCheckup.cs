@@ -51,9 +51,10 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var middle = answered.Select(answer => answer.Offset).Order().ElementAtOrDefault(answered.Count / 2);
         var slowest = answered.Where(answer => answer.Offset == middle).Select(answer => answer.Uncertainty).DefaultIfEmpty().Max();
         var usual = answered.CountBy(answer => answer.Response!.Version).OrderByDescending(count => count.Value).FirstOrDefault().Key;
-        var lacking = SiteConsent
+        var ofServices = SiteConsent
             .Warnings(view)
             .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
+            .Concat(KeptTasks.Crowded(view, time.GetUtcNow()))
             .ToList();
         var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
         return
@@ -70,7 +71,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         .. Membership(answer.Node),
                         .. ReferenceEquals(answer, firstManager) ? MissingLeader(answers) : [],
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
-                        .. lacking.Where(_ => ReferenceEquals(answer, answered[0])),
+                        .. ofServices.Where(_ => ReferenceEquals(answer, answered[0])),
                     ]
                     : [Silence(answer.Node, answer.Fault!)]
             )),

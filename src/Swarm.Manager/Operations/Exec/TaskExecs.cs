@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Work;
@@ -47,7 +48,9 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
     private static SwarmTask Find(StoreView view, string target)
     {
         var tasks = Candidates(view, target);
-        return tasks.Find(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running)
+        return tasks
+            .Where(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running)
+            .MinBy(task => NodeHealth.IsLost(view.Nodes.Find(task.NodeId)))
             ?? throw new ControlException(
                 409,
                 tasks is [var only]

@@ -29,6 +29,10 @@ public sealed class ClusterPrune(IObjectStore store, INodeWorkClient client)
                     .Services.SelectMany(service => new[] { service.Spec, service.PreviousSpec })
                     .OfType<ServiceSpec>()
                     .Select(spec => spec.Task.Container.Image)
+                    .Concat(
+                        view.Tasks.Where(task => task is { DesiredState: <= TaskState.Running, Spec.Attached: null })
+                            .Select(task => task.Spec.Container.Image)
+                    )
                     .Distinct(),
             ],
         };

@@ -73,12 +73,9 @@ internal sealed class ReapingLoop : ControlLoop
         );
         foreach (var slot in history.GroupBy(SlotOf))
         {
-            var kept = HistoryLimit(view, slot, live.Contains(slot.Key));
-            foreach (
-                var task in slot.OrderByDescending(task => task.Meta.CreatedAt)
-                    .ThenByDescending(task => task.Id, StringComparer.Ordinal)
-                    .Skip(kept)
-            )
+            // The slot of a removed node never runs again.
+            var isGone = mode == ServiceMode.Global && view.Nodes.Find(slot.First().NodeId) is null;
+            foreach (var task in isGone ? slot : Surplus(view, slot, live.Contains(slot.Key)))
             {
                 batch.Delete(task);
             }
@@ -107,25 +104,27 @@ internal sealed class ReapingLoop : ControlLoop
             : task.Status.State.IsTerminal() || task.Status.State < TaskState.Assigned || view.Nodes.Find(task.NodeId) is null;
 
     /// <summary>
-    /// Returns the number of old tasks to keep per slot. The restart policy counts them, and a slot without a running
-    /// task keeps at least one to show the reason.
+    /// Returns the old tasks of a slot beyond the cluster's limit. Those that the restart policy counts stay, and a slot without a
+    /// running task keeps its last one to show the reason. Withdrawn successors displace neither.
     /// </summary>
-    private static int HistoryLimit(StoreView view, IEnumerable<SwarmTask> slot, bool isLive)
+    private static IEnumerable<SwarmTask> Surplus(StoreView view, IEnumerable<SwarmTask> slot, bool isLive)
     {
         var limit = view.Cluster?.Spec.TaskHistoryRetentionLimit ?? new ClusterSpec().TaskHistoryRetentionLimit;
         if (limit < 0)
         {
-            return int.MaxValue;
+            return [];
         }
 
-        var attempts = slot.Max(task => task.Spec.Restart.MaxAttempts);
-        var counted = attempts == 0 ? 0 : (long)Math.Min(attempts, MaxCountedAttempts) + 1;
-        return (int)Math.Min(int.MaxValue, Math.Max(Math.Max(limit, counted), isLive ? 0 : 1));
+        var attempts = (int)Math.Min(slot.Max(task => task.Spec.Restart.MaxAttempts), MaxCountedAttempts);
+        var needed = attempts == 0 && isLive ? 0 : attempts + 1;
+        var newest = slot.OrderByDescending(task => task.Meta.CreatedAt).ThenByDescending(task => task.Id, StringComparer.Ordinal).ToList();
+        var holders = newest.Where(task => !task.IsWithdrawn).Take(needed).Select(task => task.Id);
+        return newest.Skip(Math.Max(int.CreateSaturating(limit), needed)).ExceptBy(holders, task => task.Id);
     }
 
     /// <summary>
-    /// Maximum number of old tasks kept only for the restart policy. A policy that allows more attempts is never
-    /// exhausted.
+    /// Maximum number of old tasks kept only for the restart policy. A policy with a window that allows more attempts is
+    /// never exhausted.
     /// </summary>
     private const ulong MaxCountedAttempts = 1000;
 }

@@ -53,7 +53,10 @@ internal static class RestartRules
         var ends = slot.Count(task =>
             task.SpecVersion == ended.SpecVersion && NodeHealth.EndedByItself(task) && InWindow(policy, task, ended)
         );
-        return (ulong)ends <= policy.MaxAttempts;
+
+        // Scaling changes the version of the spec, but does not interrupt a row of restarts.
+        var inRow = policy.Window <= TimeSpan.Zero ? ended.Restarts + 1 : 0;
+        return (ulong)Math.Max(ends, inRow) <= policy.MaxAttempts;
     }
 
     private static bool InWindow(RestartPolicy policy, SwarmTask task, SwarmTask ended) =>

@@ -61,7 +61,12 @@ internal static class ImageHistory
         var image = service.Spec.Task.Container.Image;
         if (service.ImageUpdates is not { } updates || image == before)
         {
-            return Current(service) is { } current ? service with { UpdateStatus = RollingUpdate.Started(current.StartedAt) } : service;
+            return Current(service) is { } current
+                ? service with
+                {
+                    UpdateStatus = service.UpdateStatus ?? RollingUpdate.Started(current.StartedAt),
+                }
+                : service;
         }
 
         updates = updates with { Available = "", Problem = "", ManagerTag = "", Rejected = updates.Rejected.Remove(image) };

@@ -1,71 +1,100 @@
+using Swarm.Manager.Loops;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Rollout;
 
 /// <summary>
-/// Decides whether an update has failed, because too many of its new tasks ended by themselves. Nobody watches an
-/// automatic update, so it also fails if its tasks do not start, and it is always rolled back.
+/// Decides whether an update has failed, because too many of its new tasks ended by themselves, or because it makes no progress. An
+/// automatic update is unattended, so it is always rolled back.
 /// </summary>
 internal static class UpdateFailure
 {
     /// <summary>Limits the size of the messages, which are part of the service's record.</summary>
     private const int MaxErrorLength = 300;
 
-    /// <summary>
-    /// Returns the updated service if the update is rolled back or paused, or <c>null</c> if it continues.
-    /// </summary>
-    internal static Service? Judge(ServicePass pass, UpdateConfig config, UpdateProgress progress)
+    /// <summary>Returns the service with its new failures and what follows from them, or <c>null</c> if there are none.</summary>
+    internal static Service? Record(ServicePass pass, List<SlotState> slots)
     {
-        var service = pass.Service;
-        var rollingBack = service.UpdateStatus?.State == UpdateState.RollbackStarted;
-        var hasFailed = progress.Failed.Count > config.MaxFailureRatio * pass.Kept.Count && progress.Failed.Count > 0;
-        if (!rollingBack && ImageHistory.Current(service) is { } automatic)
-        {
-            var cause = hasFailed ? Failure(progress) + ErrorOf(progress.Failed[^1]) : Stall(pass, config, progress, automatic);
-            return cause is null ? null : RollBack(pass, WithImageOf(service.Spec, automatic), cause);
-        }
-
-        if (config.FailureAction == FailureAction.Continue || !hasFailed)
+        var failures = slots
+            .Where(slot => slot.Progress != SlotProgress.Failed)
+            .SelectMany(slot => slot.Slot.Live.Where(task => IsFailure(pass, task)).Take(1))
+            .ToList();
+        if (failures is not [.., var last])
         {
             return null;
+        }
+
+        var (status, config) = (pass.Service.UpdateStatus!, pass.Update.Config);
+        status = status with
+        {
+            FailedSlots = [.. status.FailedSlots, .. failures.Select(task => SlotKey.Of(task, pass.Service.Spec.Mode).ToString())],
+            FailedAt = pass.Now,
+        };
+        var isTolerated =
+            status.FailedSlots.Length <= config.MaxFailureRatio * slots.Count(slot => slot.Progress != SlotProgress.Unavailable)
+            || (config.FailureAction == FailureAction.Continue && AutomaticOf(pass) is null);
+        return isTolerated
+            ? pass.Service with
+            {
+                UpdateStatus = status,
+            }
+            : Fail(pass, status, $"failure or early termination of task {last.Id}{Detail(last.Status.Error)}");
+    }
+
+    /// <summary>Returns the service with its update rolled back or paused, or <c>null</c> if the update may wait longer.</summary>
+    internal static Service? TimedOut(ServicePass pass, UpdateWait wait, DateTimeOffset since)
+    {
+        var timeout = AutomaticOf(pass)?.Timeout ?? Deadlines.OfUpdate(pass.Service.Spec);
+        return wait.HasDeadline && pass.HasPassed(since, timeout + pass.Update.Config.Delay)
+            ? Fail(pass, pass.Service.UpdateStatus!, $"a task that did not start within {timeout.TotalSeconds}s{Detail(wait.Text)}")
+            : null;
+    }
+
+    private static bool IsFailure(ServicePass pass, SwarmTask task)
+    {
+        // As in SwarmKit, a period of zero means the default. An automatic update watches all its tasks until it ends.
+        var monitor = pass.Update.Config.Monitor > TimeSpan.Zero ? pass.Update.Config.Monitor : UpdateTerms.TrialTime;
+        return NodeHealth.EndedWithin(task, AutomaticOf(pass) is null ? monitor : TimeSpan.MaxValue)
+            && !pass.IsStale(task)
+            && pass.Update.Includes(task);
+    }
+
+    private static ImageUpdate? AutomaticOf(ServicePass pass) => pass.Update.IsRollingBack ? null : ImageHistory.Current(pass.Service);
+
+    private static Service Fail(ServicePass pass, UpdateStatus status, string cause)
+    {
+        if (AutomaticOf(pass) is { } automatic)
+        {
+            return RollBack(pass, WithImageOf(pass.Service.Spec, automatic), cause);
+        }
+
+        if (pass.Update.IsRollingBack)
+        {
+            return pass.Service with
+            {
+                UpdateStatus = status with { State = UpdateState.RollbackPaused, Message = $"rollback paused due to {cause}" },
+            };
         }
 
         // A rebalance does not change the spec, so there is nothing to roll back.
-        if (
-            config.FailureAction == FailureAction.Rollback
-            && !rollingBack
-            && service is { UpdateStatus.IsRebalance: false, PreviousSpec: { } previous }
-        )
+        if (pass.Update.Config.FailureAction == FailureAction.Rollback && !status.IsRebalance && pass.Service.PreviousSpec is { } previous)
         {
-            return RollBack(pass, previous, Failure(progress));
+            if (RollbackNeeds.AreMet(pass.View, previous))
+            {
+                return RollBack(pass, previous, cause);
+            }
+
+            cause += "; a secret, config or network of the previous spec was removed, so it cannot be rolled back";
         }
 
-        return service with
+        return pass.Service with
         {
-            UpdateStatus = service.UpdateStatus! with
-            {
-                State = rollingBack ? UpdateState.RollbackPaused : UpdateState.Paused,
-                Message = $"{(rollingBack ? "rollback" : "update")} paused due to {Failure(progress)}",
-            },
+            UpdateStatus = status with { State = UpdateState.Paused, Message = $"update paused due to {cause}" },
         };
     }
 
-    private static string Failure(UpdateProgress progress) => $"failure or early termination of task {progress.Failed[^1].Id}";
-
-    private static string ErrorOf(SwarmTask? task) =>
-        task?.Status.Error is { Length: > 0 } error ? $": {error[..Math.Min(error.Length, MaxErrorLength)]}" : "";
-
-    private static string? Stall(ServicePass pass, UpdateConfig config, UpdateProgress progress, ImageUpdate update)
-    {
-        if (progress.Unfinished + progress.Stale.Count == 0 || !pass.HasPassed(progress.LastStarted, update.Timeout + config.Delay))
-        {
-            return null;
-        }
-
-        var waiting = pass.Kept.SelectMany(slot => slot.Live).FirstOrDefault(task => !pass.IsStale(task) && task.Status.Error.Length > 0);
-        return $"a task that did not start within {update.Timeout.TotalSeconds}s{ErrorOf(waiting)}";
-    }
+    private static string Detail(string error) => error.Length > 0 ? $": {error[..Math.Min(error.Length, MaxErrorLength)]}" : "";
 
     /// <summary>Only the image returns, because other settings, such as the replicas, may have changed since.</summary>
     private static ServiceSpec WithImageOf(ServiceSpec spec, ImageUpdate update) =>

@@ -12,9 +12,7 @@ namespace Swarm.Manager.Slots;
 /// </summary>
 internal sealed class MisplacedTasks(StoreView view, Service service, OvercommittedNodes overcommitted)
 {
-    /// <summary>SwarmKit's text, which is shown in the task's status.</summary>
-    private const string Constraints = "assigned node no longer meets constraints";
-    private const string Resources = Constraints + ": it has fewer resources than its tasks reserve";
+    private const string Resources = StopReasons.Unsuitable + ": it has fewer resources than its tasks reserve";
 
     private readonly Dictionary<long, ImmutableArray<Constraint>> _byVersion = [];
 
@@ -28,9 +26,12 @@ internal sealed class MisplacedTasks(StoreView view, Service service, Overcommit
 
         // If only the constraints of the current spec are violated, the service was updated. The update then moves the
         // task at its own pace.
-        return !Meets(node, task.SpecVersion, task.Spec) && !Meets(node, service.SpecVersion, service.Spec.Task) ? Constraints
-            : overcommitted.IsSurplus(task) ? Resources
-            : null;
+        if (!Meets(node, task.SpecVersion, task.Spec) && !Meets(node, service.SpecVersion, service.Spec.Task))
+        {
+            return StopReasons.Unsuitable;
+        }
+
+        return overcommitted.IsSurplus(task) ? Resources : null;
     }
 
     private bool Meets(Node node, long version, TaskSpec spec)

@@ -48,6 +48,7 @@ internal sealed class OvercommittedNodes
                 && task.DesiredState <= TaskState.Running
                 && task.Status.State >= TaskState.Assigned
                 && !task.Status.State.IsTerminal()
+                && NodeHealth.AwaitedPredecessorOf(view, task)?.NodeId != node.Id
             );
         foreach (var task in reserving.OrderBy(task => task.Meta.CreatedAt).ThenBy(task => task.Id, StringComparer.Ordinal))
         {

@@ -25,6 +25,9 @@ internal sealed class ServicePass(
     private readonly HashSet<string> _touched = new(StringComparer.Ordinal);
     private readonly SpecDrift _drift = new(view, service);
     private readonly MisplacedTasks _misplaced = new(view, service, overcommitted);
+    private readonly int _changesBefore = batch.Transaction.Count;
+    private bool? _isSpecProven;
+    private bool? _hasTaskThatStays;
 
     internal StoreView View { get; } = view;
 
@@ -41,6 +44,43 @@ internal sealed class ServicePass(
 
     /// <summary>Existing slots to keep.</summary>
     internal List<Slot> Kept { get; } = [];
+
+    internal UpdateTerms Update { get; } = new(service);
+
+    /// <summary>Whether the pass has decided on a change, so that another one follows.</summary>
+    internal bool HasActed => Batch.Transaction.Count > _changesBefore || Batch.Overflowed;
+
+    /// <summary>Whether a task of the current spec has been serving for the trial time, or for a shorter monitor period.</summary>
+    internal bool IsSpecProven
+    {
+        get
+        {
+            var trial = Update.Config.Monitor < UpdateTerms.TrialTime ? Update.Config.Monitor : UpdateTerms.TrialTime;
+            return _isSpecProven ??= Serving.Any(task => !HasDrifted(task) && HasPassed(task.Meta.UpdatedAt, trial));
+        }
+    }
+
+    /// <summary>Whether a task serves on a node that it need not leave.</summary>
+    internal bool HasTaskThatStays =>
+        _hasTaskThatStays ??= Serving.Any(task => !NodeHealth.IsDrained(View.Nodes.Find(task.NodeId)!) && MisplacementOf(task) is null);
+
+    private IEnumerable<SwarmTask> Serving => Slots.Values.SelectMany(slot => slot.Live).Where(Serves);
+
+    /// <summary>Returns whether the task runs on a node that is known to be alive.</summary>
+    internal bool Serves(SwarmTask task) =>
+        task.Status.State == TaskState.Running && View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Ready;
+
+    /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
+    internal bool IsUnplaceable(SwarmTask task) =>
+        task.Status is { State: TaskState.Pending, Error.Length: > 0 }
+        && Volumes.Of(task).All(volume => volume is { Move: null, PendingCopyId.Length: 0 });
+
+    /// <param name="model">Another task, or <c>null</c> for the service's current spec.</param>
+    internal bool HasSpecOf(SwarmTask task, SwarmTask? model) =>
+        task.SpecVersion == model?.SpecVersion || (!HasDrifted(task) && (model is null || !HasDrifted(model)));
+
+    /// <summary>A job's policy can change during a run. A task that keeps an earlier spec also keeps its policy.</summary>
+    internal RestartPolicy PolicyOf(SwarmTask task) => HasDrifted(task) ? task.Spec.Restart : Service.Spec.Task.Restart;
 
     /// <summary>Returns whether the task was created from a spec that differs from the current one.</summary>
     internal bool HasDrifted(SwarmTask task) => _drift.HasDrifted(task);
@@ -78,31 +118,39 @@ internal sealed class ServicePass(
 
     internal void WakeIn(TimeSpan wait) => wakeIn(wait);
 
-    internal void Start(SlotKey slot, TaskState desired) => Batch.Create(NewTask(slot, desired));
+    internal bool IsStopped(SwarmTask task) => NodeHealth.IsStopped(View, task);
 
-    internal void SetDesiredState(SwarmTask task, TaskState desired)
+    internal bool AreOthersStopped(Slot slot, SwarmTask except) => slot.Tasks.All(task => task.Id == except.Id || IsStopped(task));
+
+    internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null) => Batch.Create(NewTask(slot, desired, model));
+
+    internal void StartSuccessor(Slot slot, TaskState desired, SwarmTask? model) =>
+        Batch.Create(NewTask(slot.Key, desired, model) with { PredecessorId = slot.Holder!.Id });
+
+    /// <summary>Lets a waiting task start.</summary>
+    internal void Release(SwarmTask task)
     {
-        if (task.DesiredState != desired && _touched.Add(task.Id))
+        if (task.DesiredState == TaskState.Ready)
         {
-            Batch.Update(task with { DesiredState = desired });
+            Write(task with { DesiredState = TaskState.Running });
         }
     }
 
-    /// <summary>Stops a task. If its node is no longer suitable, its status says why.</summary>
-    internal void Stop(SwarmTask task)
+    internal void Stop(SwarmTask task, string reason) => Write(task.Stopped(reason));
+
+    /// <summary>Stops a successor. One that has neither started nor failed has nothing to show, and leaves no history.</summary>
+    internal void Withdraw(SwarmTask successor, string reason)
     {
-        if (task.DesiredState < TaskState.Shutdown && _touched.Add(task.Id))
-        {
-            Batch.Update(WithShutdown(task));
-        }
+        var isUnused = successor.DesiredState == TaskState.Ready && !successor.Status.State.IsTerminal();
+        Write(successor.Stopped(reason, isUnused ? TaskState.Remove : TaskState.Shutdown) with { IsWithdrawn = true });
     }
 
     /// <summary>Stops <paramref name="old"/> and starts a new task in its slot, in one transaction.</summary>
-    internal void Replace(SwarmTask old, SlotKey slot, TaskState desired)
+    internal void Replace(SwarmTask old, string reason, TaskState desired, SwarmTask? model)
     {
         if (_touched.Add(old.Id))
         {
-            Batch.Replace(WithShutdown(old), NewTask(slot, desired));
+            Batch.Replace(old.Stopped(reason), NewTask(SlotKey.Of(old, Service.Spec.Mode), desired, model));
         }
     }
 
@@ -110,32 +158,38 @@ internal sealed class ServicePass(
     {
         foreach (var task in slot.Tasks)
         {
-            SetDesiredState(task, TaskState.Remove);
+            Write(task.Stopped(StopReasons.ScaledDown, TaskState.Remove));
         }
     }
 
-    internal bool IsStopped(SwarmTask task) => NodeHealth.IsStopped(View, task);
-
-    private SwarmTask NewTask(SlotKey slot, TaskState desired)
+    /// <summary>Only the first change of a task in a pass takes effect.</summary>
+    internal void Write(SwarmTask changed)
     {
-        var task = factory.New(Service, slot, desired, Now);
-        return Slots.GetValueOrDefault(slot)?.Newest is { } last && NodeHealth.EndedByItself(last) && !HasDrifted(last)
-            ? task with
-            {
-                Restarts = last.Restarts + 1,
-            }
-            : task;
+        if (_touched.Add(changed.Id))
+        {
+            Batch.Update(changed);
+        }
     }
 
-    private SwarmTask WithShutdown(SwarmTask task) =>
-        MisplacementOf(task) is { } reason && !task.Status.State.IsTerminal()
-            ? task with
-            {
-                DesiredState = TaskState.Shutdown,
-                Status = task.Status with { Error = reason },
-            }
-            : task with
-            {
-                DesiredState = TaskState.Shutdown,
-            };
+    private SwarmTask NewTask(SlotKey slot, TaskState desired, SwarmTask? model)
+    {
+        var task = factory.New(Service, slot, desired, Now, model);
+        if (Slots.GetValueOrDefault(slot)?.LastHolder is not { } last)
+        {
+            return task;
+        }
+
+        var isRestart = NodeHealth.EndedByItself(last) && HasSpecOf(last, model);
+        return task with
+        {
+            Restarts = isRestart ? last.Restarts + 1 : 0,
+            IsProvisional = IsInBlackout(last) || last is { IsProvisional: true, IsRelocating: true },
+        };
+    }
+
+    /// <summary>Returns whether the task has lost its node along with most other nodes, or with all others of its service.</summary>
+    private bool IsInBlackout(SwarmTask task) =>
+        View.Nodes.Find(task.NodeId)?.Status is { State: NodeState.Down or NodeState.Disconnected } status
+        && Service.Spec.Mode == ServiceMode.Replicated
+        && (status.IsAwaited || !HasTaskThatStays);
 }

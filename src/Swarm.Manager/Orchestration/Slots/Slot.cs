@@ -12,15 +12,42 @@ internal readonly record struct SlotKey(ulong Number, string NodeId) : IComparab
 
     public int CompareTo(SlotKey other) =>
         Number != other.Number ? Number.CompareTo(other.Number) : string.CompareOrdinal(NodeId, other.NodeId);
+
+    /// <summary>The form in <see cref="UpdateStatus.FailedSlots"/>.</summary>
+    public override string ToString() => NodeId.Length > 0 ? NodeId : $"{Number}";
 }
 
-/// <summary>The tasks of a slot, oldest first, without those that are being removed.</summary>
-internal sealed record Slot(SlotKey Key, IReadOnlyList<SwarmTask> Tasks)
+/// <summary>The tasks of a slot, without those that are being removed.</summary>
+internal sealed class Slot
 {
-    /// <summary>Tasks that should run now or later.</summary>
-    internal IReadOnlyList<SwarmTask> Live { get; } = [.. Tasks.Where(task => task.DesiredState <= TaskState.Running)];
+    private Slot(SlotKey key, IReadOnlyList<SwarmTask> tasks)
+    {
+        (Key, Tasks) = (key, tasks);
+        Live = [.. tasks.Where(task => task.DesiredState <= TaskState.Running)];
 
-    internal SwarmTask Newest => Tasks[^1];
+        // The age decides only for tasks of earlier versions, because a new leader's clock may be behind.
+        Holder = Live.FirstOrDefault(task => !Live.Any(other => other.Id == task.PredecessorId));
+        Successor = Live.LastOrDefault(task => task.Id != Holder!.Id);
+    }
+
+    internal SlotKey Key { get; }
+
+    /// <summary>All tasks, oldest first.</summary>
+    internal IReadOnlyList<SwarmTask> Tasks { get; }
+
+    /// <summary>Tasks that should run now or later.</summary>
+    internal IReadOnlyList<SwarmTask> Live { get; }
+
+    /// <summary>The live task that has the slot.</summary>
+    internal SwarmTask? Holder { get; }
+
+    /// <summary>The live task that is to take the slot from the holder.</summary>
+    internal SwarmTask? Successor { get; }
+
+    /// <summary>The tasks that have had the slot, oldest first.</summary>
+    internal IEnumerable<SwarmTask> Holders => Tasks.Where(task => !task.IsWithdrawn && task.Id != Successor?.Id);
+
+    internal SwarmTask? LastHolder => Holder ?? Holders.LastOrDefault();
 
     internal bool HasRunning => Live.Any(task => task.Status.State == TaskState.Running);
 

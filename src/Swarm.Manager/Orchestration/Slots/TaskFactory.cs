@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Model;
 using TaskStatus = Swarm.Model.TaskStatus;
 
@@ -6,7 +7,8 @@ namespace Swarm.Manager.Slots;
 /// <summary>Creates the tasks of services.</summary>
 internal sealed class TaskFactory(Random random)
 {
-    internal SwarmTask New(Service service, SlotKey slot, TaskState desired, DateTimeOffset now)
+    /// <param name="model">The task whose spec is copied, or <c>null</c> for the service's current spec.</param>
+    internal SwarmTask New(Service service, SlotKey slot, TaskState desired, DateTimeOffset now, SwarmTask? model = null)
     {
         string id;
         lock (random)
@@ -20,12 +22,12 @@ internal sealed class TaskFactory(Random random)
             Id = id,
             ServiceId = service.Id,
             ServiceName = service.Spec.Annotations.Name,
-            ServiceLabels = service.Spec.Annotations.Labels,
+            ServiceLabels = model?.ServiceLabels ?? service.Spec.Annotations.Labels,
             Slot = slot.Number,
             NodeId = slot.NodeId,
             Name = $"{service.Spec.Annotations.Name}.{place}.{id}",
-            Spec = SpecOf(service),
-            SpecVersion = service.SpecVersion,
+            Spec = model?.Spec ?? SpecOf(service),
+            SpecVersion = model?.SpecVersion ?? service.SpecVersion,
             DesiredState = desired,
             JobIteration = service.Job?.Iteration,
             Status = new TaskStatus
@@ -33,6 +35,8 @@ internal sealed class TaskFactory(Random random)
                 State = TaskState.New,
                 Timestamp = now,
                 Message = "created",
+                HostPorts =
+                    model is null || HostPorts.Satisfy(model.Status.HostPorts, HostPorts.Of(service.Spec)) ? [] : model.Status.HostPorts,
             },
         };
     }

@@ -9,7 +9,9 @@ namespace Swarm.Manager.Scheduling.Filters;
 internal sealed class GenericResourceUsage
 {
     private readonly Dictionary<string, long> _amounts = new(StringComparer.Ordinal);
-    private readonly HashSet<(string Kind, string Name)> _names = [];
+
+    /// <summary>A name occurs twice while a successor waits for it.</summary>
+    private readonly List<(string Kind, string Name)> _names = [];
 
     internal void Count(ImmutableArray<GenericResource> held, int by)
     {

@@ -58,7 +58,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
         _version = 2;
         await PassAsync(Interval - 1);
         Assert.Equal((Image(1), version), (Wanted, _cluster.Service.Meta.Version));
-        await PassAsync(1, 6);
+        await PassAsync(1, 6, 6);
         Assert.Equal([Image(2), Image(2)], _cluster.Running.Select(task => task.Spec.Container.Image));
         Assert.Equal([ImageUpdateState.Completed], States);
     }
@@ -99,7 +99,11 @@ public sealed class ImageUpdateTests : IOutsideRegistries
         Assert.Equal(Image(2), Wanted);
         await PassAsync(1);
         Assert.Equal(Image(1), Wanted);
-        Assert.Contains("within 60s: no suitable node", _cluster.Service.ImageUpdates!.History[0].Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "within 60s: waiting for a node: no suitable node",
+            _cluster.Service.ImageUpdates!.History[0].Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -36,10 +36,10 @@ public sealed class ServiceTracesTests : IDisposable
         _cluster.Update(spec => spec with { Task = spec.Task with { ForceUpdate = 1 } });
         _cluster.Loops.Settle();
         _cluster.Loops.Time.Advance(TimeSpan.FromSeconds(3));
-        _cluster.CatchUp();
+        _cluster.Pass(TimeSpan.FromSeconds(5));
 
         var update = Assert.Single(Spans(), span => span.Name == "service update");
-        Assert.Equal(TimeSpan.FromSeconds(3), update.End - update.Start);
+        Assert.Equal(TimeSpan.FromSeconds(8), update.End - update.Start);
         Assert.Equal(2, _spans.Count(span => span.Parent == update.Key));
     }
 

@@ -48,6 +48,7 @@ public sealed class JobProperties
                     {
                         var slots = world
                             .Current.Where(task => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal())
+                            .Where(task => !world.IsSilent(task))
                             .Select(task => task.Slot)
                             .ToList();
                         Assert.True(slots.Count <= concurrency, $"{slots.Count} tasks at once, more than {concurrency}\n{world.Log}");
@@ -127,6 +128,9 @@ public sealed class JobProperties
         }
 
         internal IReadOnlyList<string> Nodes { get; }
+
+        /// <summary>A task on a node that is down keeps its slot beside its successor, until that one runs.</summary>
+        internal bool IsSilent(SwarmTask task) => _cluster.View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Down;
 
         internal string Log => string.Join('\n', _log);
 

@@ -25,6 +25,9 @@ public sealed class WaitingUpdateTests
         var cluster = Waiting(nodes: 1, replicas: 1);
         cluster.Update(spec => spec with { Update = StopFirst });
         cluster.Loops.Settle();
+        Assert.Equal(TaskState.Running, Assert.Single(cluster.Running).DesiredState);
+        cluster.Loops.AgentsCatchUp();
+        cluster.Loops.Settle();
         var old = Assert.Single(cluster.Running);
         Assert.Equal(TaskState.Shutdown, old.DesiredState);
         Assert.Equal(TaskState.Ready, Assert.Single(cluster.Live).DesiredState);
@@ -38,6 +41,8 @@ public sealed class WaitingUpdateTests
     {
         var cluster = Waiting(nodes: 4, replicas: 4, config: StartFirst with { Parallelism = 4 });
         cluster.Update(spec => spec with { Update = StopFirst });
+        cluster.Loops.Settle();
+        cluster.Loops.AgentsCatchUp();
         cluster.Loops.Settle();
         Assert.Equal(3, cluster.Running.Count(task => task.DesiredState == TaskState.Running));
         cluster.CatchUp();
@@ -156,6 +161,7 @@ public sealed class WaitingUpdateTests
 
     private static void AssertUpdated(ServiceCluster cluster, int tasks)
     {
+        cluster.Pass(StartFirst.Monitor);
         Assert.Equal(tasks, cluster.Live.Count());
         Assert.Equal(tasks, cluster.Running.Count());
         Assert.All(cluster.Running, task => Assert.Equal(1UL, task.Spec.ForceUpdate));

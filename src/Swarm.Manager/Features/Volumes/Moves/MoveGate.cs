@@ -1,5 +1,6 @@
 using Swarm.Manager.Slots;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Volumes.Moves;
 
@@ -11,6 +12,15 @@ internal static class MoveGate
 
     internal static bool Stops(ServicePass pass, SwarmTask task) =>
         task.Status.State >= TaskState.Assigned && pass.Volumes.SwitchingOn(task.NodeId, task) is not null;
+
+    /// <summary>Returns whether the policy `failover` has given a silent task's volume to its successor on another node.</summary>
+    internal static bool HasFailedOver(SwarmTask holder, SwarmTask? successor) =>
+        successor is not null
+        && successor.NodeId != holder.NodeId
+        && successor.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name));
+
+    /// <summary>Returns whether a reason of <see cref="Holds"/> or of the scheduler describes a move that has not failed.</summary>
+    internal static bool IsCopying(string reason) => reason.Split(' ') is ["waiting", "for", "volume", _, "to", "move", ..];
 
     /// <summary>Returns why a task that should be replaced keeps running, or <c>null</c> if no move holds it.</summary>
     internal static string? Holds(ServicePass pass, SwarmTask task)

@@ -123,26 +123,6 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             },
         };
 
-    private bool MayStay(SwarmTask user, Node node)
-    {
-        if (node.Spec.Availability == NodeAvailability.Drain)
-        {
-            return false;
-        }
-
-        var info = new NodeInfo(node);
-        if (FilterPipeline.OfPlacement(user).Accepts(info))
-        {
-            return true;
-        }
-
-        // A paused update leaves the remaining tasks as they are.
-        return map.View.Services.Find(user.ServiceId)!.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused
-            && map.View.TasksOnNode(node.Id)
-                .Any(task =>
-                    (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)
-                    && VolumeMap.IsActive(task)
-                    && FilterPipeline.OfPlacement(task).Accepts(info)
-                );
-    }
+    private static bool MayStay(SwarmTask user, Node node) =>
+        node.Spec.Availability != NodeAvailability.Drain && FilterPipeline.OfPlacement(user).Accepts(new NodeInfo(node));
 }

@@ -1,0 +1,70 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Rebalancing;
+using Swarm.Manager.Slots;
+using Swarm.Model;
+using Swarm.Rpc.Work;
+using Swarm.Store;
+
+namespace Swarm.Manager.Checkups;
+
+/// <summary>Reports the tasks that the cluster leaves where they are, although an operator may expect them to move.</summary>
+internal static class KeptTasks
+{
+    internal const string Topic = "kept tasks";
+
+    internal static IEnumerable<Condition> Conditions(StoreView view)
+    {
+        var successors = view
+            .Tasks.Where(task => task is { DesiredState: <= TaskState.Running, PredecessorId.Length: > 0 })
+            .ToLookup(task => task.PredecessorId);
+        return view.Nodes.Select(node => ConditionOf(view, node, successors)).OfType<Condition>();
+    }
+
+    /// <summary>Finds the services that one lost node would take down, although other nodes could run some of their replicas.</summary>
+    internal static IEnumerable<Finding> Crowded(StoreView view, DateTimeOffset now) =>
+        from service in view.Services
+        where service is { PendingDelete: false, Spec: { Mode: ServiceMode.Replicated, Replicas: > 1 } }
+        where
+            view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).DistinctBy(task => task.NodeId).Count()
+            == 1
+        from move in RebalancePlan.Of(view, service, limit: 1, now)
+        select Finding.Warning(
+            "placement",
+            $"all replicas of service {service.UniqueName} run on node {view.Nodes.Find(move.Task.NodeId)!.Description.Hostname}",
+            $"spread them: swarm rebalance {service.UniqueName}"
+        );
+
+    private static Condition? ConditionOf(StoreView view, Node node, ILookup<string, SwarmTask> successors)
+    {
+        var name = node.Description.Hostname;
+        var tasks = view.TasksOnNode(node.Id)
+            .Where(task => task is { Slot: > 0, DesiredState: TaskState.Running, Status.State: TaskState.Running })
+            .ToList();
+        if (node.Status.State == NodeState.Down)
+        {
+            return tasks.TrueForAll(task => successors.Contains(task.Id))
+                ? null
+                : Condition.Warning(
+                    Topic,
+                    node.Id,
+                    $"node {name} is down but may return, so its tasks are replaced only after {NodeHealth.Patience.TotalSeconds} s",
+                    $"if it is lost, end the wait: swarm node update --availability drain {name}"
+                );
+        }
+
+        var leaving = tasks.Where(task => NodeHealth.IsDrained(node) || (successors.Contains(task.Id) && IsMisplaced(view, task)));
+        var services = string.Join(", ", leaving.Select(task => task.ServiceName).Distinct().Order(StringComparer.Ordinal));
+        var cause = NodeHealth.IsDrained(node) ? "is drained" : "no longer meets their constraints";
+        return services.Length == 0
+            ? null
+            : Condition.Warning(
+                Topic,
+                node.Id,
+                $"tasks of {services} still run on node {name}, which {cause}",
+                "they move, or stop at their deadline (label swarm.drain.timeout); swarm service ps shows what they wait for"
+            );
+    }
+
+    private static bool IsMisplaced(StoreView view, SwarmTask task) =>
+        view.Services.Find(task.ServiceId) is { } service && new MisplacedTasks(view, service, new()).ReasonOf(task) is not null;
+}

@@ -1,0 +1,47 @@
+using Swarm.Manager.Dependencies;
+using Swarm.Manager.Slots;
+
+namespace Swarm.Manager.Orchestration;
+
+/// <summary>
+/// Applies the parallelism of a service's updates during one pass. An update and a drain each prepare that many successors, so that one
+/// which is stuck does not block the other. Together they leave at most that many slots without a task that serves.
+/// </summary>
+internal sealed class Budget
+{
+    private long _updates;
+    private long _moves;
+    private long _stops;
+
+    internal Budget(ServicePass pass, List<SlotState> slots)
+    {
+        var parallelism = pass.Update.Config.Parallelism;
+        var limit = parallelism == 0 ? long.MaxValue : long.CreateSaturating(parallelism);
+        _moves =
+            limit
+            - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next));
+        _stops = limit - slots.Count(slot => IsDown(pass, slot));
+        if (pass.Update.IsActive && DependencyGate.Reason(pass.View, pass.Service) is null)
+        {
+            _updates =
+                limit - slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
+        }
+    }
+
+    internal bool TryUpdate() => _updates-- > 0;
+
+    internal bool TryMove() => _moves-- > 0;
+
+    internal bool TryStop() => _stops-- > 0;
+
+    /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>
+    private static bool IsDown(ServicePass pass, SlotState slot) =>
+        slot
+            is {
+                Progress: not (SlotProgress.Failed or SlotProgress.Unavailable),
+                Slot.Holder: { } holder,
+                Condition: not SlotCondition.Excluded
+            }
+        && (slot.Condition == SlotCondition.Evicted || !pass.Serves(holder))
+        && !pass.IsUnplaceable(holder);
+}

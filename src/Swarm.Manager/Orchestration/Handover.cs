@@ -1,0 +1,142 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Restart;
+using Swarm.Manager.Rollout;
+using Swarm.Manager.Slots;
+using Swarm.Manager.Volumes.Moves;
+using Swarm.Model;
+using Swarm.Model.Templates;
+
+namespace Swarm.Manager.Orchestration;
+
+/// <summary>
+/// Passes a slot from its holder to a successor. The holder is stopped only when the successor serves, or, with stop-first, when it has
+/// a node and its container. Until then, withdrawing the successor takes the decision back.
+/// </summary>
+internal static class Handover
+{
+    /// <summary>Nodes that fell silent together return within this time of each other.</summary>
+    private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
+
+    internal static void Begin(ServicePass pass, SlotState state) =>
+        pass.StartSuccessor(
+            state.Slot,
+            StartsFirst(pass, state) ? TaskState.Running : TaskState.Ready,
+            SpecChoice.ForSuccessor(pass, state)
+        );
+
+    internal static void Continue(ServicePass pass, SlotState state, Budget budget)
+    {
+        var (holder, next) = (state.Slot.Holder!, state.Slot.Successor!);
+        if (pass.Serves(next) && (NeedsSuccessor(state) || !pass.Serves(holder)))
+        {
+            pass.Stop(holder, state.Reason);
+        }
+        else if (ObjectionTo(pass, state, next) is { } objection)
+        {
+            pass.Withdraw(next, objection);
+        }
+        else if (next.Status.State.IsTerminal())
+        {
+            RetryIfDue(pass, state, next);
+        }
+        else if (state.Condition == SlotCondition.Silent)
+        {
+            StartBesideSilent(pass, state.Slot, next);
+        }
+        else if (MayStopFirst(pass, state, next) && (holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop())))
+        {
+            pass.Stop(holder, state.Reason);
+        }
+    }
+
+    private static bool NeedsSuccessor(SlotState state) =>
+        IsPlanned(state) || state.Condition is SlotCondition.Silent or SlotCondition.Awaited;
+
+    private static bool IsPlanned(SlotState state) => state.Condition is SlotCondition.Leaving or SlotCondition.Outdated;
+
+    /// <summary>Returns why the successor must not get the slot, or <c>null</c> if it may.</summary>
+    private static string? ObjectionTo(ServicePass pass, SlotState state, SwarmTask next)
+    {
+        if (!NeedsSuccessor(state))
+        {
+            return StopReasons.NotNeeded;
+        }
+
+        if (!SpecChoice.Suits(pass, state, next) || HasOtherOrder(pass, state, next))
+        {
+            return StopReasons.Superseded;
+        }
+
+        if (next.Status.State is < TaskState.Assigned or > TaskState.Running)
+        {
+            return null;
+        }
+
+        var node = pass.View.Nodes.Find(next.NodeId);
+        if (node?.Status.State == NodeState.Down)
+        {
+            return StopReasons.Silent(node);
+        }
+
+        return MoveGate.Stops(pass, next) ? StopReasons.VolumeMove : StopReasons.Of(node) ?? pass.MisplacementOf(next);
+    }
+
+    /// <summary>The scheduler gives the holder's resources only to a successor that waits, so the order of a task cannot change.</summary>
+    private static bool HasOtherOrder(ServicePass pass, SlotState state, SwarmTask next)
+    {
+        if (!IsPlanned(state))
+        {
+            return false;
+        }
+
+        return StartsFirst(pass, state)
+            ? next.DesiredState == TaskState.Ready
+            : next is { DesiredState: TaskState.Running, Status.State: < TaskState.Assigned };
+    }
+
+    private static bool StartsFirst(ServicePass pass, SlotState state)
+    {
+        var holder = state.Slot.Holder!;
+        var isRequestedRebalance = state.Condition == SlotCondition.Outdated && !pass.HasDrifted(holder) && !holder.IsProvisional;
+        return IsPlanned(state)
+            && (pass.Update.Config.Order == UpdateOrder.StartFirst || isRequestedRebalance)
+            && holder.Status.State == TaskState.Running
+            && pass.Volumes.Of(holder).Count == 0
+            && state.Slot.Successor?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) != true;
+    }
+
+    private static bool MayStopFirst(ServicePass pass, SlotState state, SwarmTask next)
+    {
+        var isPrepared = next.Status.State >= TaskState.Ready && pass.View.Nodes.Find(next.NodeId)?.Status.State == NodeState.Ready;
+        return IsPlanned(state) && !StartsFirst(pass, state) && (isPrepared || AddressGate.NeedsAddressOfHolder(pass, next));
+    }
+
+    /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
+    private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)
+    {
+        var policy = pass.PolicyOf(failed);
+        var mayRetry =
+            state.Condition == SlotCondition.Outdated
+            || !NodeHealth.EndedByItself(failed)
+            || RestartRules.Allows(policy, failed, state.Slot.Tasks);
+        if (mayRetry && pass.HasPassed(failed.Meta.UpdatedAt, RestartRules.DelayAfter(policy, state.Slot.Tasks)))
+        {
+            pass.Withdraw(failed, StopReasons.Superseded);
+        }
+    }
+
+    /// <summary>
+    /// The successor of a silent task starts only once it has a node. Otherwise the holder's own node would start it when it returns.
+    /// </summary>
+    private static void StartBesideSilent(ServicePass pass, Slot slot, SwarmTask next)
+    {
+        if (
+            pass.View.Nodes.Find(next.NodeId) is { } node
+            && (node.Status.Since is not { } returned || pass.HasPassed(returned, ReturnTime))
+            && pass.AreOthersStopped(slot, next)
+        )
+        {
+            pass.Release(next);
+        }
+    }
+}

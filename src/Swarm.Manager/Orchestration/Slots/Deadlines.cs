@@ -1,0 +1,34 @@
+using Swarm.Manager.Timing;
+using Swarm.Model;
+
+namespace Swarm.Manager.Slots;
+
+/// <summary>The labels `swarm.update.timeout` and `swarm.drain.timeout` of a service.</summary>
+internal static class Deadlines
+{
+    private const string DrainLabel = "swarm.drain";
+    private const string Setting = "timeout";
+
+    private static readonly TimeSpan DefaultDrain = TimeSpan.FromMinutes(5);
+
+    /// <exception cref="FormatException">A label is invalid.</exception>
+    internal static void Check(ServiceSpec spec)
+    {
+        var drain = new LabelGroup(spec.Annotations.Labels, DrainLabel);
+        drain.EnsureOnly(Setting);
+        drain.Duration(Setting, TimeSpan.Zero);
+        new LabelGroup(spec.Annotations.Labels, UpdateSettings.Label).Duration(Setting, TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Returns how long an update may make no progress.</summary>
+    internal static TimeSpan OfUpdate(ServiceSpec spec) =>
+        Stored(spec, UpdateSettings.Label)
+        ?? UpdateSettings.DefaultTimeout + (spec.Task.Container.Healthcheck?.StartPeriod ?? TimeSpan.Zero);
+
+    /// <summary>Returns how long tasks may stay on a node that they must leave.</summary>
+    internal static TimeSpan OfDrain(ServiceSpec spec) => Stored(spec, DrainLabel) ?? DefaultDrain;
+
+    /// <summary>An older manager may have stored an invalid value. The service's next update is refused with the reason.</summary>
+    private static TimeSpan? Stored(ServiceSpec spec, string group) =>
+        LabelGroup.ParseDuration(new LabelGroup(spec.Annotations.Labels, group).Text(Setting));
+}

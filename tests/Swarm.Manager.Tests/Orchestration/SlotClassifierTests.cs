@@ -1,0 +1,73 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Orchestration;
+using Swarm.Manager.Slots;
+using Swarm.Model;
+
+namespace Swarm.Manager.Tests.Orchestration;
+
+/// <summary>The class of a slot with one running task, after some events. The loops run only for "act", and agents too for "run".</summary>
+public sealed class SlotClassifierTests
+{
+    private readonly ServiceCluster _cluster = new(nodes: 1);
+
+    [Theory]
+    [InlineData(ServiceMode.Replicated, "wait", "Steady Updated")]
+    [InlineData(ServiceMode.Replicated, "crash", "Ended Starting")]
+    [InlineData(ServiceMode.Replicated, "update", "Outdated Outdated")]
+    [InlineData(ServiceMode.Replicated, "update act", "Outdated Preparing")]
+    [InlineData(ServiceMode.Replicated, "update run", "Steady Monitored")]
+    [InlineData(ServiceMode.Replicated, "update run wait", "Steady Updated")]
+    [InlineData(ServiceMode.Replicated, "update run crash act", "Steady Failed")]
+    [InlineData(ServiceMode.Replicated, "pause update act", "Outdated Unavailable")]
+    [InlineData(ServiceMode.Replicated, "down", "Silent Starting")]
+    [InlineData(ServiceMode.Replicated, "down act", "Silent Unavailable")]
+    [InlineData(ServiceMode.Replicated, "blackout", "Awaited Unavailable")]
+    [InlineData(ServiceMode.Replicated, "blackout drain", "Silent Starting")]
+    [InlineData(ServiceMode.Replicated, "blackout wait", "Silent Starting")]
+    [InlineData(ServiceMode.Replicated, "drain", "Leaving Updated")]
+    [InlineData(ServiceMode.Replicated, "drain wait", "Evicted Updated")]
+    [InlineData(ServiceMode.ReplicatedJob, "drain", "Held Updated")]
+    [InlineData(ServiceMode.Global, "down update", "Steady Unavailable")]
+    [InlineData(ServiceMode.Global, "pause update", "Steady Unavailable")]
+    [InlineData(ServiceMode.Global, "exclude", "Excluded Outdated")]
+    public void Slot_has_one_condition_and_one_progress(ServiceMode mode, string events, string expected)
+    {
+        _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
+        Array.ForEach(events.Split(' '), name => Event(name)());
+
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), Now, _ => { });
+        var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
+
+        Assert.Equal(expected, $"{state.Condition} {state.Progress}");
+        Assert.False(pass.HasActed);
+    }
+
+    private DateTimeOffset Now => _cluster.Loops.Time.GetUtcNow();
+
+    private Action Event(string name) =>
+        name switch
+        {
+            "act" => _cluster.Loops.Settle,
+            "run" => _cluster.CatchUp,
+            "wait" => () => _cluster.Loops.Time.Advance(TimeSpan.FromMinutes(5)),
+            "crash" => () => _cluster.Loops.Report(_cluster.Running.Single(), TaskState.Failed),
+            "update" => () => _cluster.Update(spec => spec with { Task = new() { ForceUpdate = 1 } }),
+            "exclude" => () =>
+                _cluster.Update(spec => spec with { Task = new() { Placement = new() { Constraints = ["node.id==other"] } } }),
+            "down" or "blackout" => () =>
+                Change(node =>
+                    node with
+                    {
+                        Status = new()
+                        {
+                            State = NodeState.Down,
+                            Since = Now,
+                            IsAwaited = name == "blackout",
+                        },
+                    }
+                ),
+            _ => () => Change(node => node with { Spec = new() { Availability = Enum.Parse<NodeAvailability>(name, ignoreCase: true) } }),
+        };
+
+    private void Change(Func<Node, Node> change) => _cluster.Loops.Node("node0", change);
+}

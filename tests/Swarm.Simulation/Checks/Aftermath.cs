@@ -1,0 +1,64 @@
+using Swarm.Model;
+using Swarm.Simulation.World;
+using Swarm.Store;
+
+namespace Swarm.Simulation.Checks;
+
+/// <summary>Law 14: updates and drains end on the available nodes, although some faults stay. Returns what has not ended.</summary>
+internal static class Aftermath
+{
+    internal static IEnumerable<string> Differences(StoreView view)
+    {
+        foreach (
+            var service in view.Services.Where(service =>
+                service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted
+            )
+        )
+        {
+            yield return $"law 14: the update of {service.Spec.Annotations.Name} has not ended: {service.UpdateStatus!.Message}";
+        }
+
+        foreach (var task in view.Tasks)
+        {
+            if (DifferenceOf(view, view.Services.Find(task.ServiceId)!, task) is { } difference)
+            {
+                yield return $"law 14: {task.Name} ({task.Status.State} on {task.NodeId}: {task.Status.Error}) {difference}";
+            }
+        }
+    }
+
+    private static string? DifferenceOf(StoreView view, Service service, SwarmTask task)
+    {
+        var node = view.Nodes.Find(task.NodeId);
+        if (task.Slot == 0 && node is null)
+        {
+            return "has outlived its node";
+        }
+
+        var isAvailable = node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active };
+        if (task.DesiredState > TaskState.Running || task.Status.State == TaskState.Complete || (task.Slot == 0 && !isAvailable))
+        {
+            return null;
+        }
+
+        if (node?.Spec.Availability == NodeAvailability.Drain)
+        {
+            return "is on a drained node";
+        }
+
+        if (task.Spec.Container.Secrets.Any(secret => view.Secrets.Find(secret.Id) is null))
+        {
+            return "has lost its secret";
+        }
+
+        var isSound = !Images.Bad.Contains(Images.NameOf(task.Spec)) && task.Spec.Placement.Constraints.IsEmpty;
+        if (isSound && (task.Status.State != TaskState.Running || node?.Status.State != NodeState.Ready))
+        {
+            return "does not serve";
+        }
+
+        var hasFailed =
+            service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused || Convergence.HasFailedIn(service, task);
+        return hasFailed || task.Spec.Container.Image == service.Spec.Task.Container.Image ? null : "is outdated";
+    }
+}

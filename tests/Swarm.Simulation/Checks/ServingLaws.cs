@@ -1,0 +1,105 @@
+using Swarm.Model;
+using Swarm.Simulation.World;
+using Swarm.Store;
+
+namespace Swarm.Simulation.Checks;
+
+/// <summary>
+/// Law 13: the cluster stops a serving task only if a user asked for it, its successor serves, or the budget of an update or a drain
+/// allows it. The task then says why.
+/// </summary>
+internal sealed class ServingLaws(SimulatedCluster world)
+{
+    /// <summary>A decision is committed up to this long after the view on which it rests has been replaced.</summary>
+    private static readonly TimeSpan CommitTime = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The shortest time after which a drain gives up on a successor.</summary>
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(30);
+
+    private readonly Queue<(StoreView View, TimeSpan ReplacedAt)> _recent = new();
+    private readonly Dictionary<string, TimeSpan> _changedAt = new(StringComparer.Ordinal);
+    private StoreView _last = StoreView.Empty;
+
+    internal IEnumerable<string> OnCommit(StoreCommit commit)
+    {
+        _recent.Enqueue((_last, world.Time.Elapsed));
+        _last = commit.View;
+        while (_recent.Peek().ReplacedAt + CommitTime < world.Time.Elapsed)
+        {
+            _recent.Dequeue();
+        }
+
+        foreach (var change in commit.Changes)
+        {
+            if (
+                change is { Old: Node { Spec.Availability: not NodeAvailability.Drain } before, New: Node node }
+                && !Codec.AreEqual(before.Spec, node.Spec)
+            )
+            {
+                _changedAt[node.Id] = world.Time.Elapsed;
+            }
+
+            if (
+                change is not { Old: SwarmTask { JobIteration: null } old, New: SwarmTask { DesiredState: TaskState.Shutdown } task }
+                || !Serves(old)
+            )
+            {
+                continue;
+            }
+
+            if (!_recent.Any(recent => MayStop(recent.View, old)))
+            {
+                yield return $"law 13: the serving task {task.Name} on {task.NodeId} was stopped: {task.Status.Error}";
+            }
+            else if (task.Status.Error.Length == 0)
+            {
+                yield return $"law 13: the stopped task {task.Name} does not say why";
+            }
+        }
+    }
+
+    private static bool Serves(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+
+    private bool MayStop(StoreView view, SwarmTask task)
+    {
+        if (view.Services.Find(task.ServiceId) is not { } service || view.Nodes.Find(task.NodeId) is not { } node || DataLeaves(view, task))
+        {
+            return true;
+        }
+
+        var others = view.TasksOfService(service.Id)
+            .Where(other => other.Id != task.Id && other.DesiredState <= TaskState.Running)
+            .ToList();
+        var successors = others.FindAll(other => other.Slot == task.Slot && (task.Slot > 0 || other.NodeId == task.NodeId));
+        var isDrained = node.Spec.Availability == NodeAvailability.Drain || !Suits(node, task.Spec);
+        if (
+            successors.Exists(Serves)
+            || (isDrained && (task.Slot == 0 || _changedAt.GetValueOrDefault(node.Id) + DrainTime <= world.Time.Elapsed))
+        )
+        {
+            return true;
+        }
+
+        if (task.Slot == 0 && !Suits(node, service.Spec.Task))
+        {
+            return others.Exists(other => Serves(other) && Suits(view.Nodes.Find(other.NodeId)!, service.Spec.Task));
+        }
+
+        // RolloutLaws counts the slots. A successor on a full network needs the address of its predecessor before all else.
+        var config = service.UpdateStatus?.State == UpdateState.RollbackStarted ? service.Spec.Rollback : service.Spec.Update;
+        return (isDrained || service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted)
+            && (config?.Order != UpdateOrder.StartFirst || !task.Spec.Container.Mounts.IsEmpty)
+            && successors.Exists(next =>
+                next.Status is { State: TaskState.Ready or TaskState.Starting } or { State: TaskState.New, Error.Length: > 0 }
+            );
+    }
+
+    private static bool Suits(Node node, TaskSpec spec) =>
+        Manager.Scheduling.Filters.Constraint.Parse(spec.Placement.Constraints, out _)!.Value.All(one => one.IsSatisfiedBy(node));
+
+    private static bool DataLeaves(StoreView view, SwarmTask task) =>
+        view.Volumes.Any(volume =>
+            Model.Templates.NamedVolume.IsMountedBy(task, volume.Name)
+            && (volume.Move is { IsStopping: true } || volume.PendingCopyId.Length > 0 || volume.NodeId != task.NodeId)
+        );
+}

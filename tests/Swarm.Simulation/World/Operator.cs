@@ -1,0 +1,84 @@
+using Swarm.Manager.Control;
+using Swarm.Manager.Requests;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Simulation.World;
+
+/// <summary>Changes services and nodes through the same code as the API, so that it is refused what a user is refused.</summary>
+internal sealed class Operator(SimulatedCluster world)
+{
+    private readonly ServiceControl _services = new(world.Store, new IdSource(world.Random), new ServiceValidation(_ => null), world.Time);
+    private readonly PayloadControl _secrets = new(world.Store, new IdSource(world.Random), PayloadKind.Secret);
+    private readonly NodeControl _nodes = new(world.Store, world.Time);
+
+    internal static ServiceSpec WithImage(ServiceSpec spec, string image) =>
+        spec with
+        {
+            Task = spec.Task with { Container = spec.Task.Container with { Image = image } },
+        };
+
+    internal static ServiceSpec WithConstraint(ServiceSpec spec, params string[] constraints) =>
+        spec with
+        {
+            Task = spec.Task with { Placement = spec.Task.Placement with { Constraints = [.. constraints] } },
+        };
+
+    internal static ServiceSpec WithLabel(ServiceSpec spec, string name, string value) =>
+        spec with
+        {
+            Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.SetItem(name, value) },
+        };
+
+    /// <summary>Creates a secret, and returns the spec with it as its only one.</summary>
+    internal ServiceSpec WithSecret(ServiceSpec spec, string name)
+    {
+        var secret = new Secret
+        {
+            Id = name,
+            Annotations = new Annotations { Name = name },
+            Data = [1],
+        };
+        world.Call(() => world.Write(new StoreTransaction().Create(secret)));
+        var reference = new FileReference
+        {
+            Id = name,
+            Name = name,
+            TargetPath = "key",
+        };
+        return spec with { Task = spec.Task with { Container = spec.Task.Container with { Secrets = [reference] } } };
+    }
+
+    internal Service Service(string name) => world.Store.View.Services.FindByName(name)!;
+
+    internal void Create(ServiceSpec spec) => Request(() => _services.CreateAsync(spec, default));
+
+    internal void Update(string name, Func<ServiceSpec, ServiceSpec> change)
+    {
+        var spec = change(Service(name).Spec);
+        Request(() => _services.UpdateAsync(name, Service(name).Meta.Version, spec, default));
+    }
+
+    internal void RollBack(string name) => Request(() => _services.RollbackAsync(name, Service(name).Meta.Version, default));
+
+    internal void RemoveSecret(string name) => Request(() => _secrets.RemoveAsync(name, default));
+
+    internal void RemoveNode(Machine machine) => Request(() => _nodes.RemoveAsync(machine.Id, force: true, default));
+
+    internal void Set(Machine machine, NodeAvailability availability) => Change(machine, spec => spec with { Availability = availability });
+
+    internal void Change(Machine machine, Func<NodeSpec, NodeSpec> change) =>
+        Request(() =>
+        {
+            var node = world.Store.View.Nodes.Find(machine.Id)!;
+            return _nodes.UpdateAsync(node.Id, node.Meta.Version, change(node.Spec), default);
+        });
+
+    /// <summary>The shared store commits at once, so a request has ended when its call returns.</summary>
+    private void Request(Func<Task> request) =>
+        world.Call(() =>
+        {
+            request().GetAwaiter().GetResult();
+            world.OnCommit();
+        });
+}
