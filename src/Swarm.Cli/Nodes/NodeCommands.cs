@@ -80,8 +80,22 @@ internal static class NodeCommands
         var added = flags.List("label-add", null, "Add or replace a label of the node, as KEY=VALUE");
         var removed = flags.List("label-rm", null, "Remove a label of the node");
         var role = flags.Text("role", null, "Role of the node: worker or manager");
+        var wait = flags.Switch("wait", null, "With --availability drain: wait until the node's tasks run elsewhere");
         return new Command("NODE", "Change a node", flags, ArgumentCount.Exactly(1), async call =>
         {
+            DrainWait? drain = null;
+            if (wait.Value)
+            {
+                if (!availability.Value.Equals("drain", StringComparison.OrdinalIgnoreCase))
+                {
+                    throw new CommandException("--wait needs --availability drain");
+                }
+
+                var node = await call.Session.Engine.NodeAsync(await IdAsync(call, call.Arguments[0]), call.Cancellation);
+                drain = new DrainWait(call.Session, node.ID);
+                await drain.BeginAsync(call.Cancellation);
+            }
+
             await ChangeAsync(call, call.Arguments[0], spec =>
             {
                 if (removed.Value.FirstOrDefault(label => spec.Labels?.ContainsKey(label) != true) is { } missing)
@@ -96,6 +110,11 @@ internal static class NodeCommands
                     Labels = SpecParts.Merge(SpecParts.Without(spec.Labels, removed.Value), added.Value),
                 };
             });
+            if (drain is not null)
+            {
+                await drain.RunAsync(call.Cancellation);
+            }
+
             await call.Session.Out.WriteLineAsync(call.Arguments[0]);
             return 0;
         });

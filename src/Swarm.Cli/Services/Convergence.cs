@@ -14,9 +14,6 @@ internal sealed class Convergence(Session session)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Time that the managers may take to elect a leader.</summary>
-    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Maximum number of distinct task errors printed per service.</summary>
     private const int MaxErrors = 20;
 
@@ -98,7 +95,8 @@ internal sealed class Convergence(Session session)
         try
         {
             service = await ServiceAsync(waited.Id, cancellation);
-            tasks = await AskAsync(
+            tasks = await Elections.OutlastAsync(
+                session,
                 () => _client.TasksAsync(cancellation, new("service", waited.Id), new("_up-to-date", "true")),
                 cancellation
             );
@@ -142,25 +140,7 @@ internal sealed class Convergence(Session session)
         && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>
-        AskAsync(() => _client.ServiceAsync(id, cancellation), cancellation);
-
-    /// <summary>Repeats a request while the managers have no leader: the service is stored, and its tasks start meanwhile.</summary>
-    private async Task<T> AskAsync<T>(Func<Task<T>> request, CancellationToken cancellation)
-    {
-        var start = session.Time.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await request();
-            }
-            catch (EngineClientException e)
-                when (e.Status == HttpStatusCode.ServiceUnavailable && session.Time.GetElapsedTime(start) < ElectionTimeout)
-            {
-                await System.Threading.Tasks.Task.Delay(PollInterval, session.Time, cancellation);
-            }
-        }
-    }
+        Elections.OutlastAsync(session, () => _client.ServiceAsync(id, cancellation), cancellation);
 
     /// <summary>Returns the latest error of any task. After a rollback, the failed tasks belong to an earlier spec.</summary>
     private async Task<string?> LastErrorAsync(string id, CancellationToken cancellation) =>
@@ -177,7 +157,11 @@ internal sealed class Convergence(Session session)
             await session.Out.WriteLineAsync(line);
         }
 
-        foreach (var error in tasks.Select(task => task.Status?.Err).Where(error => !string.IsNullOrEmpty(error)).OfType<string>())
+        // Why earlier tasks were stopped is no news.
+        var troubled = tasks.Where(task =>
+            task.Status?.State is "failed" or "rejected" || task.DesiredState is not ("shutdown" or "remove")
+        );
+        foreach (var error in troubled.Select(task => task.Status?.Err).Where(error => !string.IsNullOrEmpty(error)).OfType<string>())
         {
             if (waited.Errors.Count < MaxErrors && waited.Errors.Add(error))
             {

@@ -7,6 +7,8 @@ namespace Swarm.Cli.Services;
 /// <summary>`docker service ls`, and the services of a stack.</summary>
 internal static class ListCommand
 {
+    private static readonly string[] TroubleWords = ["update rolled back", " is waiting", "new tasks failed"];
+
     public static Command Create() => Build("", "List services", ArgumentCount.None, _ => [], _ => null);
 
     /// <param name="usage">The arguments in the help.</param>
@@ -39,7 +41,7 @@ internal static class ListCommand
             {
                 Raw = list.IsQuiet ? "id: {{.ID}}" : raw,
             }.WriteAsync(session, template, services.OrderBy(service => service.Spec?.Name, NaturalOrder.Instance));
-            foreach (var service in services.Where(service => template.Length == 0 && HasFailedUpdate(service)))
+            foreach (var service in services.Where(service => template.Length == 0 && HasTroubledUpdate(service)))
             {
                 await session.Error.WriteLineAsync($"WARNING: service {service.Spec?.Name}: {service.UpdateStatus!.Message}");
             }
@@ -48,10 +50,10 @@ internal static class ListCommand
         });
     }
 
-    /// <summary>Returns whether the last update failed. The columns do not show it, since the old tasks run.</summary>
-    private static bool HasFailedUpdate(Service service) =>
+    /// <summary>Returns whether the last update failed or waits. The columns do not show it, since the old tasks run.</summary>
+    private static bool HasTroubledUpdate(Service service) =>
         service.UpdateStatus is { State: "paused" or "rollback_paused" }
-        || service.UpdateStatus?.Message?.Contains("update rolled back", StringComparison.Ordinal) == true;
+        || TroubleWords.Any(words => service.UpdateStatus?.Message?.Contains(words, StringComparison.Ordinal) == true);
 
     private static FieldList<Service> Fields() =>
         new()

@@ -28,6 +28,9 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     /// <summary>A task pulls its image, or waits for a dependency or its data. These may take long, and fail by their own limits.</summary>
     internal bool IsBusy { get; private init; }
 
+    /// <summary>The current spec has failed in a slot, and is not tried there again.</summary>
+    internal bool HasGivenUp { get; private init; }
+
     /// <param name="tasks">Tasks of the current spec, and of a job's current run.</param>
     /// <param name="isExpected">Returns whether the dependency named in a task's error or message may still become available.</param>
     internal static ServiceProgress Of(Service service, IReadOnlyList<WireTask> tasks, Func<string, bool> isExpected)
@@ -36,7 +39,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var isPerNode = service.Spec?.Mode is { Global: not null } or { GlobalJob: not null };
         var slots = tasks
             .GroupBy(task => isPerNode ? task.NodeID : $"{task.Slot}")
-            .Select(slot => slot.OrderByDescending(task => task.CreatedAt).ToList())
+            .Select(slot => slot.OrderByDescending(IsMeantToRun).ThenByDescending(task => task.CreatedAt).ToList())
             .Where(slot => !Abandoned.Contains(slot[0].Status?.State))
             .ToList();
         var open = slots.Where(slot => !IsDone(slot, isJob)).ToList();
@@ -58,6 +61,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             && (
                 (message.Contains(WaitingForService, StringComparison.Ordinal) && !isExpected(message))
                 || message.Contains(FailedMove, StringComparison.Ordinal)
+                || (slots.Count == 0 && message.Contains("waiting for a node", StringComparison.Ordinal))
             )
                 ? message
                 : null;
@@ -65,6 +69,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var reasons = open.Select(slot => slot[0].Status?.Err).Append(service.UpdateStatus?.Message);
         return new ServiceProgress(done, wanted, unit, problem, !open.Exists(slot => slot.Exists(IsMeantToRun)))
         {
+            HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")
                 || reasons.Any(reason => reason?.Contains(WaitingForService, StringComparison.Ordinal) == true || IsMoving(reason)),
@@ -111,5 +116,5 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     private static bool IsDone(List<WireTask> slot, bool isJob) =>
         isJob
             ? slot.Exists(task => task.Status?.State == "complete")
-            : slot.Exists(task => task is { DesiredState: "running", Status.State: "running" });
+            : slot.Exists(task => task is { DesiredState: "running", Status: { State: "running", Err: null or "" } });
 }

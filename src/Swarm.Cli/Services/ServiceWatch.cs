@@ -42,6 +42,9 @@ internal sealed class ServiceWatch(bool isRollback)
                 break;
             case "rollback_completed" when !isRollback:
                 return ServiceVerdict.FailedUpdate($"service {name} was rolled back: {_rollback ?? CauseOf(update)}");
+
+            case "completed" when HadFailures(update) && progress.HasGivenUp:
+                return ServiceVerdict.FailedUpdate($"service {name}: {update.Message}");
         }
 
         if (progress.IsComplete && update?.State is not ("updating" or "rollback_started"))
@@ -49,8 +52,7 @@ internal sealed class ServiceWatch(bool isRollback)
             _completeSince ??= now;
 
             // An update that tolerated failures proves nothing: a task that keeps crashing also runs now and then.
-            var hadFailures = update?.Message?.EndsWith("tasks failed", StringComparison.Ordinal) == true;
-            var isSettled = IsJob(service) || (update?.State is "completed" or "rollback_completed" && !hadFailures);
+            var isSettled = IsJob(service) || (update?.State is "completed" or "rollback_completed" && !HadFailures(update));
             return isSettled || now - _completeSince >= MonitorOf(service) ? ServiceVerdict.Converged : null;
         }
 
@@ -81,6 +83,8 @@ internal sealed class ServiceWatch(bool isRollback)
             ? ServiceVerdict.Failed($"service {name} did not converge ({reached}): {progress.Problem}")
             : null;
     }
+
+    private static bool HadFailures(UpdateStatus update) => update.Message?.EndsWith("tasks failed", StringComparison.Ordinal) == true;
 
     private static string CauseOf(UpdateStatus completed) =>
         completed.Message?.Split(": ", 2) is [_, var cause] ? cause : "the update failed";

@@ -1,0 +1,83 @@
+using Swarm.Api.Wire;
+using Swarm.Cli.Services;
+
+namespace Swarm.Cli.Nodes;
+
+/// <summary>Waits until a drained node has no task left, and the tasks that it had run elsewhere. Ctrl-C leaves the drain alone.</summary>
+internal sealed class DrainWait(Session session, string nodeId)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly string[] Ended = ["complete", "shutdown", "failed", "rejected", "orphaned"];
+
+    /// <summary>The names of the slots that have been seen on the node. Global services and jobs have no replica to wait for.</summary>
+    private readonly HashSet<string> _moved = [];
+    private readonly HashSet<string> _printed = [];
+
+    /// <summary>Notes the node's tasks before the drain, which may end some of them at once.</summary>
+    public Task BeginAsync(CancellationToken cancellation) => TasksAsync(cancellation);
+
+    /// <exception cref="CommandException">The drain was taken back, or a task that has left does not run elsewhere.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var lastSeen = session.Time.GetTimestamp();
+        while (true)
+        {
+            var node = await Elections.OutlastAsync(session, () => session.Engine.NodeAsync(nodeId, cancellation), cancellation);
+            if (node.Spec?.Availability != "drain")
+            {
+                throw new CommandException($"node {node.Description?.Hostname} is no longer being drained");
+            }
+
+            var slots = (await TasksAsync(cancellation)).OrderByDescending(task => task.CreatedAt).ToLookup(SlotOf);
+            var staying = slots.Where(slot => node.Status?.State != "down" && slot.Any(IsOnNode)).ToList();
+            var missing = slots.Except(staying).Where(slot => _moved.Contains(slot.Key) && IsMissing(slot)).ToList();
+            if (staying.Count + missing.Count == 0)
+            {
+                return;
+            }
+
+            staying.ForEach(slot => Print($"{slot.Key} is still on the node{ProblemOf(slot)}"));
+            missing.ForEach(slot => Print($"{slot.Key} does not run elsewhere yet{ProblemOf(slot)}"));
+            lastSeen = staying.Count > 0 ? session.Time.GetTimestamp() : lastSeen;
+            var limit = missing.TrueForAll(slot => ProblemOf(slot).Length > 0) ? ServiceWatch.Timeout : ServiceWatch.SilentTimeout;
+            if (staying.Count == 0 && session.Time.GetElapsedTime(lastSeen) >= limit)
+            {
+                var problems = missing.Select(slot => $"{slot.Key} does not run elsewhere{ProblemOf(slot)}");
+                throw new CommandException($"node {node.Description?.Hostname} is drained, but {string.Join("; ", problems)}");
+            }
+
+            await Task.Delay(PollInterval, session.Time, cancellation);
+        }
+    }
+
+    private static string SlotOf(TaskInspect task) => string.Join('.', (task.Name ?? $"{task.ServiceID}.{task.Slot}").Split('.').Take(2));
+
+    /// <summary>Returns the error of the newest task, or of the one before if the newest only waits for its restart.</summary>
+    private static string ProblemOf(IEnumerable<TaskInspect> slot) =>
+        slot.Take(slot.First().DesiredState == "ready" ? 2 : 1)
+            .FirstOrDefault(task => task.Status is { State: "new" or "pending" or "failed" or "rejected", Err.Length: > 0 })
+            is { } troubled
+            ? $": {troubled.Status!.Err}"
+            : "";
+
+    private bool IsOnNode(TaskInspect task) => task.NodeID == nodeId && !Ended.Contains(task.Status?.State);
+
+    private bool IsMissing(IEnumerable<TaskInspect> slot) =>
+        slot.Any(task => task.DesiredState != "remove")
+        && !slot.Any(task => task.NodeID != nodeId && task is { DesiredState: "running", Status.State: "running" });
+
+    private async Task<IReadOnlyList<TaskInspect>> TasksAsync(CancellationToken cancellation)
+    {
+        var tasks = await Elections.OutlastAsync(session, () => session.Engine.TasksAsync(cancellation), cancellation);
+        _moved.UnionWith(tasks.Where(task => task is { Slot: > 0, JobIteration: null } && IsOnNode(task)).Select(SlotOf));
+        return tasks;
+    }
+
+    private void Print(string line)
+    {
+        if (_printed.Add(line))
+        {
+            session.Error.WriteLine(line);
+        }
+    }
+}
