@@ -127,8 +127,9 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
     }
 
     /// <summary>
-    /// Machines seldom die together, so the network or the leader is the likelier cause. Heartbeats are up to a period apart: when the
-    /// first node is found Down, the others have only just become suspect. Nodes that went down earlier do not count at all.
+    /// Returns whether most nodes or all workers are silent. Machines seldom die together, so the network is the likelier cause.
+    /// Heartbeats are up to a period apart: when the first node is found Down, the others have only just become suspect. Nodes that went
+    /// down earlier do not count at all.
     /// </summary>
     private bool AreMostSilent(StoreView view, DateTimeOffset now)
     {
@@ -142,8 +143,11 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
                 }
             )
             .ToList();
-        var silent = nodes.Count(node => SilenceOf(sessions.Find(node.Id)) >= period * (SuspectPeriods - 0.5));
-        return silent > 1 && silent * 2 > nodes.Count;
+        var workers = nodes.FindAll(node => node.Role == NodeRole.Worker);
+        var silent = nodes.Count(IsSilent);
+        return (silent > 1 && silent * 2 > nodes.Count) || (workers.Count > 1 && workers.TrueForAll(IsSilent));
+
+        bool IsSilent(Node node) => SilenceOf(sessions.Find(node.Id)) >= period * (SuspectPeriods - 0.5);
     }
 
     private TimeSpan SilenceOf(NodeSession? session) => time.GetElapsedTime(session?.LastSeen ?? _termStart);

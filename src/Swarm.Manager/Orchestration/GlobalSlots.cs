@@ -67,5 +67,9 @@ internal static class GlobalSlots
     /// </summary>
     private static bool Stays(ServicePass pass, Node node, Slot slot) =>
         slot.LastHolder is { } holder
-        && (pass.HasDrifted(holder) ? NodesOf(holder.Spec)(node) : node.Spec.Availability == NodeAvailability.Pause);
+        && (
+            pass.HasDrifted(holder)
+                ? !NodeHealth.IsDrained(node) && pass.MisplacementOf(holder) is null
+                : node.Spec.Availability == NodeAvailability.Pause
+        );
 }

@@ -81,9 +81,35 @@ public sealed class DrainTests : MishapTest
         Label("ssd");
         Run(600);
         AssertUntouched();
+    }
 
-        void Label(string disk) =>
-            User.Change(Workers[0], spec => spec with { Annotations = new() { Labels = spec.Annotations.Labels.SetItem("disk", disk) } });
+    [Theory]
+    [InlineData(ServiceMode.Replicated)]
+    [InlineData(ServiceMode.Global)]
+    public void A_mistyped_constraint_does_not_evict_tasks_that_were_created_with_a_former_label(ServiceMode mode)
+    {
+        Label("ssd");
+        Deploy(Operator.WithConstraint(Web, "node.labels.disk==ssd") with { Mode = mode });
+        Update(spec => Operator.WithConstraint(spec, "node.id==node1"));
+        Label("nvme");
+        Run(600);
+        Update(spec => Operator.WithConstraint(spec, "node.id==typo"));
+        Run(600);
+        AssertUntouched();
+    }
+
+    [Fact]
+    public void A_drain_through_a_manager_whose_clock_is_ahead_is_not_overdue()
+    {
+        Deploy(Web);
+        var node = World.Store.View.Nodes.Find("node1")! with
+        {
+            Spec = new() { Availability = NodeAvailability.Drain },
+            DrainedAt = World.Time.GetUtcNow().AddMinutes(1),
+        };
+        World.Call(() => World.Write(new Store.StoreTransaction().Update(node)));
+        Run(60);
+        Assert.Equal((6, 5), (Serving.Count, FewestServing));
     }
 
     [Fact]
@@ -95,4 +121,7 @@ public sealed class DrainTests : MishapTest
         Run(30);
         Assert.Equal(Enumerable.Repeat(TaskState.Complete, 3), Tasks.Select(task => task.Status.State));
     }
+
+    private void Label(string disk) =>
+        User.Change(Workers[0], spec => spec with { Annotations = new() { Labels = spec.Annotations.Labels.SetItem("disk", disk) } });
 }

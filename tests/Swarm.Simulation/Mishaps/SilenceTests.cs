@@ -18,6 +18,21 @@ public sealed class SilenceTests : MishapTest
         Assert.Equal(6, Starts);
     }
 
+    [Theory]
+    [InlineData(NodeRole.Manager, 4)]
+    [InlineData(NodeRole.Worker, 6)]
+    public void Half_of_the_nodes_are_waited_for_only_if_they_are_all_workers(NodeRole roleOfOthers, int starts)
+    {
+        foreach (var node in World.Store.View.Nodes.Where(node => node.Id is "node0" or "node1"))
+        {
+            World.Call(() => World.Write(new Store.StoreTransaction().Update(node with { Role = roleOfOthers })));
+        }
+
+        Deploy(Operator.WithConstraint(Web) with { Replicas = 4 });
+        Interrupt(Outage.Cut, 30, Workers[1..]);
+        Assert.Equal(starts, Starts);
+    }
+
     [Fact]
     public void The_wait_for_most_nodes_ends_even_under_a_new_leader()
     {

@@ -22,11 +22,16 @@ internal sealed class RebalancingLoop : ControlLoop
 
     private readonly HashSet<string> _scheduled = new(StringComparer.Ordinal);
 
+    /// <summary>The services that have had a provisional task in this term.</summary>
+    private readonly HashSet<string> _provisional = new(StringComparer.Ordinal);
+
     internal override string Name => "rebalancer";
 
     protected override void Begin(StoreView view)
     {
         _scheduled.Clear();
+        _provisional.Clear();
+        _provisional.UnionWith(view.Tasks.Where(task => task.IsProvisional).Select(task => task.ServiceId));
         ScheduleAll(view);
     }
 
@@ -39,10 +44,14 @@ internal sealed class RebalancingLoop : ControlLoop
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
                     ScheduleAll(commit.View);
                     break;
-                case Service when change.New is Service service && IsConcerned(commit.View, service):
+                case Service when change.New is Service service && IsConcerned(service):
                     Schedule(service.Id, QuietPeriod);
                     break;
-                case SwarmTask { IsProvisional: true, Status.State: TaskState.Running } task:
+                case Service removed when change.New is null:
+                    _provisional.Remove(removed.Id);
+                    break;
+                case SwarmTask { IsProvisional: true, DesiredState: TaskState.Running, Status.State: TaskState.Running } task:
+                    _provisional.Add(task.ServiceId);
                     Schedule(task.ServiceId, QuietPeriod);
                     break;
             }
@@ -52,7 +61,7 @@ internal sealed class RebalancingLoop : ControlLoop
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         _scheduled.Remove(key);
-        if (view.Services.Find(key) is not { } service || !IsConcerned(view, service) || !MayMove(service))
+        if (view.Services.Find(key) is not { } service || !IsConcerned(service) || !MayMove(service))
         {
             return;
         }
@@ -76,10 +85,10 @@ internal sealed class RebalancingLoop : ControlLoop
     }
 
     /// <summary>The label `off` also keeps provisional tasks where they are.</summary>
-    private static bool IsConcerned(StoreView view, Service service) =>
+    private bool IsConcerned(Service service) =>
         service.Spec.Annotations.Labels.ContainsKey(RebalanceLabel.Name)
             ? BudgetOf(service) is not null
-            : view.TasksOfService(service.Id).Any(task => task is { IsProvisional: true, DesiredState: <= TaskState.Running });
+            : _provisional.Contains(service.Id);
 
     private static bool MayMove(Service service) =>
         service.UpdateStatus?.State
@@ -93,7 +102,7 @@ internal sealed class RebalancingLoop : ControlLoop
 
     private void ScheduleAll(StoreView view)
     {
-        foreach (var service in view.Services.Where(service => IsConcerned(view, service)))
+        foreach (var service in view.Services.Where(service => IsConcerned(service)))
         {
             Schedule(service.Id, QuietPeriod);
         }

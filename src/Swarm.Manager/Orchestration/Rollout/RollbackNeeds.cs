@@ -24,7 +24,7 @@ internal static class RollbackNeeds
     /// </summary>
     internal static Service WithSpec(StoreView view, Service service, ServiceSpec spec)
     {
-        if (RollingUpdate.Unfinished(service) is not null && !service.UpdateStatus!.IsRebalance && IsScaling(service.Spec, spec))
+        if (IsUnfinished(service) && IsScaling(service.Spec, spec))
         {
             return service with { Spec = spec, PreviousSpec = WithReplicas(service.PreviousSpec, spec.Replicas) };
         }
@@ -51,16 +51,16 @@ internal static class RollbackNeeds
             .Where(task => isOpen || update.HasFailedIn(SlotKey.Of(task, service.Spec.Mode)))
             .Select(task => task.Spec)
             .ToList();
-        if (
-            update.State is UpdateState.Updating or UpdateState.Paused
-            && service is { UpdateStatus.IsRebalance: false, PreviousSpec: { } previous }
-        )
+        if (IsUnfinished(service) && service.PreviousSpec is { } previous)
         {
             specs.Add(Slots.TaskFactory.SpecOf(service with { Spec = previous }));
         }
 
         return specs;
     }
+
+    private static bool IsUnfinished(Service service) =>
+        service.UpdateStatus is { IsRebalance: false, State: UpdateState.Updating or UpdateState.Paused };
 
     private static ServiceSpec? WithReplicas(ServiceSpec? spec, ulong replicas) => spec is null ? null : spec with { Replicas = replicas };
 
@@ -72,13 +72,7 @@ internal static class RollbackNeeds
 
     private static bool HasFailed(StoreView view, Service service)
     {
-        if (
-            service
-            is not {
-                PreviousSpec: not null,
-                UpdateStatus: { IsRebalance: false, State: UpdateState.Updating or UpdateState.Paused } status
-            }
-        )
+        if (!IsUnfinished(service) || service is not { PreviousSpec: not null, UpdateStatus: { } status })
         {
             return false;
         }

@@ -46,7 +46,7 @@ internal static class UpdateFailure
     internal static Service? TimedOut(ServicePass pass, UpdateWait wait, DateTimeOffset since)
     {
         var timeout = AutomaticOf(pass)?.Timeout ?? Deadlines.OfUpdate(pass.Service.Spec);
-        return wait.HasDeadline && pass.HasPassed(since, timeout + pass.Update.Config.Delay)
+        return wait.HasDeadline && pass.HasExpired(since, timeout + pass.Update.Config.Delay)
             ? Fail(pass, pass.Service.UpdateStatus!, $"a task that did not start within {timeout.TotalSeconds}s{Detail(wait.Text)}")
             : null;
     }

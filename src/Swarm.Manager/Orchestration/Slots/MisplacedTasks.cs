@@ -14,6 +14,9 @@ internal sealed class MisplacedTasks(StoreView view, Service service, Overcommit
 {
     private const string Resources = StopReasons.Unsuitable + ": it has fewer resources than its tasks reserve";
 
+    /// <summary>Stands for the version of the previous spec, which is not stored.</summary>
+    private const long PreviousVersion = -1;
+
     private readonly Dictionary<long, ImmutableArray<Constraint>> _byVersion = [];
 
     /// <summary>Returns why the task must leave its node, or <c>null</c> if it may stay.</summary>
@@ -26,13 +29,19 @@ internal sealed class MisplacedTasks(StoreView view, Service service, Overcommit
 
         // If only the constraints of the current spec are violated, the service was updated. The update then moves the
         // task at its own pace.
-        if (!Meets(node, task.SpecVersion, task.Spec) && !Meets(node, service.SpecVersion, service.Spec.Task))
+        if (!Meets(node, task.SpecVersion, task.Spec) && !Meets(node, service.SpecVersion, service.Spec.Task) && !WasKept(node, task))
         {
             return StopReasons.Unsuitable;
         }
 
         return overcommitted.IsSurplus(task) ? Resources : null;
     }
+
+    /// <summary>A task is not replaced for constraints that it meets, so those before the last update may be newer than its own.</summary>
+    private bool WasKept(Node node, SwarmTask task) =>
+        service is { PreviousSpec: { } previous, Job: null }
+        && !task.Spec.Placement.Constraints.SequenceEqual(service.Spec.Task.Placement.Constraints)
+        && Meets(node, PreviousVersion, previous.Task);
 
     private bool Meets(Node node, long version, TaskSpec spec)
     {

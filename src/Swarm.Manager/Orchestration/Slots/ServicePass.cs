@@ -104,10 +104,13 @@ internal sealed class ServicePass(
     /// not, requests another pass at that time. Timestamps in the future mean that the clock was set back, and are not
     /// waited for.
     /// </summary>
-    internal bool HasPassed(DateTimeOffset since, TimeSpan wait)
+    internal bool HasPassed(DateTimeOffset since, TimeSpan wait) => since > Now + ClockTolerance || HasExpired(since, wait);
+
+    /// <summary>Like <see cref="HasPassed"/>, for a deadline that does harm: a clock that was set back postpones it.</summary>
+    internal bool HasExpired(DateTimeOffset since, TimeSpan timeout)
     {
-        var left = since + wait - Now;
-        if (left <= TimeSpan.Zero || since > Now + ClockTolerance)
+        var left = since + timeout - Now;
+        if (left <= TimeSpan.Zero)
         {
             return true;
         }
