@@ -80,7 +80,7 @@ public sealed class ConditionTests : IAsyncLifetime
 
         await _daemon.DockerOkAsync("service", "update", "-d", "--force", "web");
         await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update is waiting for a free address");
-        Assert.Matches("^Running Running[^\n]*$", (await StatesAsync()).Output);
+        Assert.Matches("^Ready New[^\n]*\nRunning Running[^\n]*$", (await StatesAsync()).Output);
 
         await _daemon.DockerOkAsync("service", "rm", "greedy");
         await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update completed");

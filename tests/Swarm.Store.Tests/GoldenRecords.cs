@@ -12,6 +12,41 @@ internal static class GoldenRecords
 {
     internal static readonly DateTimeOffset Time = new(2026, 11, 23, 22, 0, 0, TimeSpan.Zero);
 
+    /// <summary>The content of successors.snapshot: a handover during an update, and a node that the leader waits for.</summary>
+    internal static readonly ImmutableArray<IStoreObject> Successors =
+    [
+        new Node
+        {
+            Id = "node1",
+            DrainedAt = Time,
+            Status = new NodeStatus
+            {
+                State = NodeState.Down,
+                Since = Time,
+                IsAwaited = true,
+            },
+        },
+        new Service
+        {
+            Id = "service1",
+            Spec = new ServiceSpec { Annotations = new Annotations { Name = "web" } },
+            UpdateStatus = new UpdateStatus
+            {
+                State = UpdateState.Updating,
+                FailedSlots = ["2"],
+                FailedAt = Time,
+            },
+        },
+        new SwarmTask
+        {
+            Id = "task2",
+            PredecessorId = "task1",
+            IsWithdrawn = true,
+            Uptime = TimeSpan.FromSeconds(3),
+            IsProvisional = true,
+        },
+    ];
+
     /// <summary>The content of volumes.snapshot: a volume in the middle of a move.</summary>
     internal static readonly ImmutableArray<IStoreObject> Volumes =
     [

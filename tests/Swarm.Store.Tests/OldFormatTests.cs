@@ -43,6 +43,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("volumes.snapshot"))), GoldenRecords.Volumes);
 
     [Fact]
+    public void Records_of_the_first_successors_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("successors.snapshot"))), GoldenRecords.Successors);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");
