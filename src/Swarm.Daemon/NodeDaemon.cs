@@ -23,6 +23,7 @@ internal static partial class NodeDaemon
 
     internal static async Task<int> RunAsync(DaemonOptions options, CancellationToken stop)
     {
+        CreationMask.Reset();
         var time = TimeProvider.System;
         var levels = new LogSwitch(options.Debug, options.LogLevel);
         using var loggers = DaemonLogging.Create(options, levels, time);

@@ -46,6 +46,12 @@ internal sealed class LabContext(Cli cli, LabHost host)
     public Command Local(Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
         Cli.Local(command, async (parsed, cancellation) =>
         {
+            // The files that these two write are the user's own.
+            if (command.Name is not ("save" or "shell"))
+            {
+                Linux.CreationMask.Reset();
+            }
+
             await BecomeRootAsync($"swarm lab {command.Name}", cancellation);
             return await action(parsed, cancellation);
         });
