@@ -27,10 +27,12 @@ public static class ChainId
 }
 
 /// <summary>The file layer.json beside an extracted layer.</summary>
-internal sealed record LayerFile(string DiffId, long Size);
+/// <param name="HasExactRoot">False in the files of versions whose umask could change the mode of the root.</param>
+internal sealed record LayerFile(string DiffId, long Size, bool HasExactRoot);
 
 /// <summary>The file lower.json beside a container's writable layer: chain ids, lowest first.</summary>
-internal sealed record LowerFile(string[] Layers);
+/// <param name="HasExactRoot">False in the files of versions whose umask could change the mode of the root.</param>
+internal sealed record LowerFile(string[] Layers, bool HasExactRoot);
 
 [JsonSerializable(typeof(LayerFile))]
 [JsonSerializable(typeof(LowerFile))]

@@ -239,7 +239,8 @@ public sealed class LayerStore
     /// <summary>Syncs a complete layer and renames it to its final name.</summary>
     private Layer Install(string temporary, Digest id, Digest diffId, long size)
     {
-        var content = JsonSerializer.SerializeToUtf8Bytes(new LayerFile(diffId.ToString(), size), LayerJson.Default.LayerFile);
+        var file = new LayerFile(diffId.ToString(), size, HasExactRoot: true);
+        var content = JsonSerializer.SerializeToUtf8Bytes(file, LayerJson.Default.LayerFile);
         File.WriteAllBytes(Path.Combine(temporary, "layer.json"), content);
         using (var folder = DirectoryCalls.OpenRoot(temporary))
         {
@@ -324,6 +325,11 @@ public sealed class LayerStore
         {
             var content = JsonSerializer.Deserialize(File.ReadAllBytes(Path.Combine(folder, "layer.json")), LayerJson.Default.LayerFile)
                 ?? throw new InvalidDataException($"{folder}/layer.json is empty");
+            if (!content.HasExactRoot)
+            {
+                MaskedRoot.Repair(DiffOf(folder));
+            }
+
             return new Layer(chainId, Digest.Parse(content.DiffId), content.Size, DiffOf(folder));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or JsonException)

@@ -54,7 +54,7 @@ public sealed class RootfsStore : IRootfsStore
         _containers = Directory
             .EnumerateDirectories(_root)
             .Where(folder => !Path.GetFileName(folder).Contains('.') && File.Exists(Path.Combine(folder, "lower.json")))
-            .ToImmutableDictionary(folder => Path.GetFileName(folder), ReadLower);
+            .ToImmutableDictionary(folder => Path.GetFileName(folder), OpenStored);
         _layers.Lease(_containers.Values.SelectMany(chain => chain));
     }
 
@@ -219,7 +219,7 @@ public sealed class RootfsStore : IRootfsStore
             FileCalls.ChangeOwner(upper, _layers.Ids.Root.Uid, _layers.Ids.Root.Gid, "/"u8);
         }
 
-        var lower = new LowerFile([.. chain.Select(id => id.ToString())]);
+        var lower = new LowerFile([.. chain.Select(id => id.ToString())], HasExactRoot: true);
         DurableFile.Write(Path.Combine(temporary, "lower.json"), JsonSerializer.SerializeToUtf8Bytes(lower, LayerJson.Default.LowerFile));
     }
 
@@ -238,10 +238,15 @@ public sealed class RootfsStore : IRootfsStore
         _layers.Find(chainId)
         ?? throw new EngineException(500, $"layer {chainId} of container {containerId} is missing: pull or load its image again");
 
-    private static ImmutableArray<Digest> ReadLower(string folder)
+    private static ImmutableArray<Digest> OpenStored(string folder)
     {
         var content = JsonSerializer.Deserialize(File.ReadAllBytes(Path.Combine(folder, "lower.json")), LayerJson.Default.LowerFile)
             ?? throw new InvalidDataException($"{folder}/lower.json is empty");
+        if (!content.HasExactRoot)
+        {
+            MaskedRoot.Repair(Path.Combine(folder, "upper"));
+        }
+
         return [.. content.Layers.Select(Digest.Parse)];
     }
 

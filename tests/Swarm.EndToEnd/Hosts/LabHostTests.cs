@@ -15,4 +15,23 @@ public sealed class LabHostTests
             "755",
             "box"
         );
+
+    [Fact]
+    public Task Roots_that_an_earlier_version_stored_under_a_strict_umask_are_repaired() =>
+        FreshHost.ExpectAsync(
+            """
+            up
+            swarm create --name old busybox stat -c %a / >&2
+            chmod 700 data/labs/$lab/m1/data/{layers/*/diff,rootfs/*/upper}
+            sed -i 's/,"HasExactRoot":true//' data/labs/$lab/m1/data/{layers,rootfs}/*/*.json
+            swarm run --name deliberate busybox sh -c 'stat -c %a /; chmod 750 /' >&2
+            swarm lab restart m1 >&2
+            swarm run --rm busybox stat -c %a /
+            swarm start --attach old
+            swarm start --attach deliberate
+            """,
+            "755",
+            "755",
+            "750"
+        );
 }
