@@ -1,3 +1,4 @@
+using Swarm.Engine.Archives;
 using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.Processes;
@@ -219,11 +220,7 @@ public sealed partial class Lab
         CgroupTree.Remove($"swarm-{Name}");
         MountTable.DetachBelow(Host.LabRun(Name));
         MountTable.DetachBelow(Host.LabData(Name));
-        if (Directory.Exists(Host.LabRun(Name)))
-        {
-            Directory.Delete(Host.LabRun(Name), recursive: true);
-        }
-
+        Tree.Delete(Host.LabRun(Name));
         _store.Delete(Name);
     }
 

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Engine.Archives;
 using Swarm.Lab.Disks;
 using Swarm.Lab.Network;
 using Swarm.Lab.Processes;
@@ -206,10 +207,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         MountTable.DetachBelow(Paths.Home);
         _fabric.Detach(node.Name);
         CgroupTree.Remove(Paths.CgroupParent);
-        if (Directory.Exists(Paths.Run))
-        {
-            Directory.Delete(Paths.Run, recursive: true);
-        }
+        Tree.Delete(Paths.Run);
     }
 
     /// <summary>Stops the daemon and the containers, and then cuts the power.</summary>
@@ -225,10 +223,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     {
         CutPower();
         Disk?.Discard();
-        if (Directory.Exists(Paths.Data))
-        {
-            Directory.Delete(Paths.Data, recursive: true);
-        }
+        Tree.Delete(Paths.Data);
     }
 
     /// <param name="percent">Percentage of one processor. Null removes the limit.</param>
@@ -248,10 +243,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 
         // If a process outside the lab uses the disk for longer, the kernel deletes the file when that process ends.
         Disk?.WaitReleased(DestroyLimit);
-        if (Directory.Exists(Paths.Home))
-        {
-            Directory.Delete(Paths.Home, recursive: true);
-        }
+        Tree.Delete(Paths.Home);
     }
 
     public Task PauseAsync(CancellationToken cancellation) => Processes.StopAsync(cancellation);

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Swarm.Engine.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Lab.State;
@@ -83,14 +84,7 @@ public sealed class LabStore(LabHost host)
 
         foreach (var entry in folder.EnumerateFileSystemInfos().Where(entry => entry.FullName != host.StateFile(name)))
         {
-            if (entry is DirectoryInfo inner)
-            {
-                inner.Delete(recursive: true);
-            }
-            else
-            {
-                entry.Delete();
-            }
+            Tree.Delete(entry.FullName);
         }
 
         if (Selected == name)
@@ -98,7 +92,7 @@ public sealed class LabStore(LabHost host)
             File.Delete(CurrentFile);
         }
 
-        folder.Delete(recursive: true);
+        Tree.Delete(folder.FullName);
     }
 
     private string Hint()

@@ -34,4 +34,17 @@ public sealed class LabHostTests
             "755",
             "750"
         );
+
+    [Fact]
+    public Task Down_removes_names_that_are_not_text_and_paths_of_any_length() =>
+        FreshHost.ExpectAsync(
+            """
+            up
+            swarm run --rm --volume odd:/v busybox sh -c 'touch "$(printf "/v/\377")"'
+            (cd data/labs/$lab/m1/data/volumes/odd && mkdir -p "$(printf '%0100d/' {1..70})")
+            swarm lab down >&2
+            ls data/labs | wc -l
+            """,
+            "0"
+        );
 }
