@@ -107,7 +107,7 @@ public sealed class LabUseTests : IDisposable
     public async Task Command_without_root_and_without_a_session_suggests_sudo()
     {
         Assert.NotEqual(0, await RunAsync("use one/m1", isRoot: false));
-        Assert.Equal("'swarm lab use' needs root or XDG_RUNTIME_DIR: run it with sudo", _error.ToString().Trim());
+        Assert.Equal("'swarm lab use' needs root or HOME: run it with sudo", _error.ToString().Trim());
     }
 
     private Task<int> RunAsync(string typed, string? dockerHost = null, bool isRoot = true)

@@ -19,6 +19,9 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
 
     private string KeeperFile => Path.Combine(session.Data, "keeper");
 
+    /// <summary>Names the keeper's folder of sockets, for commands whose environment would choose another one.</summary>
+    private string RunFile => Path.Combine(session.Data, "keeper.run");
+
     private string LogFile => Path.Combine(session.Data, "keeper.log");
 
     /// <summary>Contains a file for each command that has joined the session.</summary>
@@ -26,8 +29,16 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
 
     /// <summary>Replaces this process by the same command inside the session. Returns only by throwing.</summary>
     /// <exception cref="MissingSupportException">This user cannot have a user namespace with subordinate IDs and overlays.</exception>
-    public async Task RestartInsideAsync(CancellationToken cancellation)
+    public Task RestartInsideAsync(CancellationToken cancellation)
     {
+        var run = ReadIfPresent(RunFile);
+        var isKept = Directory.Exists(run) && FindRunning(ReadIfPresent(KeeperFile)) is not null;
+        return new SessionKeeper(isKept ? session with { Run = run } : session, time).JoinAsync(cancellation);
+    }
+
+    private async Task JoinAsync(CancellationToken cancellation)
+    {
+        RuntimeFolder.Claim(session.Run);
         var program = Environment.ProcessPath ?? throw new LabException("cannot determine the path of this program");
         ProcessIdentity keeper;
         using (await LabLock.TakeAsync(_host, LockName, cancellation))
@@ -39,8 +50,7 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
                 [],
                 cancellation
             );
-            keeper = (File.Exists(KeeperFile) ? FindRunning(await File.ReadAllTextAsync(KeeperFile, cancellation)) : null)
-                ?? Start(program);
+            keeper = FindRunning(ReadIfPresent(KeeperFile)) ?? Start(program);
         }
 
         NodeShell.Replace([
@@ -99,6 +109,7 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
         {
             string[] command = ["/usr/bin/env", "unshare", "--map-root-user", "--map-auto", "--mount", "--propagation=slave", "--"];
             var keeper = DetachedProcess.StartReady([.. command, program, "lab", "keep"], LogFile, session.Variables);
+            File.WriteAllText(RunFile, session.Run);
             File.WriteAllText(KeeperFile, Text(keeper));
             return keeper;
         }
@@ -110,6 +121,18 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
                     + "The settings user.max_user_namespaces, kernel.unprivileged_userns_clone and, on Ubuntu, "
                     + "kernel.apparmor_restrict_unprivileged_userns can forbid user namespaces: run the command with sudo"
             );
+        }
+    }
+
+    private static string ReadIfPresent(string file)
+    {
+        try
+        {
+            return File.ReadAllText(file);
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return ""; // no keeper has run, or it has just ended
         }
     }
 

@@ -20,14 +20,12 @@ public sealed record UserSession(string Data, string Run)
 
     /// <summary>
     /// Returns the session of this user, in the folders of the XDG Base Directory Specification. Returns <c>null</c> if the
-    /// user has no such folders.
+    /// user has no home.
     /// </summary>
     public static UserSession? OfUser()
     {
         var data = Variable("XDG_DATA_HOME") ?? (Variable("HOME") is { } home ? Path.Combine(home, ".local/share") : null);
-        return data is not null && Variable("XDG_RUNTIME_DIR") is { } run
-            ? new(Path.Combine(data, "swarm"), Path.Combine(run, "swarm"))
-            : null;
+        return data is null ? null : new(Path.Combine(data, "swarm"), RuntimeFolder.Choose(Variable("XDG_RUNTIME_DIR")));
     }
 
     public LabHost Host(TimeProvider time) => new(Path.Combine(Data, "labs"), Path.Combine(Run, "labs"), time);

@@ -47,4 +47,16 @@ public sealed class LabHostTests
             """,
             "0"
         );
+
+    [Fact]
+    public Task User_needs_no_runtime_directory_and_finds_the_lab_from_a_shell_that_has_one() =>
+        FreshHost.ExpectAsync(
+            """
+            as_user XDG_RUNTIME_DIR=/run swarm lab up $small >&2
+            eval "$(as_user XDG_RUNTIME_DIR="$PWD/home" swarm lab use)"
+            as_user swarm --host "$DOCKER_HOST" run --rm busybox echo hello
+            as_user swarm lab down >&2
+            """,
+            "hello"
+        );
 }

@@ -58,10 +58,16 @@ internal sealed class LabContext(Cli cli, LabHost host)
 
     /// <summary>Returns if this process is root. Otherwise, replaces it by the same command in the user's session.</summary>
     /// <exception cref="MissingSupportException">This user cannot have a session.</exception>
-    public Task BecomeRootAsync(string command, CancellationToken cancellation) =>
-        IsRoot ? Task.CompletedTask
-        : Session is null ? throw new MissingSupportException($"'{command}' needs root or XDG_RUNTIME_DIR: run it with sudo")
-        : new SessionKeeper(Session, Cli.Time).RestartInsideAsync(cancellation);
+    public Task BecomeRootAsync(string command, CancellationToken cancellation)
+    {
+        if (IsRoot)
+        {
+            return Task.CompletedTask;
+        }
+
+        var session = Session ?? throw new MissingSupportException($"'{command}' needs root or HOME: run it with sudo");
+        return new SessionKeeper(session, Cli.Time).RestartInsideAsync(cancellation);
+    }
 
     public Swarm.Lab.Lab Open(ParseResult parsed) => Swarm.Lab.Lab.Open(Host, Choose(parsed));
 
