@@ -26,6 +26,9 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
     /// <summary>Returns why a TCP address must not be used, or <c>null</c>. Called before a connection is opened.</summary>
     public Func<EngineEndpoint, string?> RefuseEndpoint { get; init; } = static _ => null;
 
+    /// <summary>Returns a sentence of advice for an address at which no daemon answers, or <c>null</c>.</summary>
+    internal Func<string, string?> AdviseUnreachable { get; init; } = static _ => null;
+
     /// <summary>Runs the command of a process, with its standard streams.</summary>
     /// <returns>The exit status.</returns>
     public Task<int> RunAsync(IReadOnlyList<string> words) =>
@@ -39,7 +42,11 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
     )
     {
         var options = new GlobalOptions();
-        using var session = new Session(program, streams, options, time) { RefuseEndpoint = RefuseEndpoint };
+        using var session = new Session(program, streams, options, time)
+        {
+            RefuseEndpoint = RefuseEndpoint,
+            AdviseUnreachable = AdviseUnreachable,
+        };
         try
         {
             var status = await RunAsync(session, words, cancellation);

@@ -245,6 +245,7 @@ public sealed partial class Lab
             Folders = [.. options.Folders],
             Online = !options.Offline,
             Internet = options.Internet,
+            SudoUser = options.SudoUser,
             ClockLibrary = options.Clocks ? NodeClock.FindLibrary(Environment.GetEnvironmentVariable("PATH") ?? "") : null,
         };
         for (var i = 0; i < options.Managers + options.Workers; i++)

@@ -54,6 +54,9 @@ public sealed record LabOptions
     /// <summary>Keeps a lab that failed to start, with its logs.</summary>
     public bool KeepOnFailure { get; init; }
 
+    /// <inheritdoc cref="State.LabRecord.SudoUser"/>
+    internal uint? SudoUser { get; init; }
+
     /// <exception cref="LabException">An option is invalid.</exception>
     public LabOptions Checked()
     {

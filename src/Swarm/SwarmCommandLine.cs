@@ -45,6 +45,7 @@ public static class SwarmCommandLine
         return await new CommandLine("swarm", OwnCommands)
         {
             RefuseEndpoint = endpoint => Swarm.Lab.Lab.WhyUnreachable(Labs(), endpoint.Host),
+            AdviseUnreachable = endpoint => SudoLabs.Advice(Labs(), endpoint),
         }.RunAsync(args);
 
         static LabHost Labs() =>

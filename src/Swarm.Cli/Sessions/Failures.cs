@@ -79,6 +79,11 @@ internal static class Failures
             }
         }
 
+        if (session.AdviseUnreachable(error.Endpoint.ToString()) is { } advice)
+        {
+            return $"{error.Message} {advice}";
+        }
+
         return session.IsDocker
             ? $"Cannot connect to the Docker daemon at {error.Endpoint}. Is the docker daemon running?"
             : $"Cannot connect to the Swarm daemon at {error.Endpoint}. Is 'swarm daemon' running there?";

@@ -21,6 +21,9 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
     /// <inheritdoc cref="CommandLine.RefuseEndpoint"/>
     public Func<EngineEndpoint, string?> RefuseEndpoint { get; init; } = static _ => null;
 
+    /// <inheritdoc cref="CommandLine.AdviseUnreachable"/>
+    internal Func<string, string?> AdviseUnreachable { get; init; } = static _ => null;
+
     /// <summary>The standard output for messages, which quote names and errors that others have chosen. Not buffered.</summary>
     public TextWriter Out => field ??= new PrintableWriter(RawOut);
 

@@ -143,6 +143,11 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             try
             {
                 await client.PingAsync(cancellation);
+                if (lab.SudoUser is { } user)
+                {
+                    NodeSocket.Grant(host, Paths, user);
+                }
+
                 return;
             }
             catch (EngineUnreachableException)

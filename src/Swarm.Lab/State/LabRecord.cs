@@ -60,6 +60,10 @@ public sealed record LabRecord
     /// <summary>Whether the nodes have a route to the internet.</summary>
     public bool Internet { get; init; }
 
+    /// <summary>ID of the user who created the lab through sudo, and owns the sockets of its nodes.</summary>
+    [JsonInclude]
+    internal uint? SudoUser { get; init; }
+
     /// <summary>Images that `lab load` put on the nodes: their names, and paths of archives.</summary>
     public ImmutableArray<string> Images { get; init; } = [];
 

@@ -59,4 +59,24 @@ public sealed class LabHostTests
             """,
             "hello"
         );
+
+    [Fact]
+    public Task Lab_that_was_created_with_sudo_serves_that_user_and_no_other() =>
+        FreshHost.ExpectAsync(
+            """
+            umask 077
+            mkdir -p /run/swarm/labs
+            SUDO_UID=$(id -u nobody) swarm lab up $small >&2
+            SUDO_UID=$(id -u nobody) swarm ps 2>&1 || true
+            swarm lab restart m1 >&2
+            eval "$(as_user swarm lab use)"
+            as_user swarm --host "$DOCKER_HOST" run --rm busybox echo hello
+            as_user swarm lab kill m1 2>&1 || true
+            stat -c '%U %G %a' "${DOCKER_HOST#unix://}"
+            """,
+            "Cannot connect .* For lab .* without sudo.*",
+            "hello",
+            ".*run 'swarm lab kill' with sudo, too",
+            "nobody root 660"
+        );
 }

@@ -46,6 +46,12 @@ internal sealed class LabContext(Cli cli, LabHost host)
     public Command Local(Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
         Cli.Local(command, async (parsed, cancellation) =>
         {
+            if (SudoLabs.Answer(this, parsed) is { } answer)
+            {
+                await Cli.Out.WriteLineAsync(answer);
+                return 0;
+            }
+
             // The files that these two write are the user's own.
             if (command.Name is not ("save" or "shell"))
             {

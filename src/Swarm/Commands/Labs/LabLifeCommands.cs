@@ -94,6 +94,7 @@ internal static class LabLifeCommands
                     Offline = parsed.GetValue(offline) || described.Offline,
                     Internet = parsed.GetValue(internet) || described.Internet,
                     KeepOnFailure = parsed.GetValue(keep),
+                    SudoUser = SudoLabs.Caller,
                 };
                 var lab = await LabFileCommands.UpAsync(context, parsed, described, options, cancellation);
                 await context.Cli.Out.WriteLineAsync($"export DOCKER_HOST={lab.Paths(options.Nodes[0]).DockerHost}");
@@ -193,6 +194,7 @@ internal static class LabLifeCommands
                     Binary = Binary,
                     Busybox = parsed.GetValue(busybox),
                     Offline = parsed.GetValue(offline),
+                    SudoUser = SudoLabs.Caller,
                 };
                 await new LabDemo(context.Host, options, context.Cli.Out).RunAsync(cancellation);
                 return 0;
