@@ -24,6 +24,7 @@ public sealed partial class Lab
     {
         options.Checked();
         RequireRoot();
+        ContainerHost.RequirePrivileges();
         if (options.DiskBytes is not null)
         {
             UserSession.Refuse("a node with a disk of its own");
@@ -41,7 +42,7 @@ public sealed partial class Lab
         }
 
         using var held = await LabLock.TakeAsync(host, lab.Name, cancellation);
-        var record = await lab.ReserveAsync(options, cancellation);
+        var record = await lab.ReserveAsync(options, progress, cancellation);
         try
         {
             await lab.BuildAsync(record, options, progress, cancellation);
@@ -225,7 +226,7 @@ public sealed partial class Lab
     }
 
     /// <summary>Saves the lab's record before any resource is created, so that `down` knows what to remove.</summary>
-    private async Task<LabRecord> ReserveAsync(LabOptions options, CancellationToken cancellation)
+    private async Task<LabRecord> ReserveAsync(LabOptions options, LabProgress progress, CancellationToken cancellation)
     {
         using var all = await LabLock.TakeAsync(Host, "", cancellation);
         if (_store.Find(Name) is not null)
@@ -259,6 +260,7 @@ public sealed partial class Lab
             record = record.With(record.Node(name) with { Binary = Path.GetFullPath(binary) });
         }
 
+        ContainerHost.AvoidOverlay(Host, Name, progress);
         _store.Save(record);
         _store.Select(Name);
         return record;
@@ -299,6 +301,7 @@ public sealed partial class Lab
     {
         if (!_fabric.Exists)
         {
+            ContainerHost.DelegateControllers(Engine.Runtime.CgroupLayout.Root);
             NodeMounts.Separate(Host, record);
             _fabric.Build(record.Index);
         }

@@ -79,4 +79,31 @@ public sealed class LabHostTests
             ".*run 'swarm lab kill' with sudo, too",
             "nobody root 660"
         );
+
+    [Fact]
+    public Task Lab_runs_containers_on_an_overlay_root() =>
+        FreshHost.ExpectAsync(
+            """
+            mkdir /run/{lower,upper,work}
+            mount -t overlay -o lowerdir=/run/lower,upperdir=/run/upper,workdir=/run/work overlay /var/lib/swarm
+            up
+            swarm run --rm busybox sh -c 'echo hello > /file; cat /file'
+            swarm lab down >&2
+            ls /var/lib/swarm/labs | wc -l
+            """,
+            "hello",
+            "0"
+        );
+
+    [Fact]
+    public Task Container_without_privileges_is_told_the_option() =>
+        FreshHost.ExpectAsync(
+            """
+            setpriv --bounding-set=-sys_admin --inh-caps=-sys_admin swarm lab up $small 2>&1 >/dev/null || true
+            mount --bind -o ro /proc/sys /proc/sys
+            swarm lab up $small 2>&1 >/dev/null || true
+            """,
+            "a lab needs .* --privileged",
+            "a lab needs .* --privileged"
+        );
 }
