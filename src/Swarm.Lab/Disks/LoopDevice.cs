@@ -30,7 +30,10 @@ internal static partial class LoopDevice
     /// <summary>Size of struct loop_info64, which begins with the file's device and inode.</summary>
     private const int StatusSize = 232;
 
-    private const int Busy = 16;
+    private const int Busy = 16,
+        Exists = 17;
+
+    private const uint PrivateBlockDevice = 0x6180; // S_IFBLK | 0600
 
     /// <summary>Maximum number of attempts to claim a free device. Other processes may claim it first.</summary>
     private const int MaxAttempts = 64;
@@ -59,6 +62,7 @@ internal static partial class LoopDevice
                 }
 
                 var path = $"/dev/loop{number}";
+                CreateIfMissing(path);
                 var device = FileDescriptors.Open(path, FileDescriptors.ReadWrite);
                 if (ioctl(device, Configure, ref MemoryMarshal.GetArrayDataReference(Config(backing, file))) == 0)
                 {
@@ -97,9 +101,25 @@ internal static partial class LoopDevice
                     .EnumerateDirectories(BlockFolder, "loop*")
                     .Where(folder => File.Exists(Path.Combine(folder, "loop", "backing_file")))
                     .Select(folder => "/dev/" + Path.GetFileName(folder))
-                    .Where(device => IsAttached(device, identity)),
+                    .Where(device => File.Exists(device) && IsAttached(device, identity)),
             ]
             : [];
+
+    /// <summary>The /dev of a container has only the devices that existed at its start.</summary>
+    private static void CreateIfMissing(string device)
+    {
+        if (File.Exists(device))
+        {
+            return;
+        }
+
+        var text = File.ReadAllText(Path.Combine(BlockFolder, Path.GetFileName(device), "dev"));
+        var numbers = Array.ConvertAll(text.Split(':'), uint.Parse);
+        if (mknod(device, PrivateBlockDevice, EncodeDevice(numbers[0], numbers[1])) != 0 && Marshal.GetLastPInvokeError() != Exists)
+        {
+            throw LinuxError.Last("create " + device);
+        }
+    }
 
     private static bool IsAttached(string device, FileIdentity file)
     {
@@ -135,4 +155,7 @@ internal static partial class LoopDevice
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int ioctl(int descriptor, nuint request, ref byte argument);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int mknod(string path, uint mode, ulong device);
 }

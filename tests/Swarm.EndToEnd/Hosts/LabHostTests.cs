@@ -106,4 +106,19 @@ public sealed class LabHostTests
             "a lab needs .* --privileged",
             "a lab needs .* --privileged"
         );
+
+    [Fact]
+    public Task Disks_work_where_loop_devices_do_not_appear() =>
+        FreshHost.ExpectAsync(
+            """
+            mkdir -p /run/dev/{shm,pts}
+            cp -a /dev/{null,zero,full,random,urandom,tty,fd,loop-control} /run/dev
+            mount --bind /run/dev /dev
+            up --disk 200m
+            swarm run --rm busybox echo hello
+            rm /run/dev/loop[0-9]*
+            swarm lab down >&2
+            """,
+            "hello"
+        );
 }
