@@ -290,8 +290,7 @@ public sealed partial class Lab
         }
 
         var formation = new ClusterFormation(this, record, progress) { Patience = LeaderLimit };
-        var images = Task.WhenAll(record.Nodes.Select(n => formation.LoadImageAsync(n.Name, options.Busybox, cancellation)));
-        await Task.WhenAll(images, formation.FormAsync(cancellation));
+        await Task.WhenAll(formation.LoadAndTryImageAsync(options.Busybox, cancellation), formation.FormAsync(cancellation));
         await formation.WaitReadyAsync([.. record.Nodes.Select(n => n.Name)], cancellation);
         progress($"lab {Name} is up: {options.Managers} managers, {options.Workers} workers ({Elapsed(start)})");
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Images;
 using Swarm.Lab.Network;
 using Swarm.Lab.State;
@@ -40,6 +41,35 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         archive.Position = 0;
         using var client = lab.Connect(node);
         await client.LoadImagesAsync(archive, cancellation);
+    }
+
+    /// <summary>Loads the image on all nodes, and starts a container on one. They share the kernel, the runtime and the disk.</summary>
+    /// <exception cref="LabException">The container does not start.</exception>
+    public async Task LoadAndTryImageAsync(string? busybox, CancellationToken cancellation)
+    {
+        if (busybox is null)
+        {
+            return;
+        }
+
+        await Task.WhenAll(record.Nodes.Select(node => LoadImageAsync(node.Name, busybox, cancellation)));
+        using var client = lab.Connect(record.Nodes[^1].Name);
+        var request = new ContainerCreateRequest
+        {
+            Image = Image,
+            Cmd = ["sleep", "600"],
+            HostConfig = new HostConfig { NetworkMode = "none" },
+        };
+        try
+        {
+            var trial = await client.CreateContainerAsync("swarm-lab-trial", request, cancellation);
+            await client.StartContainerAsync(trial.Id, cancellation);
+            await client.RemoveContainerAsync(trial.Id, force: true, cancellation);
+        }
+        catch (EngineClientException e)
+        {
+            throw new LabException($"containers do not run on this machine: {e.Message}", e);
+        }
     }
 
     /// <summary>

@@ -121,4 +121,20 @@ public sealed class LabHostTests
             """,
             "hello"
         );
+
+    [Fact]
+    public Task Lab_in_which_no_container_starts_is_not_reported_as_up() =>
+        FreshHost.ExpectAsync(
+            """
+            mkdir broken
+            cp /usr/bin/crun real
+            printf '#!/bin/sh\n[ "$1" = --version ] && exec %s --version\nexit 1\n' "$PWD/real" > broken/crun
+            chmod +x broken/crun
+            mount --bind broken/crun /usr/bin/crun
+            swarm lab up $small 2>&1 >/dev/null | grep -oE 'is up|containers do not run'
+            ls data/labs | wc -l
+            """,
+            "containers do not run",
+            "0"
+        );
 }
