@@ -116,11 +116,8 @@ public sealed class SessionKeeper(UserSession session, TimeProvider time)
         catch (LabException)
         {
             var reason = File.Exists(LogFile) ? File.ReadLines(LogFile).FirstOrDefault() : null;
-            throw new MissingSupportException(
-                $"a lab without root needs user namespaces, util-linux 2.38, newuidmap and a line in /etc/subuid ({reason}). "
-                    + "The settings user.max_user_namespaces, kernel.unprivileged_userns_clone and, on Ubuntu, "
-                    + "kernel.apparmor_restrict_unprivileged_userns can forbid user namespaces: run the command with sudo"
-            );
+            var missing = SessionObstacle.Find(reason ?? "unshare gave no reason");
+            throw new MissingSupportException($"a lab without root needs {missing}. Otherwise: run the command with sudo");
         }
     }
 

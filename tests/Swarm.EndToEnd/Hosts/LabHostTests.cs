@@ -137,4 +137,14 @@ public sealed class LabHostTests
             "containers do not run",
             "0"
         );
+
+    [Fact]
+    public Task Refusal_without_root_names_one_thing_and_its_command() =>
+        FreshHost.ExpectAsync(
+            """
+            echo other:100000:65536 > subids
+            as_user swarm lab up $small 2>&1 >/dev/null || true
+            """,
+            "a lab without root needs a line in /etc/subuid .sudo usermod --add-subuids 165536-231071 nobody.*sudo"
+        );
 }
