@@ -42,6 +42,9 @@ public sealed record ConfiguredFacts
     /// <summary>Directories with CDI specifications. If empty, CDI is disabled.</summary>
     public IReadOnlyList<string> CdiFolders { get; init; } = [];
 
+    /// <summary>Whether the kernel can limit the memory of containers.</summary>
+    public bool LimitsMemory { get; init; } = true;
+
     /// <summary>Fully qualified names of the CDI devices that are currently available.</summary>
     public IReadOnlyList<string> CdiDevices { get; init; } = [];
     public IReadOnlyList<string> CdiWarnings { get; init; } = [];

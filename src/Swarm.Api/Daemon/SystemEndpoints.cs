@@ -146,8 +146,8 @@ public static class SystemEndpoints
                 Log = BuiltInDrivers.Log,
                 Authorization = configured.AuthorizationPlugins,
             },
-            MemoryLimit = true,
-            SwapLimit = true,
+            MemoryLimit = configured.LimitsMemory,
+            SwapLimit = configured.LimitsMemory,
             CpuCfsPeriod = true,
             CpuCfsQuota = true,
             CPUShares = true,
@@ -202,7 +202,12 @@ public static class SystemEndpoints
             CDISpecDirs = configured.CdiFolders,
             DiscoveredDevices =
                 configured.CdiDevices.Count == 0 ? null : [.. configured.CdiDevices.Select(name => new DeviceInfo("cdi", name))],
-            Warnings = [.. facts.Warnings, .. configured.CdiWarnings],
+            Warnings =
+            [
+                .. facts.Warnings,
+                .. configured.CdiWarnings,
+                .. configured.LimitsMemory ? [] : (string[])["WARNING: No memory limit support"],
+            ],
         };
     }
 }

@@ -45,6 +45,7 @@ internal sealed class RunningConfiguration(DaemonOptions started)
             Experimental = now.Experimental,
             LogDriver = now.Containers.LogDriver,
             CgroupDriver = cgroups.IsReadOnly ? "none" : "cgroupfs",
+            LimitsMemory = cgroups.LimitsMemory,
             CgroupVersion = cgroups.Mode == CgroupMode.V2 ? "2" : "1",
             Runtimes = now.Runtimes.ToDictionary(pair => pair.Key, pair => (pair.Value.Path, pair.Value.Arguments)),
             DefaultRuntime = now.DefaultRuntime,

@@ -62,6 +62,12 @@ internal static class HostConfigDefaults
             warnings.Add("The daemon runs without root and cannot create cgroups. Resource limits have no effect.");
         }
 
+        if (!cgroups.LimitsMemory && (host.Memory > 0 || host.MemoryReservation > 0))
+        {
+            warnings.Add("Your kernel does not support memory limit capabilities or the cgroup is not mounted. Limitation discarded.");
+            host = host with { Memory = 0, MemorySwap = 0, MemoryReservation = 0 };
+        }
+
         if (host is { Memory: > 0, MemorySwap: 0 } && host.Memory <= long.MaxValue / 2)
         {
             host = host with { MemorySwap = host.Memory * 2 };

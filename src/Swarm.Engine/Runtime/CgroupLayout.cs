@@ -24,9 +24,12 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
     /// </summary>
     public bool IsReadOnly { get; private init; }
 
+    /// <summary>Whether the kernel has the memory controller. Raspberry Pi OS boots with cgroup_disable=memory.</summary>
+    public bool LimitsMemory { get; private init; } = true;
+
     public static CgroupLayout Detect()
     {
-        var layout = DetectHierarchies();
+        var layout = DetectHierarchies() with { LimitsMemory = HasMemoryController() };
         return layout with { IsReadOnly = OwnUserNamespace.IsNested && !FileDescriptors.IsWritable(layout.FolderOf("pids", "")) };
     }
 
@@ -52,6 +55,16 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
         return File.Exists(controllers)
             ? new CgroupLayout(CgroupMode.Hybrid, File.ReadAllText(controllers).Trim().Length > 0, swap)
             : new CgroupLayout(CgroupMode.V1, false, swap);
+    }
+
+    private static bool HasMemoryController()
+    {
+        if (File.Exists(Root + "/cgroup.controllers"))
+        {
+            return File.ReadAllText(Root + "/cgroup.controllers").Split(' ', '\n').Contains("memory");
+        }
+
+        return File.Exists(Root + "/memory/memory.limit_in_bytes");
     }
 
     /// <summary>With swapaccount=0 there is no file for the limit. The root cgroup never has one, so its children tell.</summary>

@@ -14,7 +14,7 @@ internal static class SpecResources
         new()
         {
             Devices = [],
-            Memory = Memory(host, cgroups),
+            Memory = cgroups.LimitsMemory ? Memory(host, cgroups) : null,
             Cpu = Cpu(host),
             Pids = host.PidsLimit > 0 ? new OciPids(host.PidsLimit.Value) : null,
             BlockIo = BlockIo(host),

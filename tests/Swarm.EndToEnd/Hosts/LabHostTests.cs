@@ -147,4 +147,26 @@ public sealed class LabHostTests
             """,
             "a lab without root needs a line in /etc/subuid .sudo usermod --add-subuids 165536-231071 nobody.*sudo"
         );
+
+    [Fact]
+    public Task Memory_limit_is_discarded_with_a_warning_where_the_kernel_has_none() =>
+        FreshHost.ExpectAsync(
+            """
+            if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+                sed s/memory// /sys/fs/cgroup/cgroup.controllers > controllers
+                mount --bind controllers /sys/fs/cgroup/cgroup.controllers
+            else
+                mount -t tmpfs tmpfs /sys/fs/cgroup/memory
+            fi
+            swarm daemon --data-root "$PWD/data" --cgroup-parent $lab >&2 &
+            until swarm version >&2; do kill -0 $!; done
+            tar -c subids | swarm import - plain >&2
+            swarm create --name limited --memory 64m plain true 2>&1 >/dev/null
+            swarm inspect --format '{{.HostConfig.Memory}}' limited
+            swarm info --format '{{.MemoryLimit}}'
+            """,
+            "WARNING: .* Limitation discarded.",
+            "0",
+            "false"
+        );
 }
