@@ -113,6 +113,13 @@ internal static partial class NodeDaemon
 
             return failed is null ? 0 : 1;
         }
+        catch (Networking.Nftables.NftException refusal) when (refusal.Message.Contains("rule: No such file", StringComparison.Ordinal))
+        {
+            var kernel = Checkups.Machine.ReadKernel();
+            var cause = Checkups.MachineChecks.MissingModules(kernel, Checkups.Machine.ModulesOf(kernel));
+            LogFailed(logger, new IOException($"{cause} ({refusal.Message})"));
+            return 1;
+        }
         catch (Exception failure)
             when (failure
                     is IOException

@@ -38,7 +38,19 @@ public sealed class MachineChecksTests
         var problems = Problems(
             Good with
             {
-                Modules = new HashSet<string> { "overlay", "bridge", "veth", "nf_tables", "nft_nat", "nft_masq" },
+                Modules = new HashSet<string>
+                {
+                    "overlay",
+                    "bridge",
+                    "veth",
+                    "nf_tables",
+                    "nft_nat",
+                    "nft_masq",
+                    "nft_ct",
+                    "nft_fib_inet",
+                    "nft_numgen",
+                    "nft_reject_inet",
+                },
                 Controllers = new HashSet<string> { "cpu", "pids" },
                 Missing = ["/usr/bin/crun"],
                 NftVersion = new Version(0, 9, 3),

@@ -48,7 +48,7 @@ internal sealed partial record Machine
         return new Machine
         {
             Kernel = kernel,
-            Modules = ModulesOf("/lib/modules/" + kernel),
+            Modules = ModulesOf(kernel),
             HasUnifiedGroups = isUnified,
             Controllers =
                 isUnified ? File.ReadAllText(controllers).Split(' ', '\n').ToHashSet()
@@ -91,8 +91,9 @@ internal sealed partial record Machine
     }
 
     /// <summary>Lines of both lists begin with a path such as kernel/net/bridge/bridge.ko.</summary>
-    private static HashSet<string>? ModulesOf(string folder)
+    internal static HashSet<string>? ModulesOf(string kernel)
     {
+        var folder = "/lib/modules/" + kernel;
         string[] lists = [folder + "/modules.builtin", folder + "/modules.dep"];
         return lists.All(File.Exists)
             ? [.. lists.SelectMany(File.ReadLines).Select(line => Path.GetFileName(line.Split(".ko")[0]).Replace('-', '_'))]

@@ -11,8 +11,25 @@ internal static class MachineChecks
 
     private const int LowPercent = 5;
 
-    private static readonly string[] RequiredModules = ["overlay", "bridge", "veth", "vxlan", "nf_tables", "nft_nat", "nft_masq"],
-        RequiredControllers = ["cpu", "memory", "pids"];
+    private const string KernelAdvice = "install a kernel with these modules";
+
+    /// <summary>eng/preflight.sh has the same list.</summary>
+    private static readonly string[] RequiredModules =
+    [
+        "overlay",
+        "bridge",
+        "veth",
+        "vxlan",
+        "nf_tables",
+        "nft_nat",
+        "nft_masq",
+        "nft_ct",
+        "nft_fib_inet",
+        "nft_numgen",
+        "nft_reject_inet",
+    ];
+
+    private static readonly string[] RequiredControllers = ["cpu", "memory", "pids"];
 
     /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
     /// <param name="bridge">Name of the default bridge.</param>
@@ -32,6 +49,22 @@ internal static class MachineChecks
     public static IEnumerable<Finding> OrOk(IEnumerable<Finding> problems, string topic, string text) =>
         problems.DefaultIfEmpty(Finding.Ok(topic, text));
 
+    /// <summary>Explains rules that the kernel refused with ENOENT, which is all that it says about a missing module.</summary>
+    public static string MissingModules(string kernel, IReadOnlySet<string>? modules)
+    {
+        var absent = RequiredModules.Where(module => modules?.Contains(module) == false).ToList();
+        if (absent.Count > 0)
+        {
+            return $"Linux {kernel} lacks {string.Join(", ", absent)}: {AdviceFor(kernel)}";
+        }
+
+        var needed = RequiredModules.Where(module => module.StartsWith("nft_", StringComparison.Ordinal));
+        return $"Linux {kernel} probably cannot load one of {string.Join(", ", needed)}: {AdviceFor(kernel)}";
+    }
+
+    private static string AdviceFor(string kernel) =>
+        kernel.Contains("microsoft", StringComparison.OrdinalIgnoreCase) ? "run 'wsl --update' in Windows" : KernelAdvice;
+
     private static Finding Kernel(Machine machine)
     {
         if (OldestVersions.OfKernel(machine.Kernel) is { } old)
@@ -41,7 +74,7 @@ internal static class MachineChecks
 
         var absent = RequiredModules.Where(module => machine.Modules?.Contains(module) == false).ToList();
         return absent.Count > 0
-            ? Finding.Failure("kernel", $"Linux {machine.Kernel} lacks {string.Join(", ", absent)}", "install a kernel with these modules")
+            ? Finding.Failure("kernel", $"Linux {machine.Kernel} lacks {string.Join(", ", absent)}", AdviceFor(machine.Kernel))
             : Finding.Ok("kernel", $"Linux {machine.Kernel}{(machine.Modules is null ? ", which has no list of its modules" : "")}");
     }
 

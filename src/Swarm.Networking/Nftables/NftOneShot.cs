@@ -30,7 +30,7 @@ public static class NftOneShot
         await process.WaitForExitAsync(cancellation);
         if (process.ExitCode != 0)
         {
-            throw new NftException($"nft refused: {text.Trim()}");
+            throw NftRefusal.Of(text);
         }
     }
 

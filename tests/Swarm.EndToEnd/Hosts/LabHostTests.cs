@@ -169,4 +169,20 @@ public sealed class LabHostTests
             "0",
             "false"
         );
+
+    [Fact]
+    public Task Daemon_whose_rules_the_kernel_refuses_names_the_modules_in_a_short_message() =>
+        FreshHost.ExpectAsync(
+            """
+            # A missing counter is refused with the same error as a missing module.
+            mkdir old
+            printf '#!/bin/sh\n[ "$1" != -f ] && exec %s "$@"\n' "$(command -v nft)" > old/nft
+            printf 'sed "s/fib daddr type local/counter name absent/g" | %s "$@"\n' "$(command -v nft)" >> old/nft
+            chmod +x old/nft
+            echo 6.6.87.2-microsoft-standard-WSL2 > release
+            mount --bind release /proc/sys/kernel/osrelease
+            PATH=$PWD/old:$PATH timeout 60 swarm daemon --data-root "$PWD/data" --cgroup-parent $lab 2>&1 | tail -n 1
+            """,
+            ".{0,400}nft_fib_inet.*wsl --update.{0,600}"
+        );
 }
