@@ -1,6 +1,12 @@
 # What this machine must have. Sourced by ./swarm, ./test and .ci/run; expects $root.
 # Progress goes to standard error: standard output belongs to the command that the user asked for.
 
+# This comes first, because the bash of macOS cannot read the other scripts.
+if [ "$(uname -s)" != Linux ]; then
+    echo "swarm: Swarm needs Linux, and this is $(uname -s): open this directory in a dev container (docs/guide/lab.md)" >&2
+    exit 1
+fi
+
 . "$root/eng/version.sh"
 . "$root/eng/build.sh"
 
@@ -45,6 +51,30 @@ require_sdk() {
     fi
 }
 
+# The packages whose names differ from Debian's.
+declare -gA package_names=(
+    [dnf/busybox-static]=busybox [pacman/busybox-static]=busybox
+    [dnf/conntrack]=conntrack-tools [pacman/conntrack]=conntrack-tools
+    [dnf/iproute2]=iproute
+    [dnf/iputils-ping]=iputils [pacman/iputils-ping]=iputils
+    [dnf/openssh-client]=openssh-clients [pacman/openssh-client]=openssh
+    [dnf/procps]=procps-ng [pacman/procps]=procps-ng
+    [dnf/uidmap]=shadow-utils [pacman/uidmap]=shadow
+    [dnf/xz-utils]=xz [pacman/xz-utils]=xz
+    [dnf/zlib1g-dev]=zlib-devel [pacman/zlib1g-dev]=zlib
+)
+
+# install_command DEBIAN_PACKAGE...: prints the command that installs them on this machine, or else on Debian.
+install_command() {
+    local package words=(apt-get install)
+    if ! is_there apt-get; then
+        if is_there dnf; then words=(dnf install); elif is_there pacman; then words=(pacman -S); fi
+    fi
+    for package; do words+=("${package_names[${words[0]}/$package]-$package}"); done
+    [ "$(id -u)" -eq 0 ] || words=(sudo "${words[@]}")
+    echo "${words[*]}"
+}
+
 # install_missing NEED...: installs what is absent when this is Debian and we are root, else says what to install.
 install_missing() {
     local packages=() line
@@ -53,7 +83,7 @@ install_missing() {
     busybox_is_static || [[ " ${packages[*]-} " == *" busybox-static "* ]] || packages+=(busybox-static)
     [ ${#packages[@]} -eq 0 ] && return 0
     if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then
-        die "this machine lacks: ${packages[*]}. Install them (Debian: sudo apt-get install ${packages[*]}) and run this again"
+        die "this machine lacks packages. Install them and run this again: $(install_command "${packages[@]}")"
     fi
     say "installing ${packages[*]}"
     apt_get update

@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+
+namespace Swarm.EndToEnd.Hosts;
+
+/// <summary>Runs ./swarm in a checkout without sources, with an SDK whose builds print who made them.</summary>
+public sealed class LauncherTests
+{
+    private const string Checkout = """
+        mkdir -p clone/{src,chaos/Swarm.Chaos} fakes
+        cp -r "$sources"/{swarm,eng,Directory.*,global.json} clone
+        chown -R nobody clone
+        fake() { printf '#!/bin/bash\n%s\n' "$2" > "fakes/$1"; chmod 755 fakes "fakes/$1"; }
+        fake dotnet 'case $1 in
+            --list-sdks) echo 10.0.100 ;;
+            --list-runtimes) echo "Microsoft.NETCore.App 10.0.0 [/sdk/shared/App]" ;;
+            publish) until [ "$1" = -o ]; do shift; done; echo "exec echo built by $(id -un)" | install -D /dev/stdin "$2/swarm" ;;
+            esac'
+        PATH=$PWD/fakes:$PATH
+        trap - EXIT
+
+        """;
+
+    [Theory]
+    [InlineData("fake uname 'echo Darwin';", "needs Linux, and this is Darwin: .*dev container.*")]
+    [InlineData("fake uname '[ $1 = -s ] && echo Linux || echo 4.4.0-Microsoft';", "needs Linux 5.10.*wsl --update.*")]
+    [InlineData("setpriv --bounding-set=-sys_admin --inh-caps=-sys_admin", "--privileged")]
+    [InlineData("mount --bind -o ro /proc/sys /proc/sys;", "--privileged")]
+    [InlineData("echo other:100000:65536 > subids; as_user", "usermod --add-subuids 165536-231071 nobody.*")]
+    public Task What_cannot_work_is_refused_before_the_build(string prefix, string message) =>
+        ExpectAsync($"{prefix} clone/swarm lab demo 2>&1 || echo refused", $"swarm: .*{message}\nrefused");
+
+    [Theory]
+    [InlineData("", "root")]
+    [InlineData("as_user", "nobody")]
+    public Task This_machine_is_accepted(string prefix, string user) => ExpectAsync($"{prefix} clone/swarm lab up", $"built by {user}");
+
+    [Fact]
+    public Task Missing_module_is_named() =>
+        ExpectAsync(
+            """
+            root=clone; . clone/eng/machine.sh; . clone/eng/preflight.sh
+            printf 'kernel/%s.ko\n' overlay bridge veth vxlan nf_tables > modules.builtin
+            printf 'kernel/nft_%s.ko.xz:\n' nat masq ct numgen reject_inet > modules.dep
+            [ ! -e /proc/modules ] || mount --bind /dev/null /proc/modules
+            (require_kernel 6.6.87.2-microsoft-standard-WSL2 .) 2>&1 || echo kernel/nft_fib_inet.ko: >> modules.dep
+            require_kernel 6.6.114.1-microsoft-standard-WSL2 .
+            """,
+            "swarm: a lab needs the module nft_fib_inet, .*wsl --update.*"
+        );
+
+    [Theory]
+    [InlineData("apt-get", "install crun iproute2 zlib1g-dev")]
+    [InlineData("dnf", "install crun iproute zlib-devel")]
+    [InlineData("pacman", "-S crun iproute2 zlib")]
+    public Task Packages_have_the_names_of_the_distribution(string manager, string arguments) =>
+        ExpectAsync(
+            $$"""root=clone; . clone/eng/machine.sh; is_there() { [ $1 = {{manager}} ]; }; install_command crun iproute2 zlib1g-dev""",
+            $"{manager} {arguments}"
+        );
+
+    private static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
+        FreshHost.ExpectAsync($"sources='{Path.GetFullPath(Path.Combine(file, "../../../.."))}'\n{Checkout}{script}", output);
+}
