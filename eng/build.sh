@@ -45,6 +45,21 @@ build_binary() {
     if [ "$kind" = native ] || [ "$kind $(best_kind)" = "quick quick" ]; then link_latest "$folder"; fi
 }
 
+# build_as_caller KIND: under sudo, lets the owner of the checkout build. Files of root would break that user's next build.
+# Does nothing if the checkout already has files of someone else.
+build_as_caller() {
+    [[ $(id -u) -eq 0 && ${SUDO_UID:-0} -ne 0 && -d $(caller_home) ]] && is_there setpriv || return 0
+    [ -z "$(find "$root" -name .git -prune -o ! -uid "$SUDO_UID" -print -quit)" ] || return 0
+    require_sdk
+    install_missing "${build_needs[@]}" "${node_needs[@]}"
+    # shellcheck disable=SC2016 # the inner shell reads the variables
+    HOME=$(caller_home) setpriv --reuid="$SUDO_UID" --regid="$(id -g "$SUDO_UID")" --init-groups \
+        bash -euo pipefail -c 'root=$1; . "$root/eng/machine.sh"; build_binary "$2"; end_compiler' build "$root" "$1"
+}
+
+# Prints the home directory of the user who called sudo, or else of this one.
+caller_home() { getent passwd "${SUDO_UID:-$UID}" | cut -d: -f6; }
+
 build_exclusively() {
     local kind=$1 folder=$2 stage=$builds/.stage started=$SECONDS
     require_sdk

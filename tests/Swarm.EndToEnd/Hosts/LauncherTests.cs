@@ -58,6 +58,19 @@ public sealed class LauncherTests
             $"{manager} {arguments}"
         );
 
+    [Fact]
+    public Task Build_under_sudo_belongs_to_the_owner_of_the_checkout() =>
+        ExpectAsync(
+            """
+            fake getent "echo nobody:x::::$PWD/home:"
+            umask 077
+            SUDO_UID=$(id -u nobody) clone/swarm lab up
+            as_user clone/swarm lab use
+            find clone ! -user nobody
+            """,
+            "built by nobody\nbuilt by nobody"
+        );
+
     private static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
         FreshHost.ExpectAsync($"sources='{Path.GetFullPath(Path.Combine(file, "../../../.."))}'\n{Checkout}{script}", output);
 }
