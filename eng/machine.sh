@@ -45,10 +45,18 @@ busybox_is_static() {
     command -v busybox >/dev/null 2>&1 && ! LC_ALL=C ldd "$(command -v busybox)" >/dev/null 2>&1
 }
 
+is_sdk() { "$1" --list-sdks 2>/dev/null | grep '^10\.' >/dev/null; }
+
+# Microsoft's script installs into ~/.dotnet and leaves the PATH alone, and sudo resets both the PATH and HOME.
 require_sdk() {
-    if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks 2>/dev/null | grep -q '^10\.'; then
-        die "the .NET SDK 10 is missing: install it (https://dot.net/10) so that 'dotnet --list-sdks' lists a 10.x"
-    fi
+    local folder
+    is_sdk dotnet && return 0
+    for folder in "${DOTNET_ROOT-}" "${HOME-}/.dotnet" "$(caller_home)/.dotnet"; do
+        is_sdk "$folder/dotnet" || continue
+        export DOTNET_ROOT=$folder PATH=$folder:$PATH
+        return 0
+    done
+    die "the .NET SDK 10 is missing: install it (https://dot.net/10) so that 'dotnet --list-sdks' lists a 10.x"
 }
 
 # The packages whose names differ from Debian's.

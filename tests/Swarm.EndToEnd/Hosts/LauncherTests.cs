@@ -71,6 +71,10 @@ public sealed class LauncherTests
             "built by nobody\nbuilt by nobody"
         );
 
+    [Fact]
+    public Task Sdk_in_the_home_directory_is_found() =>
+        ExpectAsync("install -D fakes/dotnet home/.dotnet/dotnet; fake dotnet false; as_user clone/swarm version", "built by nobody");
+
     private static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
         FreshHost.ExpectAsync($"sources='{Path.GetFullPath(Path.Combine(file, "../../../.."))}'\n{Checkout}{script}", output);
 }
