@@ -49,9 +49,14 @@ internal sealed class MemberNetworks(DispatcherClient managers, NodeAgent agent,
         var attached = await CatchAsync(() => managers.AttachNetworkAsync(request, cancellation));
         using var deadline = new CancellationTokenSource(SetupTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
+        var setup = new AttachmentSetup(
+            token => managers.AttachNetworkAsync(request, token),
+            (current, token) => agent.WaitForNetworkAsync(current.Network.Id, current.TaskId, token),
+            time
+        );
         try
         {
-            await agent.WaitForNetworkAsync(attached.Network.Id, attached.TaskId, linked.Token);
+            attached = await CatchAsync(() => setup.WaitAsync(attached, linked.Token));
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
