@@ -24,6 +24,7 @@ public sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : 
         "DOTNET_EnableDiagnostics=0",
         "HOME=/",
         "TZ=UTC",
+        .. RuntimeLocation.Variables,
     ];
 
     private readonly Lock _lock = new();

@@ -122,8 +122,8 @@ internal static partial class DetachedProcess
     }
 
     /// <summary>
-    /// Returns the environment of a daemon. It inherits only PATH from the user's shell, because a node represents a
-    /// separate machine.
+    /// Returns the environment of a daemon. It inherits only PATH and the place of .NET from the user's shell, because a node
+    /// represents a separate machine.
     /// </summary>
     private static List<string> Environment() =>
         [
@@ -131,6 +131,7 @@ internal static partial class DetachedProcess
             "LANG=C.UTF-8",
             "HOME=/root",
             "DOTNET_EnableDiagnostics=0", // a killed process of the quick binary would leave its debugger's pipes in /tmp
+            .. RuntimeLocation.Variables,
             .. UserSession.Current?.Variables ?? [],
         ];
 

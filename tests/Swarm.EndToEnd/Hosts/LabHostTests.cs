@@ -185,4 +185,16 @@ public sealed class LabHostTests
             """,
             ".{0,400}nft_fib_inet.*wsl --update.{0,600}"
         );
+
+    [Fact]
+    public Task Daemons_and_shims_keep_the_place_of_the_runtime() =>
+        FreshHost.ExpectAsync(
+            """
+            DOTNET_ROOT_ARM64=/home/user/.dotnet up
+            swarm run --detach --name box busybox sleep 600 >&2
+            shim=$(awk '/^PPid/ { print $2 }' /proc/$(swarm inspect --format '{{.State.Pid}}' box)/status)
+            grep -zc ^DOTNET_ROOT_ARM64= /proc/$shim/environ
+            """,
+            "1"
+        );
 }
