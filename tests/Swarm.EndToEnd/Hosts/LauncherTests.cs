@@ -75,6 +75,22 @@ public sealed class LauncherTests
     public Task Sdk_in_the_home_directory_is_found() =>
         ExpectAsync("install -D fakes/dotnet home/.dotnet/dotnet; fake dotnet false; as_user clone/swarm version", "built by nobody");
 
+    /// <summary>The project has no packages, so no source is asked.</summary>
+    [Fact]
+    public Task Second_package_source_does_not_stop_a_restore() =>
+        ExpectAsync(
+            """
+            rm fakes/dotnet clone/Directory.Build.targets
+            cd clone/src
+            echo '<Project Sdk="Microsoft.NET.Sdk" />' > Swarm.Testing.csproj
+            feeds='<clear /><add key="a" value="https://127.0.0.1:1/a" /><add key="b" value="https://127.0.0.1:1/b" />'
+            echo "<configuration><packageSources>$feeds</packageSources></configuration>" > nuget.config
+            dotnet restore --disable-build-servers >&2
+            echo restored
+            """,
+            "restored"
+        );
+
     private static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
         FreshHost.ExpectAsync($"sources='{Path.GetFullPath(Path.Combine(file, "../../../.."))}'\n{Checkout}{script}", output);
 }
