@@ -35,6 +35,21 @@ public sealed class AttachmentSetupTests
         Assert.Equal("first", await ReadyAsync(setup));
     }
 
+    [Fact]
+    public void Sessions_report_an_attachment_during_its_setup_and_not_after_its_failure()
+    {
+        var folder = Directory.CreateTempSubdirectory("swarm-attachments-");
+        var attachments = new LocalAttachments(folder.FullName);
+        folder.Delete();
+        using (var pending = attachments.Begin())
+        {
+            pending.Set(new ContainerAttachment { TaskId = "first" });
+            Assert.Equal("first", Assert.Single(attachments.Reported).TaskId);
+        }
+
+        Assert.Empty(attachments.Reported);
+    }
+
     private async Task<string> ReadyAsync(AttachmentSetup setup)
     {
         var waiting = setup.WaitAsync(new AttachNetworkResponse { TaskId = "first" }, CancellationToken.None);

@@ -4,7 +4,7 @@ using Swarm.Rpc.Dispatch;
 namespace Swarm.Daemon;
 
 /// <summary>
-/// Waits until this node has set up a new attachment. A session that begins meanwhile does not report the attachment yet, so the leader
+/// Waits until this node has set up a new attachment. A session that begins during the request cannot report it yet, so the leader
 /// deletes it. The request is therefore repeated: the leader answers with the same attachment, or with its replacement.
 /// </summary>
 internal sealed class AttachmentSetup(

@@ -36,11 +36,17 @@ internal sealed class ClusterNetworks : IClusterNetworks
         string network,
         ImmutableArray<IPAddress> requested,
         ImmutableArray<string> names,
+        Action<AttachedNetwork> assigned,
         CancellationToken cancellation
-    ) =>
-        await MemberAsync(cancellation) is { } member
-            ? await member.AttachAsync(containerId, network, requested, names, cancellation)
-            : null;
+    )
+    {
+        if (await MemberAsync(cancellation) is not { } member)
+        {
+            return null;
+        }
+
+        return await member.AttachAsync(containerId, network, requested, names, assigned, cancellation);
+    }
 
     /// <inheritdoc/>
     public Task DetachAsync(string containerId, string networkId, CancellationToken cancellation) =>

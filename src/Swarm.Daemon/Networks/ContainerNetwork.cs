@@ -179,14 +179,22 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         }
 
         IPAddress?[] asked = [endpoint.Address, endpoint.Address6];
+        using var pending = attachments.Begin();
         var attached = await cluster.AttachAsync(
             containerId,
             known?.Id ?? endpoint.Network,
             [.. asked.OfType<IPAddress>()],
             endpoint.Names,
+            assigned => pending.Set(AttachmentOf(containerId, assigned)),
             cancellation
         ) ?? throw EngineException.NotFound($"network {endpoint.Network} not found");
-        var attachment = new ContainerAttachment
+        var attachment = AttachmentOf(containerId, attached);
+        attachments.Put(attachment);
+        return Request(endpoint, attachment);
+    }
+
+    private static ContainerAttachment AttachmentOf(string containerId, AttachedNetwork attached) =>
+        new()
         {
             TaskId = attached.TaskId,
             ContainerId = containerId,
@@ -194,9 +202,6 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
             Addresses = attached.Attachment.Addresses,
             Names = attached.Attachment.Aliases,
         };
-        attachments.Put(attachment);
-        return Request(endpoint, attachment);
-    }
 
     /// <summary>Returns whether the network is local to this node.</summary>
     private bool IsLocal(NetworkIdentity? network) =>

@@ -25,6 +25,7 @@ internal interface IClusterNetworks
     /// </summary>
     /// <param name="requested">Requested addresses, at most one per family. Empty for any.</param>
     /// <param name="names">DNS names on the network. The first is the container's own name.</param>
+    /// <param name="assigned">Gets each attachment that the leader assigns, before this node has set it up.</param>
     /// <returns>`null` if the cluster has no such network, or this node is not in a cluster.</returns>
     /// <exception cref="EngineException">
     /// 403: the network is not attachable. 400 or 409: the requested addresses are not available. 500 or 503: no manager responds.
@@ -34,6 +35,7 @@ internal interface IClusterNetworks
         string network,
         ImmutableArray<IPAddress> requested,
         ImmutableArray<string> names,
+        Action<AttachedNetwork> assigned,
         CancellationToken cancellation
     );
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using MessagePack;
 using Swarm.Linux;
@@ -14,6 +15,7 @@ internal sealed class LocalAttachments
 {
     private readonly string _folder;
     private readonly Lock _writing = new();
+    private readonly ConcurrentDictionary<Pending, ContainerAttachment> _pending = new();
     private volatile ImmutableDictionary<(string ContainerId, string NetworkId), ContainerAttachment> _all;
 
     public LocalAttachments(string folder)
@@ -24,6 +26,12 @@ internal sealed class LocalAttachments
     }
 
     public ImmutableArray<ContainerAttachment> All => [.. _all.Values];
+
+    /// <summary>What a new session reports. The pending ones are read first, so that none is missed while it is being stored.</summary>
+    public ImmutableArray<ContainerAttachment> Reported =>
+        [.. _pending.Values.Concat(All).DistinctBy(attachment => (attachment.ContainerId, attachment.NetworkId))];
+
+    public Pending Begin() => new(this);
 
     public ContainerAttachment? Of(string containerId, string networkId) => _all.GetValueOrDefault((containerId, networkId));
 
@@ -86,5 +94,13 @@ internal sealed class LocalAttachments
                 File.Delete(path);
             }
         }
+    }
+
+    /// <summary>An attachment that this node is still setting up. Sessions report it until it is disposed.</summary>
+    internal sealed class Pending(LocalAttachments owner) : IDisposable
+    {
+        public void Set(ContainerAttachment attachment) => owner._pending[this] = attachment;
+
+        public void Dispose() => owner._pending.TryRemove(this, out _);
     }
 }

@@ -31,6 +31,7 @@ internal sealed class MemberNetworks(DispatcherClient managers, NodeAgent agent,
         string network,
         ImmutableArray<IPAddress> requested,
         ImmutableArray<string> names,
+        Action<AttachedNetwork> assigned,
         CancellationToken cancellation
     )
     {
@@ -51,7 +52,11 @@ internal sealed class MemberNetworks(DispatcherClient managers, NodeAgent agent,
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         var setup = new AttachmentSetup(
             token => managers.AttachNetworkAsync(request, token),
-            (current, token) => agent.WaitForNetworkAsync(current.Network.Id, current.TaskId, token),
+            (current, token) =>
+            {
+                assigned(new AttachedNetwork(current.TaskId, current.Network, current.Attachment));
+                return agent.WaitForNetworkAsync(current.Network.Id, current.TaskId, token);
+            },
             time
         );
         try

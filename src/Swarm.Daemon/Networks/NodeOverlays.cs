@@ -14,7 +14,7 @@ internal sealed class NodeOverlays(BridgeNetworks networks, LocalAttachments att
 
     public ImmutableDictionary<string, string> Unsupported => networks.Unsupported;
 
-    public ImmutableArray<ContainerAttachment> Attachments => attachments.All;
+    public ImmutableArray<ContainerAttachment> Attachments => attachments.Reported;
 
     public Task<ImmutableArray<string>> GetDifferencesAsync(string networkId, CancellationToken cancellation) =>
         networks.FaultsAsync(networkId, cancellation);
