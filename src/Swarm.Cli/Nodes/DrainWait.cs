@@ -7,6 +7,9 @@ namespace Swarm.Cli.Nodes;
 internal sealed class DrainWait(Session session, string nodeId)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A task that keeps crashing also runs now and then.</summary>
+    private static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
     private static readonly string[] Ended = ["complete", "shutdown", "failed", "rejected", "orphaned"];
 
     /// <summary>The names of the slots that have been seen on the node. Global services and jobs have no replica to wait for.</summary>
@@ -20,6 +23,7 @@ internal sealed class DrainWait(Session session, string nodeId)
     public async Task RunAsync(CancellationToken cancellation)
     {
         var lastSeen = session.Time.GetTimestamp();
+        var lastOpen = lastSeen;
         while (true)
         {
             var node = await Elections.OutlastAsync(session, () => session.Engine.NodeAsync(nodeId, cancellation), cancellation);
@@ -31,8 +35,17 @@ internal sealed class DrainWait(Session session, string nodeId)
             var slots = (await TasksAsync(cancellation)).OrderByDescending(task => task.CreatedAt).ToLookup(SlotOf);
             var staying = slots.Where(slot => node.Status?.State != "down" && slot.Any(IsOnNode)).ToList();
             var missing = slots.Except(staying).Where(slot => _moved.Contains(slot.Key) && IsMissing(slot)).ToList();
-            if (staying.Count + missing.Count == 0)
+            if (staying.Count + missing.Count > 0)
             {
+                lastOpen = session.Time.GetTimestamp();
+            }
+            else if (_moved.Count == 0 || session.Time.GetElapsedTime(lastOpen) >= StableTime)
+            {
+                if (slots.Any(slot => slot.Any(IsOnNode)))
+                {
+                    session.Warn($"node {node.Description?.Hostname} is down, so its containers may still run; they stop when it returns");
+                }
+
                 return;
             }
 
@@ -40,7 +53,7 @@ internal sealed class DrainWait(Session session, string nodeId)
             missing.ForEach(slot => Print($"{slot.Key} does not run elsewhere yet{ProblemOf(slot)}"));
             lastSeen = staying.Count > 0 ? session.Time.GetTimestamp() : lastSeen;
             var limit = missing.TrueForAll(slot => ProblemOf(slot).Length > 0) ? ServiceWatch.Timeout : ServiceWatch.SilentTimeout;
-            if (staying.Count == 0 && session.Time.GetElapsedTime(lastSeen) >= limit)
+            if (staying.Count == 0 && missing.Count > 0 && session.Time.GetElapsedTime(lastSeen) >= limit)
             {
                 var problems = missing.Select(slot => $"{slot.Key} does not run elsewhere{ProblemOf(slot)}");
                 throw new CommandException($"node {node.Description?.Hostname} is drained, but {string.Join("; ", problems)}");

@@ -17,6 +17,9 @@ internal sealed class Convergence(Session session)
     /// <summary>Maximum number of distinct task errors printed per service.</summary>
     private const int MaxErrors = 20;
 
+    /// <summary>The caller has changed only the number of replicas.</summary>
+    public bool IsScaling { get; init; }
+
     /// <param name="isRollback">The caller requested a rollback.</param>
     /// <param name="isForced">The caller forced an update, which runs even a job with a schedule.</param>
     /// <returns>0 if all services converged. The others' failures are printed as errors.</returns>
@@ -35,7 +38,12 @@ internal sealed class Convergence(Session session)
             var service = await ServiceAsync(id, cancellation);
             var name = service.Spec?.Name ?? id;
             var isScheduled = service.JobStatus is not null && service.Spec?.Labels?.ContainsKey(Model.CronLabel.Name) == true;
-            if (isForced || !(isScheduled || service.JobStatus?.Held == true))
+            if (IsScaling && service.UpdateStatus is { State: "paused" } paused)
+            {
+                // Its tasks will not match its spec, however long the wait.
+                session.Warn($"service {name} is scaled with its earlier spec, and is not waited for: {paused.Message}");
+            }
+            else if (isForced || !(isScheduled || service.JobStatus?.Held == true))
             {
                 pending.Add(new PendingService(id, name, new ServiceWatch(isRollback)) { IsJob = service.JobStatus is not null });
             }

@@ -66,7 +66,7 @@ internal static class UpdateCommand
     public static Command ScaleServices()
     {
         var flags = new FlagSet();
-        var wait = new WaitFlags(flags);
+        var wait = new WaitFlags(flags, isScaling: true);
         return new Command(
             "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
             "Change the number of replicas of one or more services",

@@ -1,7 +1,7 @@
 namespace Swarm.Cli.Services;
 
 /// <summary>Flags that control whether a command waits until services have converged.</summary>
-internal sealed class WaitFlags(FlagSet flags, bool detaches = false)
+internal sealed class WaitFlags(FlagSet flags, bool detaches = false, bool isScaling = false)
 {
     private readonly Flag<bool> _detach = flags.Switch("detach", 'd', "Do not wait for the services to converge", detaches);
     private readonly Flag<bool> _quiet = flags.Switch("quiet", 'q', "Do not show the progress");
@@ -16,5 +16,7 @@ internal sealed class WaitFlags(FlagSet flags, bool detaches = false)
         bool isRollback = false,
         bool isForced = false
     ) =>
-        _detach.Value ? Task.FromResult(0) : new Convergence(session).WaitAsync(services, _quiet.Value, cancellation, isRollback, isForced);
+        _detach.Value
+            ? Task.FromResult(0)
+            : new Convergence(session) { IsScaling = isScaling }.WaitAsync(services, _quiet.Value, cancellation, isRollback, isForced);
 }
