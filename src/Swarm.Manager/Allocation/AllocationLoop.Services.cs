@@ -20,6 +20,9 @@ internal sealed partial class AllocationLoop
     /// </summary>
     private readonly Dictionary<string, (long Version, string Problem)> _endpoints = new(StringComparer.Ordinal);
 
+    /// <summary>Services that keep a part of their <see cref="EarlierEndpoint"/>, until their tasks have changed.</summary>
+    private readonly HashSet<string> _keeping = new(StringComparer.Ordinal);
+
     /// <summary>
     /// Assigns the virtual IPs and ports that the service's spec requests. Returns why this is impossible, an empty
     /// string on success, or <c>null</c> if the batch is full.
@@ -100,7 +103,15 @@ internal sealed partial class AllocationLoop
     private ServiceEndpoint? TryAllocate(Service service, List<string> networks, StoreView view, out string problem)
     {
         problem = "";
-        var addresses = service.Endpoint.VirtualIps.Where(one => networks.Contains(one.NetworkId)).ToImmutableArray();
+        var (earlier, keepsPorts) = (EarlierEndpoint.Networks(view, service, networks), EarlierEndpoint.KeepsPorts(view, service));
+        if (earlier.Count > 0 || keepsPorts)
+        {
+            _keeping.Add(service.Id);
+        }
+
+        var addresses = service
+            .Endpoint.VirtualIps.Where(one => networks.Contains(one.NetworkId) || earlier.Contains(one.NetworkId))
+            .ToImmutableArray();
         foreach (var id in networks.Where(id => addresses.All(one => one.NetworkId != id)))
         {
             if (_ledger.Find(id) is not { } ipam)
@@ -119,7 +130,7 @@ internal sealed partial class AllocationLoop
             addresses = [.. addresses, .. taken.Select(address => new VirtualIp { NetworkId = id, Address = address })];
         }
 
-        var spec = service.Spec.Endpoint ?? new EndpointSpec();
+        var spec = keepsPorts ? service.Endpoint.Spec : service.Spec.Endpoint ?? new EndpointSpec();
         if (
             _ports.Take(
                 service.Id,

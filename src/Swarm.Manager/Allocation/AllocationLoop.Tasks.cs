@@ -47,6 +47,8 @@ internal sealed partial class AllocationLoop
 
         if (problem.Length > 0)
         {
+            // The service may next wait for something else, which the task must then show.
+            WaitFor(service.Id, task.Id);
             SetPendingReason(task, problem, batch);
         }
         else if (AssignAttachments(task.Id, wanted, [], view, out problem) is { } attachments)

@@ -30,6 +30,7 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
         _waiting.Clear();
         _touched.Clear();
         _endpoints.Clear();
+        _keeping.Clear();
         foreach (var network in view.Networks)
         {
             _ledger.Add(network);
@@ -147,6 +148,12 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
     private void Follow(SwarmTask task, bool exists)
     {
         WakeWaiting(_ledger.Set(task.Id, exists ? AttachmentsOf(task) : []));
+        if (_keeping.Remove(task.ServiceId))
+        {
+            _endpoints.Remove(task.ServiceId);
+            Mark(task.ServiceId);
+        }
+
         if (exists && IsNew(task))
         {
             Mark(task.Id);
@@ -156,6 +163,7 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
     private void Follow(StoreView view, Service service, bool exists)
     {
         _endpoints.Remove(service.Id);
+        _waiting.Remove(service.Id);
         WakeWaiting(_ledger.Set(service.Id, exists ? AttachmentsOf(service) : []));
         if (_ports.Set(service.Id, exists ? service.Endpoint.Ports : []))
         {
@@ -208,6 +216,7 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
             {
                 _endpoints.Remove(key);
                 Mark(key);
+                Wake(key);
             }
         }
     }

@@ -103,7 +103,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     /// <param name="service">The service, or <c>null</c> if it has been removed.</param>
     internal void UpdateService(string serviceId, Service? service)
     {
-        var requested = service is null ? null : NetworkNeeds.Requested(service.Spec).FirstOrDefault(one => one.Target == Network.Id);
+        var requested = service is null ? null : AttachmentOf(service);
         ImmutableArray<PortConfig> ports = Network.Ingress && service is not null ? PublishedPorts.Published(service.Endpoint.Ports) : [];
         var site = Network.Ingress && service is not null ? SiteLabels.Find(service.Spec) : null;
         ImmutableArray<PortConfig> open = site is null ? ports : [.. ports, new PortConfig { TargetPort = site.Port }];
@@ -162,6 +162,18 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         {
             _peers = _peers.Remove(nodeId);
         }
+    }
+
+    /// <summary>A service that is leaving the network keeps its names there for as long as it keeps its virtual IP.</summary>
+    private NetworkAttachmentConfig? AttachmentOf(Service service)
+    {
+        var requested = NetworkNeeds.Requested(service.Spec).FirstOrDefault(one => one.Target == Network.Id);
+        if (requested is not null || Network.Ingress || service.Endpoint.VirtualIps.All(one => one.NetworkId != Network.Id))
+        {
+            return requested;
+        }
+
+        return NetworkNeeds.Requested(service.PreviousSpec ?? service.Spec).FirstOrDefault(one => one.Target == Network.Id) ?? new();
     }
 
     /// <summary>Keeps the silent tasks of a service that has no other. They may still answer, and without them nothing does.</summary>

@@ -1,5 +1,7 @@
 using Swarm.Manager.Dependencies;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Slots;
+using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;
 
@@ -19,7 +21,8 @@ internal sealed class Budget
         var limit = parallelism == 0 ? long.MaxValue : long.CreateSaturating(parallelism);
         _moves =
             limit
-            - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next));
+            - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next))
+            - MovedOnTrial(pass, slots);
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
         if (pass.Update.IsActive && DependencyGate.Reason(pass.View, pass.Service) is null)
         {
@@ -33,6 +36,30 @@ internal sealed class Budget
     internal bool TryMove() => _moves-- > 0;
 
     internal bool TryStop() => _stops-- > 0;
+
+    /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
+    private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)
+    {
+        var leaving = slots
+            .Where(slot => slot.Condition == SlotCondition.Leaving)
+            .Select(slot => pass.View.Nodes.Find(slot.Slot.Holder!.NodeId)!)
+            .ToList();
+        if (leaving.Count == 0)
+        {
+            return 0;
+        }
+
+        var since = leaving.Min(NodeHealth.UnsuitableSince);
+        var moved = slots
+            .Where(slot =>
+                slot is { Condition: not SlotCondition.Leaving, Progress: not (SlotProgress.Failed or SlotProgress.Unavailable) }
+            )
+            .Select(slot => slot.Slot.LastHolder)
+            .OfType<SwarmTask>()
+            .Where(task => task.Meta.CreatedAt >= since && (task.PredecessorId.Length > 0 || task.Restarts > 0))
+            .ToList();
+        return moved.Exists(pass.HasPassedTrial) ? 0 : moved.Count;
+    }
 
     /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>
     private static bool IsDown(ServicePass pass, SlotState slot) =>

@@ -27,7 +27,7 @@ internal static class Handover
     internal static void Continue(ServicePass pass, SlotState state, Budget budget)
     {
         var (holder, next) = (state.Slot.Holder!, state.Slot.Successor!);
-        if (pass.Serves(next) && (NeedsSuccessor(state) || !pass.Serves(holder)))
+        if (pass.Serves(next) && (IsPlanned(state) || !pass.Serves(holder)))
         {
             pass.Stop(holder, state.Reason);
         }
@@ -100,7 +100,7 @@ internal static class Handover
         var isRequestedRebalance = state.Condition == SlotCondition.Outdated && !pass.HasDrifted(holder) && !holder.IsProvisional;
         return IsPlanned(state)
             && (pass.Update.Config.Order == UpdateOrder.StartFirst || isRequestedRebalance)
-            && holder.Status.State == TaskState.Running
+            && state.Slot.HasServed
             && pass.Volumes.Of(holder).Count == 0
             && state.Slot.Successor?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) != true;
     }

@@ -9,7 +9,7 @@ namespace Swarm.Manager.Orchestration;
 internal static class SlotClassifier
 {
     /// <summary>Time that a node has after its return to report the tasks that ended meanwhile.</summary>
-    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportTime = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Time for which a drain looks for a node, if the service can do without the task.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(30);
@@ -156,7 +156,8 @@ internal static class SlotClassifier
             SlotCondition.Silent when isStuck || slot.Successor?.Status.State.IsTerminal() == true => SlotProgress.Unavailable,
             SlotCondition.Silent => SlotProgress.Starting,
             SlotCondition.Excluded => SlotProgress.Outdated,
-            SlotCondition.Outdated when isStuck && IsOutOfReach(pass, holder.NodeId) => SlotProgress.Unavailable,
+            SlotCondition.Outdated when isStuck && (IsOutOfReach(pass, holder.NodeId) || pass.IsUnplaceable(holder)) =>
+                SlotProgress.Unavailable,
             SlotCondition.Outdated when slot.Successor is not null => SlotProgress.Preparing,
             _ when IsOutOfReach(pass, slot.Key.NodeId) && (pass.IsStale(holder) || !pass.Serves(holder)) => SlotProgress.Unavailable,
             _ when pass.IsStale(holder) => SlotProgress.Outdated,

@@ -46,7 +46,7 @@ internal static class SlotRules
                 var model = SpecChoice.ForReplacement(pass, state.Slot.Key, holder);
                 pass.Replace(holder, state.Reason, isFree ? TaskState.Running : TaskState.Ready, model);
                 break;
-            case SlotCondition.Outdated when holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && budget.TryUpdate():
+            case SlotCondition.Outdated when IsExpendable(pass, state.Slot, holder) && budget.TryUpdate():
                 pass.Replace(holder, state.Reason, TaskState.Ready, model: null);
                 break;
             case SlotCondition.Silent:
@@ -62,6 +62,10 @@ internal static class SlotRules
                 break;
         }
     }
+
+    /// <summary>A holder without a node needs no handover, unless its spec has run and the new one has not.</summary>
+    private static bool IsExpendable(ServicePass pass, Slot slot, SwarmTask holder) =>
+        holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && (!slot.HasServed || pass.IsSpecProven);
 
     /// <summary>Leaves the slot to its successor, or withdraws it, so that the next pass treats the holder like any other.</summary>
     private static void Bequeath(ServicePass pass, SlotState state, SwarmTask holder, SwarmTask next)

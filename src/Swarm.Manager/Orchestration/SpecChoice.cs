@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Scheduling;
@@ -14,10 +15,16 @@ namespace Swarm.Manager.Orchestration;
 /// </summary>
 internal static class SpecChoice
 {
-    internal static SwarmTask? ForNewSlot(ServicePass pass) =>
-        pass.Update.State == UpdateState.Paused
-            ? pass.Slots.Values.SelectMany(slot => slot.Live).Where(pass.HasDrifted).MaxBy(task => (pass.Serves(task), task.SpecVersion))
-            : null;
+    internal static SwarmTask? ForNewSlot(ServicePass pass)
+    {
+        if (pass.Service.UpdateStatus is not { State: UpdateState.Paused, IsRebalance: false })
+        {
+            return null;
+        }
+
+        var earlier = pass.Slots.Values.SelectMany(slot => slot.Live).Where(pass.HasDrifted);
+        return earlier.MaxBy(task => (pass.Serves(task), task.SpecVersion)) ?? OfPreviousSpec(pass.Service);
+    }
 
     internal static SwarmTask? ForReplacement(ServicePass pass, SlotKey slot, SwarmTask holder)
     {
@@ -51,21 +58,28 @@ internal static class SpecChoice
         return IsClosedToUpdate(pass, state) || HasNodeFor(pass, model) ? model : null;
     }
 
-    /// <summary>Returns whether a successor's spec is still wanted. One that has a node is not given up for a better choice.</summary>
-    internal static bool Suits(ServicePass pass, SlotState state, SwarmTask successor)
-    {
-        var holder = state.Slot.Holder!;
-        if (state.Condition == SlotCondition.Outdated || successor.Status.State < TaskState.Assigned)
-        {
-            return pass.HasSpecOf(successor, ForSuccessor(pass, state));
-        }
-
-        return pass.HasSpecOf(successor, holder) || (!pass.HasDrifted(successor) && !IsClosedToUpdate(pass, state));
-    }
+    /// <summary>Returns whether a successor's spec is still wanted. One that has a node may keep the spec of its predecessor.</summary>
+    internal static bool Suits(ServicePass pass, SlotState state, SwarmTask successor) =>
+        (
+            state.Condition != SlotCondition.Outdated
+            && successor.Status.State >= TaskState.Assigned
+            && pass.HasSpecOf(successor, state.Slot.Holder)
+        ) || pass.HasSpecOf(successor, ForSuccessor(pass, state));
 
     /// <summary>Returns whether the current spec is not to spread to a slot, even if the slot's own one keeps failing.</summary>
     internal static bool IsSpared(ServicePass pass, SlotKey slot) =>
         pass.Update.State == UpdateState.Paused || pass.Update.HasFailedIn(slot) || GlobalSlots.IsExcluded(pass, slot);
+
+    private static SwarmTask? OfPreviousSpec(Service service) =>
+        service.PreviousSpec is { } previous
+            ? new SwarmTask
+            {
+                Spec = Slots.TaskFactory.SpecOf(service with { Spec = previous }),
+                SpecVersion = SpecDrift.VersionOfPrevious(service),
+                ServiceLabels = previous.Annotations.Labels,
+                Status = new() { HostPorts = HostPorts.Of(previous) },
+            }
+            : null;
 
     private static bool IsClosedToUpdate(ServicePass pass, SlotState state) =>
         pass.Update.IsPaused || pass.Update.HasFailedIn(state.Slot.Key);

@@ -38,8 +38,9 @@ public sealed class ReplicatedServiceTests
         _cluster.Node("node0", node => node with { Spec = node.Spec with { Availability = NodeAvailability.Drain } });
         _cluster.Settle();
         Assert.Single(Live, task => task.DesiredState == TaskState.Ready);
-        for (var i = 0; i < 6; i++)
+        for (var i = 0; i < 12; i++)
         {
+            _cluster.Time.Advance(TimeSpan.FromSeconds(1));
             CatchUp();
             Assert.InRange(Running.Count(), 3, 4);
         }

@@ -58,6 +58,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
         old is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running, JobIteration: null, IsRelocating: false, Slot: > 0 }
         && now?.DesiredState == TaskState.Shutdown
         && IsOnAvailableNode(view, now)
+        && !view.TasksOfService(now.ServiceId).Any(next => next.PredecessorId == now.Id && next.Status.State == TaskState.Running)
         && !view.Volumes.Any(volume => volume.Move is { IsStopping: true } && now.ExclusiveVolumes.Contains(volume.Name))
         && view.Services.Find(now.ServiceId) is { UpdateStatus.State: UpdateState.Updating or UpdateState.RollbackStarted } service
         && ConfigOf(service) is { Order: UpdateOrder.StopFirst, Parallelism: > 0 }

@@ -225,6 +225,76 @@ public sealed class BadUpdateTests : MishapTest
     }
 
     [Fact]
+    public void Old_tasks_keep_their_port_and_their_name_until_they_are_replaced()
+    {
+        var network = new Network
+        {
+            Id = "back",
+            Annotations = new() { Name = "back" },
+            Pools = [new() { Subnet = "10.9.0.0/24", Gateway = "10.9.0.1" }],
+        };
+        World.Call(() => World.Write(new Store.StoreTransaction().Create(network)));
+        Deploy(Web with { Task = Web.Task with { Networks = [new() { Target = "back" }] }, Endpoint = Publishing(80) });
+        var before = Service.Endpoint;
+        Update(_ => Operator.WithImage(Web, Images.Crashing) with { Endpoint = Publishing(81) });
+        Run(30);
+        Assert.True(Codec.AreEqual(before, Service.Endpoint));
+        Assert.Equal("web", Home.Networks.Tables["back"].Services[Service.Id].Names.Single());
+        UpdateTo(Next);
+        Run(120);
+        Assert.Equal(81, Service.Endpoint.Ports.Single().TargetPort);
+        Assert.DoesNotContain(Service.Endpoint.VirtualIps, address => address.NetworkId == "back");
+
+        static EndpointSpec Publishing(int target) => new() { Ports = [new() { PublishedPort = 8080, TargetPort = target }] };
+    }
+
+    [Fact]
+    public void The_old_version_fails_over_while_the_new_one_does_not_become_healthy()
+    {
+        Deploy(Web with { Replicas = 1, Update = OneByOne with { Order = UpdateOrder.StartFirst } });
+        UpdateTo(Images.Hanging);
+        Run(20);
+        Begin(Outage.Power, Home);
+        Run(30);
+        Crash(Assert.Single(Serving));
+        Run(30);
+        AssertServing(1, Images.Slow);
+    }
+
+    [Fact]
+    public void The_old_version_returns_with_its_only_node_while_the_new_one_fits_none()
+    {
+        Deploy(Operator.WithLabel(Operator.WithConstraint(Web, "node.id==node1"), "swarm.drain.timeout", "30s") with { Replicas = 1 });
+        Update(spec => Operator.WithConstraint(spec, "node.id==typo"));
+        User.Set(Workers[0], NodeAvailability.Drain);
+        Run(60);
+        User.Set(Workers[0], NodeAvailability.Active);
+        Run(30);
+        AssertServing(1, Images.Slow);
+    }
+
+    [Fact]
+    public void Scaling_a_paused_update_uses_the_previous_spec_even_if_no_task_has_it()
+    {
+        Deploy(Web with { Replicas = 1 });
+        UpdateTo(Images.Broken);
+        Run(20);
+        Update(spec => spec with { Replicas = 3 });
+        Run(30);
+        AssertServing(2, Images.Slow);
+    }
+
+    [Fact]
+    public void A_spec_whose_failures_were_tolerated_does_not_become_the_target_of_a_rollback()
+    {
+        Deploy(Web with { Replicas = 1, Update = OneByOne with { FailureAction = FailureAction.Continue } });
+        UpdateTo(Images.Missing);
+        Run(20);
+        Update(spec => spec with { Replicas = 2 });
+        Assert.Equal(Images.Slow, Service.PreviousSpec!.Task.Container.Image);
+    }
+
+    [Fact]
     public void A_new_constraint_moves_a_task_off_its_dead_node()
     {
         Deploy(Operator.WithConstraint(Web, "node.id==node1") with { Replicas = 1 });

@@ -52,7 +52,10 @@ internal static class KeptTasks
                 );
         }
 
-        var leaving = tasks.Where(task => NodeHealth.IsDrained(node) || (successors.Contains(task.Id) && IsMisplaced(view, task)));
+        // The conditions of volumes describe the tasks that wait for their data to move.
+        var leaving = tasks
+            .Where(task => task.ExclusiveVolumes.IsEmpty || successors.Contains(task.Id))
+            .Where(task => NodeHealth.IsDrained(node) || (successors.Contains(task.Id) && IsMisplaced(view, task)));
         var services = string.Join(", ", leaving.Select(task => task.ServiceName).Distinct().Order(StringComparer.Ordinal));
         var cause = NodeHealth.IsDrained(node) ? "is drained" : "no longer meets their constraints";
         return services.Length == 0

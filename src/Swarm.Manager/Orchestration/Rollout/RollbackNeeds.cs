@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
@@ -72,14 +73,15 @@ internal static class RollbackNeeds
 
     private static bool HasFailed(StoreView view, Service service)
     {
-        if (!IsUnfinished(service) || service is not { PreviousSpec: not null, UpdateStatus: { } status })
+        if (service is not { PreviousSpec: not null, UpdateStatus: { IsRebalance: false, State: < UpdateState.RollbackStarted } status })
         {
             return false;
         }
 
         var drift = new SpecDrift(view, service);
         var running = view.TasksOfService(service.Id).Where(task => task.Status.State == TaskState.Running).ToList();
-        var isStuck = RollingUpdate.IsWaiting(status) && running.Count > 0 && running.TrueForAll(drift.HasDrifted);
+        var isStuck =
+            (RollingUpdate.IsWaiting(status) || !status.FailedSlots.IsEmpty) && running.Count > 0 && running.TrueForAll(drift.HasDrifted);
         return status.State == UpdateState.Paused || isStuck;
     }
 }

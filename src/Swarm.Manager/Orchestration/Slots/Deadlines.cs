@@ -6,15 +6,16 @@ namespace Swarm.Manager.Slots;
 /// <summary>The labels `swarm.update.timeout` and `swarm.drain.timeout` of a service.</summary>
 internal static class Deadlines
 {
-    private const string DrainLabel = "swarm.drain";
+    private const string DrainLabel = "swarm.drain.timeout";
     private const string Setting = "timeout";
 
+    private static readonly string DrainGroup = DrainLabel[..DrainLabel.LastIndexOf('.')];
     private static readonly TimeSpan DefaultDrain = TimeSpan.FromMinutes(5);
 
     /// <exception cref="FormatException">A label is invalid.</exception>
     internal static void Check(ServiceSpec spec)
     {
-        var drain = new LabelGroup(spec.Annotations.Labels, DrainLabel);
+        var drain = new LabelGroup(spec.Annotations.Labels, DrainGroup);
         drain.EnsureOnly(Setting);
         drain.Duration(Setting, TimeSpan.Zero);
         new LabelGroup(spec.Annotations.Labels, UpdateSettings.Label).Duration(Setting, TimeSpan.FromSeconds(1));
@@ -26,7 +27,7 @@ internal static class Deadlines
         ?? UpdateSettings.DefaultTimeout + (spec.Task.Container.Healthcheck?.StartPeriod ?? TimeSpan.Zero);
 
     /// <summary>Returns how long tasks may stay on a node that they must leave.</summary>
-    internal static TimeSpan OfDrain(ServiceSpec spec) => Stored(spec, DrainLabel) ?? DefaultDrain;
+    internal static TimeSpan OfDrain(ServiceSpec spec) => Stored(spec, DrainGroup) ?? DefaultDrain;
 
     /// <summary>An older manager may have stored an invalid value. The service's next update is refused with the reason.</summary>
     private static TimeSpan? Stored(ServiceSpec spec, string group) =>

@@ -14,9 +14,6 @@ internal sealed class MisplacedTasks(StoreView view, Service service, Overcommit
 {
     private const string Resources = StopReasons.Unsuitable + ": it has fewer resources than its tasks reserve";
 
-    /// <summary>Stands for the version of the previous spec, which is not stored.</summary>
-    private const long PreviousVersion = -1;
-
     private readonly Dictionary<long, ImmutableArray<Constraint>> _byVersion = [];
 
     /// <summary>Returns why the task must leave its node, or <c>null</c> if it may stay.</summary>
@@ -41,7 +38,7 @@ internal sealed class MisplacedTasks(StoreView view, Service service, Overcommit
     private bool WasKept(Node node, SwarmTask task) =>
         service is { PreviousSpec: { } previous, Job: null }
         && !task.Spec.Placement.Constraints.SequenceEqual(service.Spec.Task.Placement.Constraints)
-        && Meets(node, PreviousVersion, previous.Task);
+        && Meets(node, SpecDrift.VersionOfPrevious(service), previous.Task);
 
     private bool Meets(Node node, long version, TaskSpec spec)
     {

@@ -50,15 +50,8 @@ internal sealed class ServicePass(
     /// <summary>Whether the pass has decided on a change, so that another one follows.</summary>
     internal bool HasActed => Batch.Transaction.Count > _changesBefore || Batch.Overflowed;
 
-    /// <summary>Whether a task of the current spec has been serving for the trial time, or for a shorter monitor period.</summary>
-    internal bool IsSpecProven
-    {
-        get
-        {
-            var trial = Update.Config.Monitor < UpdateTerms.TrialTime ? Update.Config.Monitor : UpdateTerms.TrialTime;
-            return _isSpecProven ??= Serving.Any(task => !HasDrifted(task) && HasPassed(task.Meta.UpdatedAt, trial));
-        }
-    }
+    /// <summary>Whether a task of the current spec has passed its trial.</summary>
+    internal bool IsSpecProven => _isSpecProven ??= Serving.Any(task => !HasDrifted(task) && HasPassedTrial(task));
 
     /// <summary>Whether a task serves on a node that it need not leave.</summary>
     internal bool HasTaskThatStays =>
@@ -69,6 +62,11 @@ internal sealed class ServicePass(
     /// <summary>Returns whether the task runs on a node that is known to be alive.</summary>
     internal bool Serves(SwarmTask task) =>
         task.Status.State == TaskState.Running && View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Ready;
+
+    /// <summary>Returns whether the task has been serving for the trial time, or for a shorter monitor period.</summary>
+    internal bool HasPassedTrial(SwarmTask task) =>
+        Serves(task)
+        && HasPassed(task.Meta.UpdatedAt, Update.Config.Monitor < UpdateTerms.TrialTime ? Update.Config.Monitor : UpdateTerms.TrialTime);
 
     /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
     internal bool IsUnplaceable(SwarmTask task) =>
@@ -192,7 +190,8 @@ internal sealed class ServicePass(
 
     /// <summary>Returns whether the task has lost its node along with most other nodes, or with all others of its service.</summary>
     private bool IsInBlackout(SwarmTask task) =>
-        View.Nodes.Find(task.NodeId)?.Status is { State: NodeState.Down or NodeState.Disconnected } status
+        View.Nodes.Find(task.NodeId)?.Status is { } status
+        && (status.State is NodeState.Down or NodeState.Disconnected || task.Status.IsExitUnknown)
         && Service.Spec.Mode == ServiceMode.Replicated
         && (status.IsAwaited || !HasTaskThatStays);
 }

@@ -49,6 +49,12 @@ internal sealed class Slot
 
     internal SwarmTask? LastHolder => Holder ?? Holders.LastOrDefault();
 
+    /// <summary>Whether the holder's spec runs or has run in this slot, so that a holder that is only starting is worth keeping.</summary>
+    internal bool HasServed =>
+        Tasks.Any(task =>
+            task.SpecVersion == Holder?.SpecVersion && (task.Status.State == TaskState.Running || task.Uptime > UpdateTerms.TrialTime)
+        );
+
     internal bool HasRunning => Live.Any(task => task.Status.State == TaskState.Running);
 
     internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service) =>

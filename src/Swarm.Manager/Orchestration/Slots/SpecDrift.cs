@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
@@ -21,6 +22,9 @@ internal sealed class SpecDrift(StoreView? view, Service service)
         Constraints,
         Other,
     }
+
+    /// <summary>The version of the previous spec is not stored, so it gets a negative one that no other spec has.</summary>
+    internal static long VersionOfPrevious(Service service) => -1 - service.SpecVersion;
 
     /// <summary>
     /// Returns whether the task no longer matches the current spec. For jobs, only the iteration counts, not the spec.

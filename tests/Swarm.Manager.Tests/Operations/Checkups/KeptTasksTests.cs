@@ -45,7 +45,7 @@ public sealed class KeptTasksTests
         _cluster.CatchUp();
         Assert.Equal(["tasks of web still run on node w1, which is drained"], Messages);
         _cluster.Loops.Node("node1");
-        _cluster.CatchUp();
+        _cluster.Pass(TimeSpan.FromSeconds(5));
         Assert.Empty(Messages);
     }
 
@@ -54,6 +54,6 @@ public sealed class KeptTasksTests
     {
         Assert.Empty(KeptTasks.Crowded(_cluster.Loops.View, Now));
         _cluster.Loops.Node("node1");
-        Assert.Equal("spread them: swarm rebalance web", Assert.Single(KeptTasks.Crowded(_cluster.Loops.View, Now)).Remedy);
+        Assert.Equal("spread them: swarm rebalance web", Assert.Single(KeptTasks.Crowded(_cluster.Loops.View, Now)).Advice);
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Loops;
 
 /// <summary>
 /// Removes from a spec what makes no difference to a task that runs. Clients write the same settings in different ways, and a stack that
