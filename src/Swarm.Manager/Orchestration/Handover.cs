@@ -130,11 +130,13 @@ internal static class Handover
     /// </summary>
     private static void StartBesideSilent(ServicePass pass, Slot slot, SwarmTask next)
     {
-        if (
-            pass.View.Nodes.Find(next.NodeId) is { } node
-            && (node.Status.Since is not { } returned || pass.HasPassed(returned, ReturnTime))
-            && pass.AreOthersStopped(slot, next)
-        )
+        if (pass.View.Nodes.Find(next.NodeId) is not { } node || !pass.AreOthersStopped(slot, next))
+        {
+            return;
+        }
+
+        var wereDownTogether = node.Status.Since > pass.View.Nodes.Find(slot.Holder!.NodeId)!.Status.Since;
+        if (!wereDownTogether || pass.HasPassed(node.Status.Since!.Value, ReturnTime))
         {
             pass.Release(next);
         }

@@ -72,6 +72,18 @@ public sealed class SilenceTests : MishapTest
     }
 
     [Fact]
+    public void A_node_that_returned_before_another_died_takes_its_tasks_at_once()
+    {
+        Begin(Outage.Power, Workers[0]);
+        Run(10);
+        Deploy(Operator.WithImage(Web, "quick"));
+        Heal(Workers[0]);
+        Begin(Outage.Power, Workers[1]);
+        Run(3.5);
+        Assert.Equal([TaskState.Running], Tasks.Where(task => task.NodeId == "node1").Select(task => task.DesiredState).Distinct());
+    }
+
+    [Fact]
     public void Tasks_whose_replacements_serve_are_stopped_and_say_why()
     {
         Deploy(Web);
