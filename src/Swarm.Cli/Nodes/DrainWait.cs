@@ -26,7 +26,7 @@ internal sealed class DrainWait(Session session, string nodeId)
         var lastOpen = lastSeen;
         while (true)
         {
-            var node = await Elections.OutlastAsync(session, () => session.Engine.NodeAsync(nodeId, cancellation), cancellation);
+            var node = await Polling.AskAsync(session, () => session.Engine.NodeAsync(nodeId, cancellation), cancellation);
             if (node.Spec?.Availability != "drain")
             {
                 throw new CommandException($"node {node.Description?.Hostname} is no longer being drained");
@@ -81,7 +81,7 @@ internal sealed class DrainWait(Session session, string nodeId)
 
     private async Task<IReadOnlyList<TaskInspect>> TasksAsync(CancellationToken cancellation)
     {
-        var tasks = await Elections.OutlastAsync(session, () => session.Engine.TasksAsync(cancellation), cancellation);
+        var tasks = await Polling.AskAsync(session, () => session.Engine.TasksAsync(cancellation), cancellation);
         _moved.UnionWith(tasks.Where(task => task is { Slot: > 0, JobIteration: null } && IsOnNode(task)).Select(SlotOf));
         return tasks;
     }

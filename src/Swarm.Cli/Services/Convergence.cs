@@ -103,7 +103,7 @@ internal sealed class Convergence(Session session)
         try
         {
             service = await ServiceAsync(waited.Id, cancellation);
-            tasks = await Elections.OutlastAsync(
+            tasks = await Polling.AskAsync(
                 session,
                 () => _client.TasksAsync(cancellation, new("service", waited.Id), new("_up-to-date", "true")),
                 cancellation
@@ -148,7 +148,7 @@ internal sealed class Convergence(Session session)
         && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>
-        Elections.OutlastAsync(session, () => _client.ServiceAsync(id, cancellation), cancellation);
+        Polling.AskAsync(session, () => _client.ServiceAsync(id, cancellation), cancellation);
 
     /// <summary>Returns the latest error of any task. After a rollback, the failed tasks belong to an earlier spec.</summary>
     private async Task<string?> LastErrorAsync(string id, CancellationToken cancellation) =>

@@ -11,6 +11,10 @@ internal static class Polling
     /// <summary>Time that the managers may take to elect a leader.</summary>
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Repeats a request while the managers have no leader.</summary>
+    public static Task<T> AskAsync<T>(Session session, Func<Task<T>> request, CancellationToken cancellation)
+        where T : class => UntilAsync<T>(async () => await request(), session.Time, cancellation);
+
     /// <summary>Asks until the answer is not <c>null</c>.</summary>
     public static async Task<T> UntilAsync<T>(Func<Task<T?>> ask, TimeProvider time, CancellationToken cancellation)
         where T : class
