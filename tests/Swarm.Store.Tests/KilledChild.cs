@@ -38,7 +38,10 @@ internal static class KilledChild
             NullLogger.Instance
         );
         var health = new DiskHealth(TimeProvider.System, NullLogger.Instance);
-        await using var log = new RaftLog(files, machine, "self", new MatchTable(), () => ["self"], health);
+        await using var log = new RaftLog(files, machine, "self", new MatchTable(), () => ["self"], health)
+        {
+            Syncs = new(TimeProvider.System),
+        };
         if (log.LastIndex < acknowledged)
         {
             await Console.Error.WriteLineAsync($"the log ends at {log.LastIndex}, but entries up to {acknowledged} were acknowledged");

@@ -34,7 +34,7 @@ internal sealed class LogFixture : IAsyncDisposable
         _machine = new RaftStateMachine(State, disk, _files.Keys, _files.SnapshotDirectory, options.SnapshotEvery, NullLogger.Instance);
         try
         {
-            Log = new RaftLog(_files, _machine, "self", Matches, () => voters, Health);
+            Log = new RaftLog(_files, _machine, "self", Matches, () => voters, Health) { Syncs = new(TimeProvider.System) };
         }
         catch
         {

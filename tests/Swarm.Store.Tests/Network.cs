@@ -19,6 +19,9 @@ internal sealed class Network
     /// </summary>
     internal Func<string, string, ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>? Intercept { get; set; }
 
+    /// <summary>Called for every request, which is delivered when the result completes.</summary>
+    internal Func<ReadOnlyMemory<byte>, Task> Hold { get; set; } = _ => Task.CompletedTask;
+
     /// <summary>The simulated latency, or <c>null</c> to deliver messages immediately.</summary>
     internal Latency? Latency { get; set; }
 
@@ -64,6 +67,7 @@ internal sealed class Network
         }
 
         byte[] copy = request.ToArray();
+        await Hold(copy);
         await (Latency?.TravelAsync(from, to, cancellation) ?? Task.CompletedTask);
         var answer = await Task.Run(() => handler.HandleAsync(from, copy, cancellation), cancellation);
         await (Latency?.TravelAsync(to, from, cancellation) ?? Task.CompletedTask);

@@ -23,12 +23,20 @@ public static class LeadershipTransfer
     /// </summary>
     public static async Task<string> ToAnotherAsync(IObjectStore store, IConsensus consensus, string self, CancellationToken cancellation)
     {
+        var term = store.Leadership.Term;
         await consensus.TransferLeadershipAsync(cancellation);
         await foreach (var leadership in store.WatchLeadershipAsync(cancellation))
         {
             if (leadership.LeaderId is { } leader && leader != self)
             {
                 return leader;
+            }
+
+            // On slow disks, the election can outlast this node's abstention.
+            if (leadership.IsLeader && leadership.Term > term)
+            {
+                term = leadership.Term;
+                await consensus.TransferLeadershipAsync(cancellation);
             }
         }
 

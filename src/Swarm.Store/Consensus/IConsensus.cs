@@ -40,6 +40,9 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     /// <summary>First message kind that belongs to the store. Lower values belong to the consensus.</summary>
     const byte FirstStoreKind = 0x40;
 
+    /// <summary>A leader's maximum silence, the votes, and the first commit of its successor.</summary>
+    internal const int ElectionRoundTrips = 16;
+
     string NodeId { get; }
 
     Leadership Leadership { get; }
@@ -69,11 +72,7 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
 
     /// <summary>Returns the timeout for a call that may have to wait for an election.</summary>
     /// <param name="near">Timeout for managers close to each other.</param>
-    TimeSpan WithElection(TimeSpan near)
-    {
-        const int roundTrips = 16; // a leader's maximum silence, the votes, and the first commit of its successor
-        return near + (roundTrips * RoundTrip);
-    }
+    TimeSpan WithElection(TimeSpan near) => near + (ElectionRoundTrips * RoundTrip);
 
     /// <summary>Maximum entry size in bytes.</summary>
     int MaxEntrySize { get; }

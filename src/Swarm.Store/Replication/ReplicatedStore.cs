@@ -50,6 +50,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         _time = time;
         _batcher = new Batcher(_consensus, _state, time);
         _forwarder = new Forwarder(_consensus, transport, time);
+        Comparison = new StateComparison(_state, _consensus, transport, time);
         _consensus.LeadershipChanged += OnLeadershipChanged;
     }
 
@@ -59,6 +60,8 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
 
     /// <summary>The consensus. Changes of the membership need the leader.</summary>
     public IConsensus Consensus => _consensus;
+
+    internal StateComparison Comparison { get; }
 
     public string? Fault => _consensus.Fault;
 
@@ -192,6 +195,11 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         if (request.Span[0] == MembersAnswer.Kind)
         {
             return Codec.Serialize(MembersAnswer.Of(_consensus.Members));
+        }
+
+        if (request.Span[0] == StateComparison.Kind)
+        {
+            return Comparison.Answer();
         }
 
         if (request.Span[0] != Forwarder.CommitKind)

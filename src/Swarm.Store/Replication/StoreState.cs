@@ -22,10 +22,14 @@ internal sealed class StoreState(string nodeId, long firstNumber) : IReplicatedS
 
     internal OwnTransactions Own { get; } = new(firstNumber);
 
+    /// <summary>Raised with the view after each entry.</summary>
+    internal event Action<StoreView>? Applied;
+
     public void Apply(long index, long term, ReadOnlyMemory<byte> entry)
     {
         var batch = Codec.Deserialize<LogBatch>(entry);
         var results = Tables.Apply(index, batch.Time, batch.Transactions);
+        Applied?.Invoke(Tables.View);
         for (var i = 0; i < Math.Min(results.Length, batch.Owners.Length); i++)
         {
             if (batch.Owners[i].NodeId == nodeId)

@@ -32,6 +32,9 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
 
     protected override ILogger Logger { get; }
 
+    /// <summary>The last committed members, which the running core follows a moment later.</summary>
+    internal MemberSet Committed => _storage.Members;
+
     internal void StartFollower() => StartFollowing();
 
     internal async ValueTask ApplyMembersAsync(MemberSet members, CancellationToken cancellation)

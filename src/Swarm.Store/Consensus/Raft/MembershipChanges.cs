@@ -9,8 +9,14 @@ namespace Swarm.Store.Consensus.Raft;
 /// Adds and removes members, one change at a time, and applies each committed membership to the running core. A change
 /// is complete once it is applied here.
 /// </summary>
-internal sealed partial class MembershipChanges(GuardedCluster cluster, string ownId, LeadershipTracker tracker, ILogger logger)
-    : IDisposable
+/// <param name="settle">Completes when all entries of this leader are applied.</param>
+internal sealed partial class MembershipChanges(
+    GuardedCluster cluster,
+    string ownId,
+    LeadershipTracker tracker,
+    Func<CancellationToken, ValueTask> settle,
+    ILogger logger
+) : IDisposable
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly Channel<MemberSet> _committed = Channel.CreateBounded<MemberSet>(
@@ -33,9 +39,10 @@ internal sealed partial class MembershipChanges(GuardedCluster cluster, string o
         _joining = peer;
         try
         {
+            await SettleAsync(cancellation);
             return await cluster.AddAsync(peer, cancellation) && await WaitAsync(members => members.Contains(nodeId), cancellation);
         }
-        catch (NotLeaderException)
+        catch (Exception e) when (e is NotLeaderException or NoLeaderException)
         {
             throw new NotLeadingException();
         }
@@ -56,9 +63,10 @@ internal sealed partial class MembershipChanges(GuardedCluster cluster, string o
                 throw new InvalidOperationException("the leader cannot remove itself: transfer the leadership first");
             }
 
+            await SettleAsync(cancellation);
             return await cluster.RemoveAsync(nodeId, cancellation) && await WaitAsync(members => !members.Contains(nodeId), cancellation);
         }
-        catch (NotLeaderException)
+        catch (Exception e) when (e is NotLeaderException or NoLeaderException)
         {
             throw new NotLeadingException();
         }
@@ -81,6 +89,13 @@ internal sealed partial class MembershipChanges(GuardedCluster cluster, string o
     }
 
     public void Dispose() => _gate.Dispose();
+
+    /// <summary>The entry of a cancelled change may still commit, and the core would start the next from the set before it (H12).</summary>
+    private async Task SettleAsync(CancellationToken cancellation)
+    {
+        await settle(cancellation);
+        await WaitAsync(members => !tracker.Current.IsLeader || members.ToHashSet().SetEquals(cluster.Committed.NodeIds), cancellation);
+    }
 
     /// <summary>Waits until the running membership matches the committed one, which the core applies asynchronously.</summary>
     private async Task<bool> WaitAsync(Func<IReadOnlyCollection<string>, bool> condition, CancellationToken cancellation)

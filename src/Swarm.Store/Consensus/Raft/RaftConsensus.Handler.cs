@@ -9,6 +9,11 @@ public sealed partial class RaftConsensus
 {
     public async Task<ReadOnlyMemory<byte>> HandleAsync(string callerNodeId, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
+        if (Diverged.IsCompleted)
+        {
+            throw new IOException(await Diverged);
+        }
+
         try
         {
             return await (
@@ -51,7 +56,9 @@ public sealed partial class RaftConsensus
             );
         }
 
-        var answer = await _cluster.OnAppendAsync(caller, ReadAppend(message));
+        var append = ReadAppend(message);
+        StopAtConflict(append.Term, append.PreviousIndex + 1, append.Entries.Select(entry => entry.Term));
+        var answer = await _cluster.OnAppendAsync(caller, append);
         if (_tracker.Current.Term != _log.Term)
         {
             // The core does not report a change if this node missed a term without this leader.
@@ -80,7 +87,7 @@ public sealed partial class RaftConsensus
         var (term, lastIndex, lastTerm) = ReadVote(message);
         await _cluster.AdmitCandidateAsync(caller, cancellation);
         var result = await _cluster.OnPreVoteAsync(caller, term, lastIndex, lastTerm, cancellation);
-        return RaftPeer.ToMessage(result.Term, (byte)result.Value);
+        return new WireWriter().Number(result.Term).Byte((byte)result.Value).Number(_log.Syncs.Usual.Ticks).Written;
     }
 
     private async Task<ReadOnlyMemory<byte>> OnSnapshotChunkAsync(
@@ -98,6 +105,7 @@ public sealed partial class RaftConsensus
                 return RaftPeer.ToMessage(_log.Term, (byte)HeartbeatResult.Rejected);
             }
 
+            StopAtConflict(chunk.Term, chunk.Index, [chunk.SnapshotTerm]);
             if (Receive(caller, chunk) is not { } snapshot)
             {
                 return RaftPeer.ToMessage(_log.Term, (byte)HeartbeatResult.Replicated);
@@ -120,6 +128,15 @@ public sealed partial class RaftConsensus
 
     private async Task<ReadOnlyMemory<byte>> OnResignAsync(CancellationToken cancellation) =>
         new WireWriter().Byte(await ResignAsync(cancellation) ? (byte)1 : (byte)0).Written;
+
+    private void StopAtConflict(long leaderTerm, long index, IEnumerable<long> terms)
+    {
+        if (_log.FindConflict(leaderTerm, index, terms) is { } conflict)
+        {
+            _diverged.TrySetResult(conflict);
+            throw new IOException(conflict);
+        }
+    }
 
     private ReceivedSnapshot? Receive(string caller, SnapshotChunk chunk)
     {

@@ -1,12 +1,14 @@
 namespace Swarm.Store.Consensus.Raft;
 
-/// <summary>Adapts the timeouts to the distance of the other managers.</summary>
+/// <summary>Adapts the timeouts to the distance of the other managers, and to the slowest disk.</summary>
 public sealed partial class RaftConsensus
 {
     /// <summary>Interval between two measurements of the same member.</summary>
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(500);
 
     public TimeSpan RoundTrip => _limits.RoundTrip;
+
+    TimeSpan IConsensus.WithElection(TimeSpan near) => near + (IConsensus.ElectionRoundTrips * _limits.Delay);
 
     /// <summary>The other members, and the node being added: its distance counts as well.</summary>
     private IEnumerable<RaftPeer> Others =>
@@ -22,11 +24,12 @@ public sealed partial class RaftConsensus
             }
 
             await Task.Delay(MeasureEvery, _time, cancellation);
-            if (_limits.Update(Others.Select(peer => peer.RoundTrip).DefaultIfEmpty().Max(), _options.Ticks()))
+            var sync = Others.Select(peer => peer.SyncTime).Append(_log.Syncs.Usual).Max();
+            if (_limits.Update(Others.Select(peer => peer.RoundTrip).DefaultIfEmpty().Max(), _options.Ticks(), sync))
             {
                 var limits = _limits.Current;
                 LogLimits(
-                    _limits.RoundTrip.TotalMilliseconds,
+                    _limits.Delay.TotalMilliseconds,
                     limits.LowerElectionTimeout.TotalMilliseconds,
                     limits.UpperElectionTimeout.TotalMilliseconds
                 );

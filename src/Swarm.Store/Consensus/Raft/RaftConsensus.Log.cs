@@ -30,7 +30,7 @@ public sealed partial class RaftConsensus
     [LoggerMessage(
         2019,
         LogLevel.Information,
-        "changed the election timeout to {Lower:0}-{Upper:0} ms for a round trip of {RoundTrip:0} ms to the farthest manager"
+        "changed the election timeout to {Lower:0}-{Upper:0} ms for a round trip or a sync of {RoundTrip:0} ms"
     )]
     private partial void LogLimits(double roundTrip, double lower, double upper);
 

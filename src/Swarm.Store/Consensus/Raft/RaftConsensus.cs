@@ -35,6 +35,7 @@ public sealed partial class RaftConsensus : IConsensus
     private readonly CancellationTokenSource _lifetime = new();
     private readonly WakeUp _announcements = new();
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string> _diverged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _resigned = long.MinValue;
     private Task _loops = Task.CompletedTask;
 
@@ -68,7 +69,7 @@ public sealed partial class RaftConsensus : IConsensus
         {
             _files.VerifyMembers();
             _machine = new RaftStateMachine(state, disk, _files.Keys, _files.SnapshotDirectory, options.SnapshotEvery, _logger);
-            _log = new RaftLog(_files, _machine, options.NodeId, matches, Voters, _health);
+            _log = new RaftLog(_files, _machine, options.NodeId, matches, Voters, _health) { Syncs = new SyncTimes(time) };
         }
         catch (Exception e)
         {
@@ -99,7 +100,7 @@ public sealed partial class RaftConsensus : IConsensus
             new CoreLogger(_logger, time)
         );
         _tracker = new LeadershipTracker(options.NodeId, _cluster, _log, _logger);
-        _changes = new MembershipChanges(_cluster, options.NodeId, _tracker, _logger);
+        _changes = new MembershipChanges(_cluster, options.NodeId, _tracker, LeadBarrierAsync, _logger);
         _tracker.Changed += leadership => LeadershipChanged?.Invoke(leadership);
         _download = new SnapshotDownload(disk, _files.Keys, _files.SnapshotDirectory);
     }
@@ -112,6 +113,12 @@ public sealed partial class RaftConsensus : IConsensus
     /// disk.
     /// </summary>
     public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>
+    /// Completes with the proof when a leader contradicts an entry that is committed here. This node then neither answers other
+    /// managers nor stands for election, and its owner must stop using it.
+    /// </summary>
+    internal Task<string> Diverged => _diverged.Task;
 
     /// <summary>
     /// Since when and why the log cannot be written, such as a full disk. The node does not lead during that time.
@@ -164,6 +171,7 @@ public sealed partial class RaftConsensus : IConsensus
             RunAsync(AnnounceAsync),
             RunAsync(WatchDiskAsync),
             RunAsync(MeasureAsync),
+            RunAsync(token => _log.Syncs.ProbeAsync(_files.Disk, Path.Combine(_options.Directory, "probe.tmp"), token)),
             ReportBrokenDiskAsync(),
             alone ? RunAsync(LeadAloneAsync) : Task.CompletedTask
         );
@@ -275,6 +283,7 @@ public sealed partial class RaftConsensus : IConsensus
     /// </summary>
     private bool Abstains() =>
         _health.Failure is not null
+        || Diverged.IsCompleted
         || (
             Volatile.Read(ref _resigned) is var resigned and not long.MinValue
             && _time.GetElapsedTime(resigned) < _limits.Current.Abstention

@@ -4,7 +4,7 @@ namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>
 /// The current timeouts of the consensus. Those of <see cref="RaftOptions"/> apply while every other manager is within
-/// <see cref="Near"/>; beyond that they grow in proportion to the farthest one. Timeouts only affect how long a member
+/// <see cref="Near"/>; beyond that they grow in proportion to the farthest one or the slowest disk. Timeouts only affect how long a member
 /// waits, never correctness, so they may differ between members.
 /// </summary>
 internal sealed class RaftLimits(RaftOptions options)
@@ -21,6 +21,9 @@ internal sealed class RaftLimits(RaftOptions options)
     /// </summary>
     internal static readonly TimeSpan Farthest = TimeSpan.FromSeconds(1);
 
+    /// <summary>Longer syncs are capped at this value. One of a second takes two if it waits for another writer.</summary>
+    private static readonly TimeSpan SlowestSync = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// Ratio between the old and the new distance below which restarting a follower's timer is not worthwhile.
     /// </summary>
@@ -36,11 +39,15 @@ internal sealed class RaftLimits(RaftOptions options)
     private double _distance = 1;
     private RaftTicks _ticks = RaftTicks.Default;
     private long _roundTrip;
+    private long _delay;
 
     internal RaftOptions Current => _current;
 
     /// <summary>Round trip to the farthest member.</summary>
     internal TimeSpan RoundTrip => new(Volatile.Read(ref _roundTrip));
+
+    /// <summary>The longer of <see cref="RoundTrip"/> and the slowest member's sync. A vote takes one round trip and two syncs.</summary>
+    internal TimeSpan Delay => new(Volatile.Read(ref _delay));
 
     /// <summary>Returns the extra time for a message of this size, in addition to the timeout for small ones.</summary>
     internal TimeSpan TransferTime(int bytes) => RoundTrip * (bytes / BytesPerRoundTrip);
@@ -52,13 +59,14 @@ internal sealed class RaftLimits(RaftOptions options)
     internal RoundTrips MeasurementsOf(string nodeId) => _roundTrips.GetOrAdd(nodeId, static _ => new RoundTrips());
 
     /// <returns>Whether <see cref="Current"/> changed.</returns>
-    internal bool Update(TimeSpan farthest, RaftTicks ticks)
+    internal bool Update(TimeSpan farthest, RaftTicks ticks, TimeSpan sync = default)
     {
         lock (_lock)
         {
             var roundTrip = farthest < Farthest ? farthest : Farthest;
             Volatile.Write(ref _roundTrip, roundTrip.Ticks);
-            var distance = Math.Max(1, roundTrip / Near);
+            Volatile.Write(ref _delay, Math.Clamp(sync.Ticks, roundTrip.Ticks, SlowestSync.Ticks));
+            var distance = Math.Max(1, Delay / Near);
             var isSimilar =
                 distance == _distance || (distance > 1 && distance < _distance * SmallestChange && distance > _distance / SmallestChange);
             if (isSimilar && ticks == _ticks)
@@ -75,7 +83,9 @@ internal sealed class RaftLimits(RaftOptions options)
                 Heartbeat = _near.Heartbeat * ticks.HeartbeatFactor,
                 AppendTimeout = _near.AppendTimeout * stretch,
                 SettleTimeout = _near.SettleTimeout * stretch,
-                MaxAppendBytes = (int)(_near.MaxAppendBytes / distance), // a follower receives no heartbeat while a message is in transit
+
+                // A follower receives no heartbeat while a message is in transit.
+                MaxAppendBytes = (int)(_near.MaxAppendBytes / Math.Max(1, roundTrip / Near)),
             };
             return true;
         }

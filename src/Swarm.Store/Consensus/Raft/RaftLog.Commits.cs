@@ -49,6 +49,33 @@ internal sealed partial class RaftLog
     /// </summary>
     internal void SaveCommitIndex() => BreakOnFailure(() => _files.Mark.Committed(Math.Min(CommittedIndex, _segments.DurableIndex)));
 
+    /// <summary>
+    /// Describes the first of a leader's entries that differs from one committed here, or returns <c>null</c>. A current leader has
+    /// every committed entry (Raft, section 5.4), unless a member has lost what it acknowledged.
+    /// </summary>
+    /// <param name="terms">The terms of the leader's entries from <paramref name="index"/> on.</param>
+    internal string? FindConflict(long leaderTerm, long index, IEnumerable<long> terms)
+    {
+        // Read this before the term: a later leader may commit entries that this one never had.
+        var committed = CommittedIndex;
+        if (leaderTerm < Term)
+        {
+            return null;
+        }
+
+        foreach (var term in terms.TakeWhile(_ => index <= committed))
+        {
+            if (FindTerm(index) is { } own && own != term)
+            {
+                return $"this manager has committed entry {index} of term {own}, but the leader has one of term {term} there";
+            }
+
+            index++;
+        }
+
+        return null;
+    }
+
     private void CommitLearned()
     {
         // A leader determines the majority itself.
@@ -57,23 +84,23 @@ internal sealed partial class RaftLog
             && _leadership is null
             && learned.Index > CommittedIndex
             && learned.Index <= DurableIndex
-            && HasEntry(learned.Index, learned.Term)
+            && FindTerm(learned.Index) == learned.Term
         )
         {
             AdvanceCommit(learned.Index);
         }
     }
 
-    private bool HasEntry(long index, long term)
+    private long? FindTerm(long index)
     {
         try
         {
-            return TermOf(index) == term;
+            return TermOf(index);
         }
         catch (ArgumentOutOfRangeException)
         {
-            // Just truncated in favor of another leader's entries.
-            return false;
+            // Covered by a snapshot, or just truncated in favor of another leader's entries.
+            return null;
         }
     }
 

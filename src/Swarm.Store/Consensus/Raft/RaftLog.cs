@@ -60,6 +60,8 @@ internal sealed partial class RaftLog : IAsyncDisposable
         machine.SnapshotTaken += file => _segments.RemoveCovered(file.Index, files.KeptBehindSnapshot);
     }
 
+    internal required SyncTimes Syncs { get; init; }
+
     internal long Term => _files.Votes.Term;
 
     internal long LastIndex => Volatile.Read(ref _last);
@@ -95,7 +97,9 @@ internal sealed partial class RaftLog : IAsyncDisposable
         _health.ThrowIfBroken();
         try
         {
+            var started = Syncs.Start();
             _files.Votes.Write(term, vote);
+            Syncs.Record(started);
         }
         catch (IOException e)
         {
@@ -341,7 +345,15 @@ internal sealed partial class RaftLog : IAsyncDisposable
         Volatile.Write(ref _last, index);
     }
 
-    private void Sync() => BreakOnFailure(_segments.Sync);
+    private void Sync()
+    {
+        var (started, before) = (Syncs.Start(), DurableIndex);
+        BreakOnFailure(_segments.Sync);
+        if (DurableIndex > before)
+        {
+            Syncs.Record(started);
+        }
+    }
 
     private async Task<SnapshotFile> TakeOverAsync(ReceivedSnapshot received)
     {

@@ -24,6 +24,7 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
     private readonly RoundTrips _roundTrips = shared.Limits.MeasurementsOf(nodeId);
     private volatile bool _skipNextAppend;
     private int _measuring;
+    private long _syncTicks;
 
     /// <summary>Dependencies shared by all peers of a node.</summary>
     internal sealed record Shared(
@@ -69,6 +70,9 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
 
     /// <summary>Median measured round trip, or zero before the first reply.</summary>
     internal TimeSpan RoundTrip => _roundTrips.Distance;
+
+    /// <summary>How long the member's disk takes to sync, or zero while it does not say.</summary>
+    internal TimeSpan SyncTime => new(Volatile.Read(ref _syncTicks));
 
     ref IRaftClusterMember.ReplicationState IRaftClusterMember.State => ref _state;
 
@@ -254,12 +258,14 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
         {
             var request = new WireWriter().Byte((byte)RaftKind.PreVote).Number(0).Number(0).Number(0).Written;
             var sent = shared.Time.GetTimestamp();
-            await shared.Transport.CallAsync(nodeId, request, linked.Token);
+            var answer = await shared.Transport.CallAsync(nodeId, request, linked.Token);
             _roundTrips.Add(shared.Time.GetElapsedTime(sent));
+            Volatile.Write(ref _syncTicks, ReadSyncTicks(answer));
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Keep the previous measurements of an unreachable member.
+            // An unreachable member keeps its distance, but its disk delays nobody.
+            Volatile.Write(ref _syncTicks, 0);
         }
         finally
         {
@@ -318,6 +324,13 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
     {
         var reader = new WireReader(answer);
         return new Result<PreVoteResult> { Term = reader.Number(), Value = (PreVoteResult)reader.Byte() };
+    }
+
+    /// <summary>Reads what follows the term and the result of a pre-vote. Managers of earlier versions send nothing there.</summary>
+    private static long ReadSyncTicks(ReadOnlyMemory<byte> answer)
+    {
+        var reader = new WireReader(answer[(sizeof(long) + 1)..]);
+        return reader.AtEnd ? 0 : reader.Number();
     }
 
     /// <param name="decided">Cancelled when the reply no longer matters because other members have decided.</param>

@@ -24,6 +24,18 @@ internal sealed class RoundTrips
         }
     }
 
+    /// <summary>The second longest measurement, which a single slow one does not change either.</summary>
+    internal TimeSpan High
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _samples.OrderDescending().ElementAtOrDefault(1);
+            }
+        }
+    }
+
     internal void Add(TimeSpan sample)
     {
         lock (_lock)
