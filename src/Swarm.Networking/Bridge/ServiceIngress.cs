@@ -53,7 +53,7 @@ internal sealed partial class ServiceIngress(
     /// <summary>Publishes the ports that failed or were taken, and keeps the routing rules in front of those of other programs.</summary>
     public void Check()
     {
-        if (_failure is not null || ingress.HasRefusedPorts)
+        if (ingress.ForgetLostRoutes() || _failure is not null || ingress.HasRefusedPorts)
         {
             Update();
         }

@@ -13,14 +13,20 @@ internal sealed class FirewalldZone(FirewallTool tool)
         var table = await tool.RunAsync("nft", ["--terse", "list", "table", "inet", "firewalld"]);
         var missing = links.Where(link => !HasZone(link)).ToList();
         var gone = _added.Except(links).Where(HasZone).ToList();
-        string[] changes = [.. missing.Select(link => "--add-interface=" + link), .. gone.Select(link => "--remove-interface=" + link)];
-        if (changes.Length > 0)
+
+        // firewall-cmd does not accept both options in one call.
+        if (missing.Count > 0)
         {
-            await tool.RunAsync("firewall-cmd", [Zone, .. changes]);
+            await tool.RunAsync("firewall-cmd", [Zone, .. missing.Select(link => "--add-interface=" + link)]);
+            _added.UnionWith(missing);
+        }
+
+        if (gone.Count > 0)
+        {
+            await tool.RunAsync("firewall-cmd", [Zone, .. gone.Select(link => "--remove-interface=" + link)]);
         }
 
         _added.IntersectWith(links);
-        _added.UnionWith(missing);
 
         bool HasZone(string link) => table.Contains($"\"{link}\"", StringComparison.Ordinal);
     }

@@ -156,6 +156,25 @@ public sealed partial class RouteSocket
             ParseRule
         );
 
+    /// <summary>Lists the destinations of a table's routes.</summary>
+    internal IReadOnlyList<IPAddress> DestinationsIn(int table) =>
+        _netlink.Dump(
+            () => new NetlinkRequest(GetRoute, FlagDump, RouteHeaderBytes),
+            "list routes",
+            payload =>
+            {
+                var (destination, isInTable) = (default(IPAddress), false);
+                var attributes = new NetlinkAttributes(payload[RouteHeaderBytes..]);
+                while (attributes.Next())
+                {
+                    destination = attributes.Type == RouteDestination ? new IPAddress(attributes.Value) : destination;
+                    isInTable |= attributes.Type == RouteConstants.RouteTable && attributes.Int32 == table;
+                }
+
+                return isInTable ? destination : null;
+            }
+        );
+
     /// <summary>Moves the route that makes an address local from the kernel's table to another one. Idempotent.</summary>
     internal void MoveLocalRoute(IPAddress address, int linkIndex, int table)
     {

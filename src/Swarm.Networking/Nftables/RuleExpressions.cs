@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Swarm.Networking.Netlink;
 using static Swarm.Networking.Netlink.RouteConstants;
@@ -28,6 +29,14 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
 
     /// <summary>Matches packets that leave through a link.</summary>
     public RuleExpressions IsToLink(string link) => Meta(MetaOutputName).Is(LinkName(link));
+
+    /// <param name="offset">Offset of an address in the packet's header.</param>
+    public RuleExpressions IsInSubnet(int offset, IPNetwork subnet, bool not = false)
+    {
+        var address = subnet.BaseAddress.GetAddressBytes();
+        byte[] prefix = [.. address.Select((_, index) => (byte)(0xff00 >> Math.Clamp(subnet.PrefixLength - (8 * index), 0, 8)))];
+        return Load(NetworkHeader, offset, address.Length).And(prefix).Is(address, not);
+    }
 
     /// <summary>Matches packets whose destination is an address of this namespace.</summary>
     public RuleExpressions IsToLocalAddress() =>

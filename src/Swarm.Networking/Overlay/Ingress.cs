@@ -26,6 +26,13 @@ internal sealed partial class Ingress(
     ILogger logger
 )
 {
+    private static readonly Condition RoutesRemoved = Condition.Warning(
+        "routes",
+        "",
+        "another program removed the routes of published ports, and they were restored",
+        "tell it to leave foreign routes alone; for systemd-networkd, set ManageForeignRoutes=no"
+    );
+
     private readonly string _link = LinkOf(bridge);
     private readonly IngressRules _rules = new(bridge, LinkOf(bridge));
     private readonly IngressRouting _routing = new(route, new IngressRules(bridge, LinkOf(bridge)));
@@ -38,6 +45,7 @@ internal sealed partial class Ingress(
         OverlayLink Link,
         IReadOnlyList<IPNetwork> LocalSubnets,
         HashSet<IPAddress> Endpoints,
+        IReadOnlyList<IPAddress> Own,
         Dictionary<IngressPort, IngressTarget> Ports
     );
 
@@ -86,7 +94,7 @@ internal sealed partial class Ingress(
             _routing.Hide(own, index);
         }
 
-        UpdateRules(new State(overlay, localSubnets, endpoints, ports));
+        UpdateRules(new State(overlay, localSubnets, endpoints, own, ports));
         var gone = known.Except(endpoints).ToList();
         route.Remove([.. gone.Select(address => RouteTo(address, index))], []);
         route.Remove([.. gone.Select(address => new LinkEntry(LinkEntryKind.Neighbour, index, MacAddresses.Of(address), address))]);
@@ -133,6 +141,25 @@ internal sealed partial class Ingress(
         return route.FindLink(_link) is null;
     }
 
+    /// <summary>Returns whether routes were removed, or the link was taken down. The next <see cref="Apply"/> writes all.</summary>
+    public bool ForgetLostRoutes()
+    {
+        if (_applied is null)
+        {
+            return false;
+        }
+
+        var wanted = _applied.Endpoints.Concat(_applied.Own.Where(address => !address.IsIPv6()));
+        if (route.FindLink(_link) is { IsUp: true } && !wanted.Except(route.DestinationsIn(_rules.RoutingTable)).Any())
+        {
+            return false;
+        }
+
+        conditions.RaiseIncident(RoutesRemoved);
+        _applied = null;
+        return true;
+    }
+
     /// <inheritdoc cref="IngressRouting.PutRules"/>
     public void KeepRouting()
     {
@@ -143,7 +170,7 @@ internal sealed partial class Ingress(
     }
 
     private bool IsLinkComplete(OverlayLink overlay, IReadOnlyList<IPAddress> own) =>
-        route.FindLink(_link) is { } outer
+        route.FindLink(_link) is { IsUp: true } outer
         && outer.Mac.Equals(MacAddresses.Of(own[0]))
         && outer.Mtu == overlay.Tunnel.Mtu
         && overlays.Route.FindLink(_link)?.MasterIndex == overlay.Index

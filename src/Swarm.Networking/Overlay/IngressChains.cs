@@ -45,11 +45,11 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
         batch.Rule("arrive", rule => SetMark(rule.IsFromLink(link)));
         AddPorts(IPv4, mtu);
         AddPorts(IPv6, mtu);
-        batch.Rule("arrive", rule => IsIn(rule.IsFromLink(link).IsFamily(FamilyInet), IPv4.Destination, Loopback).Drop());
+        batch.Rule("arrive", rule => rule.IsFromLink(link).IsFamily(FamilyInet).IsInSubnet(IPv4.Destination, Loopback).Drop());
         foreach (var subnet in localSubnets.Prepend(Loopback))
         {
             var family = subnet.IsIPv6() ? IPv6 : IPv4;
-            batch.Rule("postrouting", rule => IsIn(rule.IsToLink(link).IsFamily(family.Number), family.Source, subnet).Masquerade());
+            batch.Rule("postrouting", rule => rule.IsToLink(link).IsFamily(family.Number).IsInSubnet(family.Source, subnet).Masquerade());
         }
 
         batch
@@ -104,12 +104,4 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
 
     private static RuleExpressions IsUntranslated(RuleExpressions rule) =>
         rule.Track(TrackStatus).And(BitConverter.GetBytes(TrackStatusTranslated)).Is(new byte[sizeof(int)]);
-
-    /// <param name="offset">Offset of an address in the packet's header.</param>
-    private static RuleExpressions IsIn(RuleExpressions rule, int offset, IPNetwork subnet)
-    {
-        var address = subnet.BaseAddress.GetAddressBytes();
-        byte[] prefix = [.. address.Select((_, index) => (byte)(0xff00 >> Math.Clamp(subnet.PrefixLength - (8 * index), 0, 8)))];
-        return rule.Load(NetworkHeader, offset, address.Length).And(prefix).Is(address);
-    }
 }

@@ -30,6 +30,10 @@ internal static class ReturnPath
         RoutePriority = 900,
         SourceOffset = 6,
         MacBytes = 6;
+
+    /// <summary>Offsets in the headers of IPv4 and IPv6.</summary>
+    private const int SourceAddress = 12,
+        SourceAddress6 = 8;
     private const byte Udp = 17;
 
     /// <summary>Replaces all rules and routes.</summary>
@@ -105,18 +109,22 @@ internal static class ReturnPath
                 );
         }
 
+        var subnets = table.Network.Pools.Select(pool => IPNetwork.Parse(pool.Subnet)).ToList();
         foreach (var address in gatewayAddresses)
         {
             // A UDP socket that is bound to no address answers from the address of its default route, so requests are
-            // translated to it.
-            var family = address.IsIPv6() ? FamilyInet6 : FamilyInet;
+            // translated to it. That is not so for a masqueraded client, which has a node's address on this very link.
+            var (family, source) = address.IsIPv6() ? (FamilyInet6, SourceAddress6) : (FamilyInet, SourceAddress);
             batch.Rule(Translate, rule =>
-                IsMarked(rule.IsFromLink(link))
-                    .IsProtocol(Udp)
-                    .IsFamily(family)
-                    .Immediate(address.GetAddressBytes())
-                    .TranslateAddress(family)
-            );
+            {
+                IsMarked(rule.IsFromLink(link)).IsProtocol(Udp).IsFamily(family);
+                foreach (var subnet in subnets.Where(subnet => subnet.IsIPv6() == address.IsIPv6()))
+                {
+                    rule.IsInSubnet(source, subnet, not: true);
+                }
+
+                rule.Immediate(address.GetAddressBytes()).TranslateAddress(family);
+            });
         }
 
         return batch.Add(Nodes, Elements(table));

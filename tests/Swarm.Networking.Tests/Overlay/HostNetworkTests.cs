@@ -28,6 +28,18 @@ public sealed class HostNetworkTests : IAsyncLifetime
         string Rules() => Cluster.Shell(host, "ip -d rule show pref 900");
     }
 
+    [Theory]
+    [InlineData("ip route flush table $(ip rule | grep fwmark | cut -d' ' -f6)")]
+    [InlineData("ip link set $(ip -o link | grep -o 'si[0-9a-f]\\{12\\}') down")]
+    public async Task Routes_of_published_ports_return_if_they_are_removed(string removal)
+    {
+        await PublishAsync();
+        Assert.Equal("", Cluster.Shell(_net.Hosts["h1"], removal));
+        await Waiting.UntilAsync("the port answers", () =>
+            Cluster.Ask(_net.Client, "192.0.2.1", Port).StartsWith("web", StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
     public async Task Routing_rule_moves_in_front_of_those_of_a_full_tunnel_and_back()
     {
@@ -87,7 +99,7 @@ public sealed class HostNetworkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sender_that_began_before_its_service_is_served()
+    public async Task Sender_that_began_before_its_service_is_served_and_so_is_one_on_a_node()
     {
         using var sender = _net.Client.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp));
         var node = new IPEndPoint(IPAddress.Parse("192.0.2.1"), Port);
@@ -106,6 +118,7 @@ public sealed class HostNetworkTests : IAsyncLifetime
         _net.Tables.SetServing("log", serves: true);
         await _net.ApplyAsync();
         await Waiting.UntilAsync("the sender gets an answer", () => sender.SendTo("again\n"u8, node) > 0 && sender.Available > 0);
+        Assert.StartsWith("log", Cluster.AskByDatagram(_net.Hosts["h1"], "127.0.0.1", Port));
     }
 
     [Fact]

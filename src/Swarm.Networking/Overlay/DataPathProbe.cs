@@ -1,0 +1,163 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Net;
+using System.Net.Sockets;
+using Swarm.Model;
+using Swarm.Networking.Ipam;
+using Swarm.Networking.Netlink;
+
+namespace Swarm.Networking.Overlay;
+
+/// <summary>
+/// Sends frames to other nodes' daemons over the ingress network, and answers theirs. They take the tunnel as the packets of services do,
+/// but are not IP, so they need no route, and a firewall that refuses ping does not see them.
+/// </summary>
+/// <remarks>A frame has its kind (1 byte) and a number (8 bytes) that the answer repeats. A question may be padded.</remarks>
+/// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
+internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string, NetworkTable>> tables, TimeProvider time)
+{
+    /// <summary>IEEE 802 reserves this EtherType for local use.</summary>
+    private const ushort EtherType = 0x88b5;
+    private const byte Question = 1,
+        Answer = 2;
+    private const int FrameBytes = 1 + sizeof(long);
+
+    /// <summary>The size of struct sockaddr_ll, and the offsets of its fields (packet(7)).</summary>
+    private const int AddressBytes = 20,
+        ProtocolAt = 2,
+        LinkAt = 4,
+        LengthAt = 11,
+        MacAt = 12;
+
+    /// <summary>So many attempts in two seconds tell a lossy link from a broken one.</summary>
+    private const int Attempts = 10;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    private readonly ConcurrentDictionary<long, TaskCompletionSource> _asked = [];
+    private readonly string _link = Ingress.LinkOf(bridge);
+    private volatile Socket? _socket;
+    private long _number;
+
+    /// <summary>Receives frames until cancelled.</summary>
+    /// <exception cref="SocketException">The daemon may not open a packet socket.</exception>
+    public async Task ListenAsync(CancellationToken cancellation)
+    {
+        using var socket = new Socket(
+            AddressFamily.Packet,
+            SocketType.Dgram,
+            (ProtocolType)(ushort)IPAddress.HostToNetworkOrder(unchecked((short)EtherType))
+        );
+        using var route = new RouteSocket();
+        socket.Bind(new AllLinks());
+        socket.Blocking = false;
+        _socket = socket;
+        try
+        {
+            var (frame, sender) = (new byte[FrameBytes], new SocketAddress(AddressFamily.Packet));
+            while (true)
+            {
+                sender.Size = SocketAddress.GetMaximumAddressSize(AddressFamily.Packet);
+                var length = await socket.ReceiveFromAsync(frame, SocketFlags.None, sender, cancellation);
+                if (
+                    length < FrameBytes
+                    || route.FindLink(_link) is not { } link
+                    || link.Index != BitConverter.ToInt32(sender.Buffer.Span[LinkAt..])
+                )
+                {
+                    continue;
+                }
+
+                if (frame[0] == Question)
+                {
+                    frame[0] = Answer;
+                    Send(frame, AddressOf(link.Index, sender.Buffer.Span.Slice(MacAt, 6)));
+                }
+                else if (_asked.TryGetValue(BitConverter.ToInt64(frame, 1), out var asked))
+                {
+                    asked.TrySetResult();
+                }
+            }
+        }
+        finally
+        {
+            _socket = null;
+        }
+    }
+
+    /// <summary>Returns the ids of the nodes that do not answer, or <c>null</c> if this node is not on an ingress network.</summary>
+    /// <param name="isFullSize">Whether the questions are as large as the network allows.</param>
+    public async Task<ImmutableArray<string>?> FindSilentAsync(bool isFullSize, CancellationToken cancellation)
+    {
+        if (_socket is null || tables().Values.FirstOrDefault(one => one.Network.Ingress) is not { } table || FindLink() is not { } link)
+        {
+            return null;
+        }
+
+        var peers = table
+            .Peers.Where(peer => !peer.Value.Addresses.IsEmpty)
+            .Select(peer => (Id: peer.Key, Mac: MacAddresses.Of(IngressPorts.Own(peer.Key, table)[0])))
+            .Where(peer => !peer.Mac.Equals(link.Mac))
+            .ToList();
+        var bytes = isFullSize ? link.Mtu : FrameBytes;
+        var answers = await Task.WhenAll(
+            peers.Select(peer => AskAsync(AddressOf(link.Index, peer.Mac.GetAddressBytes()), bytes, cancellation))
+        );
+        return [.. peers.Where((_, index) => !answers[index]).Select(peer => peer.Id)];
+    }
+
+    private Link? FindLink()
+    {
+        using var route = new RouteSocket();
+        return route.FindLink(_link);
+    }
+
+    private async Task<bool> AskAsync(SocketAddress peer, int bytes, CancellationToken cancellation)
+    {
+        var number = Interlocked.Increment(ref _number);
+        byte[] frame = [Question, .. BitConverter.GetBytes(number), .. new byte[bytes - FrameBytes]];
+        var answered = _asked[number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        for (var attempt = 0; attempt < Attempts && !answered.Task.IsCompleted && !cancellation.IsCancellationRequested; attempt++)
+        {
+            Send(frame, peer);
+            await Task.WhenAny(answered.Task, Task.Delay(Pause, time, cancellation));
+        }
+
+        _asked.TryRemove(number, out _);
+        cancellation.ThrowIfCancellationRequested();
+        return answered.Task.IsCompleted;
+    }
+
+    private void Send(byte[] frame, SocketAddress peer)
+    {
+        try
+        {
+            _socket?.SendTo(frame, SocketFlags.None, peer);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The link is down, or its queue is full. The frame is lost like a packet of a service, and the missing answer shows it.
+        }
+    }
+
+    private static SocketAddress AddressOf(int link, ReadOnlySpan<byte> mac)
+    {
+        var address = new SocketAddress(AddressFamily.Packet, AddressBytes);
+        var bytes = address.Buffer.Span;
+        BinaryPrimitives.WriteUInt16BigEndian(bytes[ProtocolAt..], EtherType);
+        BitConverter.TryWriteBytes(bytes[LinkAt..], link);
+        bytes[LengthAt] = (byte)mac.Length;
+        mac.CopyTo(bytes[MacAt..]);
+        return address;
+    }
+
+    /// <summary>The ingress link gets a new index whenever it is created again, so the socket is not bound to it.</summary>
+    private sealed class AllLinks : EndPoint
+    {
+        public override AddressFamily AddressFamily => AddressFamily.Packet;
+
+        public override SocketAddress Serialize() => AddressOf(link: 0, mac: []);
+
+        public override EndPoint Create(SocketAddress socketAddress) => this;
+    }
+}
