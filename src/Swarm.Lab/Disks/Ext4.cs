@@ -17,6 +17,9 @@ internal static partial class Ext4
     private const nuint ShutdownRequest = 0x8004587d;
     private const uint NoLogFlush = 2;
 
+    /// <summary>FITHAW of linux/fs.h.</summary>
+    private const nuint ThawRequest = 0xc0045878;
+
     /// <summary>MS_NOATIME, so that reads cause no writes.</summary>
     private const nuint NoAccessTime = 1024;
 
@@ -120,6 +123,13 @@ internal static partial class Ext4
         {
             FileDescriptors.Close(root);
         }
+    }
+
+    /// <summary>Undoes fsfreeze(8). The request fails on a file system that is not frozen, which is as good.</summary>
+    public static void Thaw(int root)
+    {
+        var unused = 0u;
+        _ = ioctl(root, ThawRequest, ref unused);
     }
 
     /// <summary>Writes all files to the disk: syncfs(2).</summary>

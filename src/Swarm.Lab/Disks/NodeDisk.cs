@@ -148,6 +148,22 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
         WrapErrors(() => OnRoot(Ext4.ShutDown), "break");
     }
 
+    /// <summary>A process that writes to a frozen disk cannot be killed.</summary>
+    public void Thaw()
+    {
+        try
+        {
+            if (Directory.Exists(paths.Home) && Mounted)
+            {
+                OnRoot(Ext4.Thaw);
+            }
+        }
+        catch (IOException e) when (e.HResult == Ext4.InputOutput)
+        {
+            // A broken disk fails each write at once.
+        }
+    }
+
     public void Flush()
     {
         RequireMounted("flushed");

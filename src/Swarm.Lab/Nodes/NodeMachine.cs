@@ -207,6 +207,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     /// </summary>
     public void CutPower()
     {
+        Disk?.Thaw();
         Processes.KillAll();
         MountTable.DetachBelow(Paths.Run);
         MountTable.DetachBelow(Paths.Home);
