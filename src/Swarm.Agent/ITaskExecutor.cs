@@ -48,6 +48,9 @@ public interface ITaskExecutor
     /// <returns>The final status of the container, or <c>null</c> if the task has none.</returns>
     Task<ContainerStatus?> StopAsync(SwarmTask task, CancellationToken cancellation);
 
+    /// <summary>Returns the last lines of a container that has ended, or of its health check if that has failed.</summary>
+    Task<string> LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+
     /// <summary>Removes what is left of a stopped task: container, anonymous volumes and files.</summary>
     Task RemoveAsync(string taskId, CancellationToken cancellation);
 

@@ -24,6 +24,7 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     private readonly WakeUp _appliedChanged = new();
     private readonly ILogger _logger = logger;
     private ImmutableDictionary<string, NetworkTable> _wanted = networks.Tables;
+    private DeadEndpoints _dead = DeadEndpoints.None;
     private Latch _next = new();
 
     /// <summary>Why the last attempt failed, or <c>null</c> if it succeeded.</summary>
@@ -75,6 +76,39 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         }
 
         _wantedChanged.Set();
+    }
+
+    /// <summary>Stops or resumes sending requests to a task of this node, whatever the leader has said.</summary>
+    internal void AvoidTask(string taskId, bool isDead)
+    {
+        bool matters;
+        lock (_lock)
+        {
+            _dead = _dead with { Tasks = isDead ? _dead.Tasks.Add(taskId) : _dead.Tasks.Remove(taskId) };
+            matters = _wanted.Values.Any(table => table.Endpoints.GetValueOrDefault(taskId) is { IsServing: true } or { IsAvoided: true });
+        }
+
+        if (matters)
+        {
+            _wantedChanged.Set();
+        }
+    }
+
+    /// <summary>Replaces the nodes whose tasks get no requests from this one.</summary>
+    internal void AvoidNodes(ImmutableHashSet<string> nodeIds)
+    {
+        bool matters;
+        lock (_lock)
+        {
+            // The tables of an earlier daemon may still avoid other nodes.
+            matters = !_dead.Nodes.SetEquals(nodeIds) || networks.Tables.Values.Any(table => !ReferenceEquals(_dead.ApplyTo(table), table));
+            _dead = _dead with { Nodes = nodeIds };
+        }
+
+        if (matters)
+        {
+            _wantedChanged.Set();
+        }
     }
 
     /// <summary>Applies the assigned networks until cancelled.</summary>
@@ -209,7 +243,7 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         bool leaving;
         lock (_lock)
         {
-            (wanted, index, leaving) = (_wanted, _index, _leaving);
+            (wanted, index, leaving) = (_wanted.ToImmutableDictionary(one => one.Key, one => _dead.ApplyTo(one.Value)), _index, _leaving);
         }
 
         Exception? fault = null;

@@ -29,6 +29,9 @@ public sealed partial class NodeAgent(
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(1);
 
+    /// <summary>A shorter time without a session is an ordinary election.</summary>
+    private static readonly TimeSpan NoticeableAbsence = TimeSpan.FromSeconds(5);
+
     /// <summary>Delay of a node that the managers have removed. It must usually leave and join again.</summary>
     private static readonly TimeSpan RemovedRetry = TimeSpan.FromSeconds(30);
 
@@ -42,6 +45,9 @@ public sealed partial class NodeAgent(
     private readonly StatusReporter _reporter = new(journal);
     private readonly NetworkApplier _networks = new(nodeId, networks, time, loggers.CreateLogger<NetworkApplier>());
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LeaderContact _contact = new(time);
+    private volatile string _lastError = "no manager has accepted it yet";
+    private volatile bool _isClone;
     private TaskTable? _tasks;
     private volatile TaskCompletionSource _restart = new();
 
@@ -62,6 +68,24 @@ public sealed partial class NodeAgent(
 
     /// <summary>The node's conditions, which the agent reports with its heartbeats and adds its own to.</summary>
     public ConditionBoard Conditions { get; init; } = new(time);
+
+    /// <inheritdoc cref="SessionRequest.Instance"/>
+    internal string Instance { get; init; } = "";
+
+    /// <summary>Whether the node restarts and avoids its own dead containers. The executor must be able to start one again.</summary>
+    internal bool WorksAlone { get; init; }
+
+    internal bool HasSession => _contact.AloneFor is null;
+
+    /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
+    internal string Disconnection =>
+        _isClone || _contact.AloneFor > NoticeableAbsence ? $"this node is not connected to a leader: {_lastError}" : "";
+
+    /// <summary>Raised for each message of a session, before its tasks start.</summary>
+    internal event Action<SessionMessage>? Received;
+
+    /// <summary>Raised with the reason when the leader refuses this daemon, because another has its identity.</summary>
+    internal event Action<string>? RefusedAsClone;
 
     /// <summary>Completes when the managers have registered this node as ready for the first time.</summary>
     public Task Registered => _registered.Task;
@@ -86,6 +110,7 @@ public sealed partial class NodeAgent(
         )
         {
             Conditions = Conditions.OpenSection(),
+            Contact = WorksAlone ? _contact : null,
         };
         var tasks = new TaskTable(context, loggers.CreateLogger<TaskTable>());
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(daemonStopping);
@@ -118,6 +143,10 @@ public sealed partial class NodeAgent(
     /// <param name="isReady">Condition that the network's table must satisfy.</param>
     public Task WaitForNetworkAsync(string networkId, Func<NetworkTable, bool> isReady, CancellationToken cancellation) =>
         _networks.WaitForNetworkAsync(networkId, isReady, (_, _) => { }, cancellation);
+
+    /// <inheritdoc cref="PeerWatch"/>
+    internal Task WatchPeersAsync(Func<CancellationToken, Task<ImmutableHashSet<string>>> findSilent, CancellationToken cancellation) =>
+        new PeerWatch(_contact, _networks, findSilent, time).RunAsync(cancellation);
 
     /// <summary>Ends the current session, so that the next one reports the complete state of this node.</summary>
     public void RestartSession() => _restart.TrySetResult();
@@ -155,6 +184,7 @@ public sealed partial class NodeAgent(
             {
                 daemonStopping.ThrowIfCancellationRequested(); // takes precedence over other errors
                 LogSessionEnded(error.Message);
+                NoteFailure(error);
                 SessionFailed?.Invoke();
                 isRemoved = error is RpcFault { Status: RpcStatus.NotFound or RpcStatus.PermissionDenied };
                 if (isRemoved)
@@ -165,12 +195,22 @@ public sealed partial class NodeAgent(
 
             daemonStopping.ThrowIfCancellationRequested();
             wait =
-                isRemoved ? RemovedRetry
+                isRemoved || _isClone ? RemovedRetry
                 : registered || wait == TimeSpan.Zero ? FirstRetry
                 : Backoff.Next(wait, MaxRetry);
 
             // Add jitter, so that the agents of a lost leader do not all reach the next one at the same time.
             await Task.Delay(wait * (0.5 + (random.NextDouble() / 2)), time, daemonStopping);
+        }
+    }
+
+    private void NoteFailure(Exception error)
+    {
+        _lastError = error.Message;
+        if (error is RpcFault { Status: RpcStatus.FailedPrecondition })
+        {
+            _isClone = true;
+            RefusedAsClone?.Invoke(error.Message);
         }
     }
 
@@ -191,6 +231,8 @@ public sealed partial class NodeAgent(
             IsShuttingDown = _isShuttingDown,
             Attachments = networks.Attachments,
             Conditions = Conditions.Current,
+            Instance = Instance,
+            IsClone = _isClone,
         };
         _networks.BeginSession();
         Task heartbeats = Task.CompletedTask;
@@ -203,6 +245,8 @@ public sealed partial class NodeAgent(
             var isOpen = false;
             await foreach (var message in client.SessionAsync(request, session.Token))
             {
+                _contact.Open();
+                Received?.Invoke(message);
                 if (message.Assignments is { } assignments)
                 {
                     _networks.Take(assignments);
@@ -247,6 +291,7 @@ public sealed partial class NodeAgent(
             cause = error;
         }
 
+        _contact.Lose();
         session.Cancel();
         Exception?[] causes =
         [

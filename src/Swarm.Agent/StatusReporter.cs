@@ -24,7 +24,7 @@ internal sealed class StatusReporter(IAgentJournal journal)
     {
         lock (_lock)
         {
-            _pending[task.Id] = task;
+            _pending[task.Id] = _pending.GetValueOrDefault(task.Id) is { } newer && newer.Status.State > task.Status.State ? newer : task;
         }
 
         _reported.Set();

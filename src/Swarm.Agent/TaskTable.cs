@@ -129,6 +129,15 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
             }
         }
 
+        // Managers that were recovered from an older copy have lost reports that they had acknowledged.
+        foreach (var assigned in assignments.Complete ? assignments.Tasks : [])
+        {
+            if (Find(assigned.Id)?.Task is { } mine && mine.Status.State > assigned.Status.State)
+            {
+                context.Reporter.Report(mine);
+            }
+        }
+
         var named = assignments.Tasks.Select(task => task.Id).ToHashSet(StringComparer.Ordinal);
         IEnumerable<string> removed = assignments.RemovedTasks;
         if (assignments.Complete)

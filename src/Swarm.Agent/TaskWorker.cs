@@ -81,10 +81,12 @@ internal sealed partial class TaskWorker
             await RunToEndAsync(daemonStopping);
         }
 
+        Avoid(isDead: true);
         _context.Volumes.Leave(this);
         _ended.Open();
         await _forget.WaitAsync(daemonStopping);
         await RemoveAsync(daemonStopping);
+        Avoid(isDead: false);
     }
 
     private async Task RunToEndAsync(CancellationToken daemonStopping)
@@ -114,7 +116,8 @@ internal sealed partial class TaskWorker
                 _task.Status.Message,
                 DiskFull.Text(error),
                 ended ?? (error as TaskFailedException)?.Container,
-                error is TaskFailedException { IsExitUnknown: true }
+                error is TaskFailedException { IsExitUnknown: true },
+                await OutputAsync(failed && error is not TaskFailedException { IsExitUnknown: true })
             );
         }
     }
@@ -138,7 +141,7 @@ internal sealed partial class TaskWorker
             await PrepareAndStartAsync(cancellation);
         }
 
-        var exit = await _context.Executor.WaitAsync(_task, cancellation);
+        var exit = await WaitForLastExitAsync(cancellation);
 
         // As in Docker, a failed task keeps the message "started", and the error says what went wrong.
         Report(
@@ -148,7 +151,8 @@ internal sealed partial class TaskWorker
                 : exit.Error.Length > 0 ? exit.Error
                 : $"task: non-zero exit ({exit.Container.ExitCode})",
             exit.Container,
-            exit.IsExitUnknown
+            exit.IsExitUnknown,
+            await OutputAsync(!exit.Succeeded && !exit.IsExitUnknown)
         );
     }
 
@@ -257,7 +261,25 @@ internal sealed partial class TaskWorker
         }
     }
 
-    private void Report(TaskState state, string message, string error = "", ContainerStatus? container = null, bool isExitUnknown = false)
+    /// <summary>Is not cancelled, because an order to stop must not turn a failure into a shutdown.</summary>
+    private async Task<string> OutputAsync(bool hasFailed)
+    {
+        if (!hasFailed || _context.Secrets.TextsOf(_task) is not { } secrets)
+        {
+            return "";
+        }
+
+        return FailureOutput.Of(await _context.Executor.LastOutputAsync(_task, CancellationToken.None), secrets);
+    }
+
+    private void Report(
+        TaskState state,
+        string message,
+        string error = "",
+        ContainerStatus? container = null,
+        bool isExitUnknown = false,
+        string output = ""
+    )
     {
         var before = _task.Status;
         if (state < before.State)
@@ -276,6 +298,7 @@ internal sealed partial class TaskWorker
                 Container = container ?? before.Container,
                 HostPorts = state == TaskState.Running ? _context.Executor.PortsOf(_task) : before.HostPorts,
                 IsExitUnknown = isExitUnknown,
+                Output = output,
             },
         };
         _context.Reporter.Report(_task);

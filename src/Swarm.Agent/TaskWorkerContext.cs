@@ -25,6 +25,9 @@ internal sealed record TaskWorkerContext(
 
     internal ConditionBoard Conditions { get; init; } = new(Time);
 
+    /// <summary><c>null</c> if the node does nothing without a leader.</summary>
+    internal LeaderContact? Contact { get; init; }
+
     internal VolumeTurns Volumes { get; } = new();
 
     internal FifoSemaphore Prepares { get; } = new(Width);

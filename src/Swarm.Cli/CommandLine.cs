@@ -302,6 +302,13 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             return await RefuseAsync(session, e.Message + HintFor(session, found), Help.Usage(found), found.Path, WrongFlag);
         }
 
+        // The global flags are accepted here too, but whoever writes -v after a command does not ask for the version.
+        if (session.Options.ShowsVersion)
+        {
+            var hint = found.Path.Contains(" service ", StringComparison.Ordinal) ? " (for a volume, use --mount)" : "";
+            return await RefuseAsync(session, $"unknown flag: -v, --version{hint}", Help.Usage(found), found.Path, WrongFlag);
+        }
+
         if (command.Count.Check(arguments.Count) is { } wrong)
         {
             return await RefuseAsync(
@@ -328,7 +335,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             : "";
 
     private static string DidYouMean(string word, IEnumerable<string> known) =>
-        Suggestions.Nearest(word, known) is { } near ? $" (did you mean {near}?)" : "";
+        Model.Suggestions.Nearest(word, known) is { } near ? $" (did you mean {near}?)" : "";
 
     private Help NewHelp(Session session, TextWriter? output = null) =>
         new(output ?? session.Out, session.Program, session.Streams.Columns, _tree);

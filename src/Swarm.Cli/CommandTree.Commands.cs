@@ -107,6 +107,7 @@ internal sealed partial class CommandTree
             "system",
             "Manage the engine",
             [
+                new("cleanup", CleanupCommand.Create),
                 new("df", DiskUsageCommand.Create),
                 new("dial-stdio", DialCommand.Create),
                 new("events", EventsCommand.Create),

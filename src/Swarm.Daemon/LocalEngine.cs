@@ -151,7 +151,10 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             options.ImageUploadRate > 0 ? RateLimitedStream.CreateLimiter(options.ImageUploadRate) : null
         );
         var builder = NewBuilder(options, local, steps, loggers);
-        var use = new ImageUse(containers);
+        var clusterFolder = Path.Combine(options.DataRoot, "swarm");
+        var taskImages = new TaskImages(local.Images, clusterFolder);
+        var use = new ImageUse(containers, taskImages);
+        var probe = new DataPathProbe(bridgeName, () => bridge.Tables, time);
         var audit = new AuditTrail(Path.Combine(options.DataRoot, "audit"), time, loggers.CreateLogger<AuditTrail>());
         var traffic = new ProxyTraffic();
         var floating = new FloatingAddresses(bridgeName, NodeDaemon.Random, time, loggers.CreateLogger<FloatingAddresses>());
@@ -168,7 +171,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 loggers
             ),
             Tasks = new NodeTasks(
-                new ContainerExecutor(containers, local.Images, taskFiles, EngineDescription.Of(facts, options)),
+                new ContainerExecutor(containers, local.Images, taskImages, taskFiles, EngineDescription.Of(facts, options)),
                 new NodeWork(
                     containers,
                     networks,
@@ -179,6 +182,8 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 {
                     Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time)
                     {
+                        DataPath = probe,
+                        Use = new Checkups.DiskUse(containers, local.Images, options.DataRoot),
                         Conditions = conditions,
                     },
                     Floating = floating,
@@ -205,6 +210,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     time
                 ),
                 Containers = containers.Networking,
+                Upkeep = new NodeUpkeep(clusterFolder, taskImages, use, probe, time, loggers.CreateLogger<NodeUpkeep>()),
                 Traffic = traffic,
                 Audit = audit,
                 Monitoring = new NodeMonitoring(options.Metrics is not null, conditions, time, loggers),
@@ -245,7 +251,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         new EngineApi(_containers, _containers.Execs, time).Map(routes);
         DiskUsageEndpoint.Map(routes, _containers, _images);
         CommitEndpoint.Map(routes, _containers, _images);
-        var use = new ImageUse(_containers);
+        var use = new ImageUse(_containers, Tasks.Upkeep!.Images);
         ImageEndpoints.Map(routes, _images, use, Builder.Http, time);
         var cache = new BuildCache(_images, Builder, use);
         BuildEndpoints.Map(routes, Builder, BuildKit.BuildAsync, cache, time);

@@ -30,6 +30,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
     /// <inheritdoc cref="Images"/>
     internal ContainerNetworking? Containers { get; init; }
 
+    /// <inheritdoc cref="Images"/>
+    internal NodeUpkeep? Upkeep { get; init; }
+
     internal AuditTrail Audit { get; init; } = AuditTrail.None;
 
     internal Model.ConditionBoard Conditions { get; init; } = new(TimeProvider.System);

@@ -71,6 +71,10 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(14)]
     public bool WaitsForVolumes { get; init; }
 
+    /// <summary>Whether nodes limit the logs of tasks, and remove their unused images from a crowded disk. New clusters do.</summary>
+    [Key(15)]
+    public bool CleansUp { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

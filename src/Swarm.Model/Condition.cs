@@ -12,6 +12,9 @@ public sealed record Condition : VersionedRecord
 
     public const string ListenerTopic = "listener";
 
+    /// <summary>A node with a failure of this topic cannot start tasks.</summary>
+    internal const string StorageTopic = "storage";
+
     /// <summary>The kind of problem, such as network or ports.</summary>
     [Key(0)]
     public string Topic { get; init; } = "";
@@ -68,7 +71,7 @@ public sealed record Condition : VersionedRecord
 
     /// <summary>The data root refuses a write, which the daemon repeats.</summary>
     public static Condition OfWrite(string what, string reason) =>
-        Failure("storage", what, $"cannot write {what}: {reason}", "make room on the disk of the data root, or repair it");
+        Failure(StorageTopic, what, $"cannot write {what}: {reason}", "make room on the disk of the data root, or repair it");
 
     /// <summary>Returns a copy whose texts are short and safe to print.</summary>
     public Condition Printable() =>

@@ -70,6 +70,10 @@ public sealed record NetworkEndpoint : VersionedRecord
     /// </summary>
     [Key(4)]
     public bool IsServing { get; init; }
+
+    /// <summary>Whether the leader counts it as serving, but this node knows better. Never set by a manager.</summary>
+    [Key(5)]
+    public bool IsAvoided { get; init; }
 }
 
 /// <summary>A service on a network.</summary>

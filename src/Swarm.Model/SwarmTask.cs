@@ -32,7 +32,7 @@ public static class TaskStates
 }
 
 /// <summary>
-/// One attempt to run a replica of a service in a slot, or on a node for a global service. A task never runs twice.
+/// One attempt to run a replica of a service in a slot, or on a node for a global service. One that has ended never runs again.
 /// </summary>
 [MessagePackObject]
 public sealed record SwarmTask : VersionedRecord, IStoreObject
@@ -163,6 +163,14 @@ public sealed record TaskStatus : VersionedRecord
     /// </summary>
     [Key(6)]
     public bool IsExitUnknown { get; init; }
+
+    /// <summary>The last lines of a task that has failed, or of its health check. One short line without the task's secrets.</summary>
+    [Key(7)]
+    public string Output { get; init; } = "";
+
+    /// <summary>The error with the output.</summary>
+    [IgnoreMember]
+    public string Cause => Output.Length > 0 ? $"{Error}: {Output}" : Error;
 }
 
 [MessagePackObject]

@@ -96,10 +96,7 @@ public static class SwarmCommandLine
         if (isGroup)
         {
             var word = parsed.UnmatchedTokens[0];
-            var near = Swarm.Cli.Flags.Suggestions.Nearest(
-                word,
-                command.Subcommands.Where(inner => !inner.Hidden).Select(inner => inner.Name)
-            );
+            var near = Model.Suggestions.Nearest(word, command.Subcommands.Where(inner => !inner.Hidden).Select(inner => inner.Name));
             var message = $"swarm: unknown command: {path} {word}{(near is null ? "" : $" (did you mean {near}?)")}";
             return await RefuseAsync(cli, command, message, Commands.Cli.UnknownCommand);
         }

@@ -33,6 +33,8 @@ internal sealed class AgentNode(string? folder = null) : IAsyncDisposable
 
     public List<ClusterUpdate> ClusterUpdates { get; } = [];
 
+    public bool WorksAlone { get; init; }
+
     /// <summary>Attachments of standalone containers.</summary>
     public ImmutableArray<ContainerAttachment> Attachments { get; set; } = [];
 
@@ -61,7 +63,10 @@ internal sealed class AgentNode(string? folder = null) : IAsyncDisposable
             _time,
             new Random(1),
             NullLoggerFactory.Instance
-        );
+        )
+        {
+            WorksAlone = WorksAlone,
+        };
         Agent.ClusterUpdated += ClusterUpdates.Add;
         _running = Agent.RunAsync(_daemon.Token);
         return this;

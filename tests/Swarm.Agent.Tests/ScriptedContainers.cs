@@ -129,6 +129,7 @@ internal sealed class ScriptedContainers : ITaskExecutor
         lock (_lock)
         {
             _containers[task.Id].IsRunning = true;
+            _containers[task.Id].Ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         return Task.FromResult(new ContainerStatus { ContainerId = "c-" + task.Id });
@@ -204,6 +205,6 @@ internal sealed class ScriptedContainers : ITaskExecutor
 
         internal (SwarmTask Task, TaskSecrets Secrets) Given { get; set; }
 
-        internal TaskCompletionSource<TaskExit> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<TaskExit> Ended { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

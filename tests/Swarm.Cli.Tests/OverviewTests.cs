@@ -15,6 +15,15 @@ public sealed class OverviewTests
     private readonly OverviewScreen _screen = new() { Cluster = Cluster };
 
     [Fact]
+    public void Narrow_screen_shows_the_whole_cause_of_a_service_that_lacks_tasks()
+    {
+        var note = "1 not running: restarting after: task: non-zero exit (1): cannot open the file of settings /etc/app.conf";
+        _screen.Cluster = Cluster with { Services = [Cluster.Services[0] with { Note = note }] };
+
+        Assert.Contains("/etc/app.conf", _screen.Draw(24, 80), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Tables_mark_missing_figures_and_pass_no_control_characters() =>
         Assert.Equal(
             [

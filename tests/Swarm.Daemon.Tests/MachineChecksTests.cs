@@ -87,6 +87,14 @@ public sealed class MachineChecksTests
     [InlineData("forward", "accept", "", null)]
     [InlineData("input", "drop", "tcp dport 22 accept", "table ip filter drops incoming")]
     [InlineData("input", "drop", "udp dport 4789 accept", null)]
+    [InlineData(
+        "input",
+        "accept",
+        "iif lo accept\n\t\tcounter packets 0 bytes 0 reject with icmp host-prohibited",
+        "table ip filter drops incoming"
+    )]
+    [InlineData("input", "accept", "counter packets 0 bytes 0 xt target \"REJECT\"", "table ip filter drops incoming")]
+    [InlineData("input", "accept", "tcp dport 23 reject", null)]
     public void Policies_of_other_tables_are_reported(string hook, string policy, string rule, string? expected)
     {
         var rules =
@@ -97,16 +105,43 @@ public sealed class MachineChecksTests
     }
 
     [Theory]
-    [InlineData("inet firewalld", "filter_INPUT", "accept", "", "firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload")]
-    [InlineData("ip filter", "INPUT", "drop", "jump ufw-user-input", "ufw allow 4789/udp")]
-    [InlineData("ip6 filter", "INPUT", "drop", "counter packets 4789 bytes 4789", "ip6tables -I INPUT -p udp --dport 4789 -j ACCEPT")]
-    [InlineData("inet own", "in", "drop", "tcp dport 47890 accept", "nft insert rule inet own in udp dport 4789 accept")]
+    [InlineData(
+        "inet firewalld",
+        "filter_INPUT",
+        "accept",
+        "",
+        "firewall-cmd --permanent --add-rich-rule='rule family=ipv4 source address=192.0.2.7 port port=4789 protocol=udp accept'"
+            + " && firewall-cmd --reload"
+    )]
+    [InlineData("ip filter", "INPUT", "drop", "jump ufw-user-input", "ufw allow from 192.0.2.7 to any port 4789 proto udp")]
+    [InlineData(
+        "ip filter",
+        "INPUT",
+        "drop",
+        "counter packets 4789 bytes 4789",
+        "iptables -I INPUT -s 192.0.2.7 -p udp --dport 4789 -j ACCEPT"
+    )]
+    [InlineData("inet own", "in", "drop", "tcp dport 47890 accept", "nft insert rule inet own in ip saddr 192.0.2.7 udp dport 4789 accept")]
     public void Closed_port_comes_with_the_command_of_its_firewall(string table, string chain, string policy, string rule, string command)
     {
         var rules =
             $"table {table} {{\n\tchain {chain} {{\n\t\ttype filter hook input priority 0; policy {policy};\n\t\t{rule}\n\t}}\n}}\n";
 
         Assert.Equal(command, Assert.Single(Problems(Good with { Firewall = rules })).Advice);
+    }
+
+    [Theory]
+    [InlineData("2001:db8::7", "ip6tables -I INPUT -s 2001:db8::7 -p udp --dport 4789 -j ACCEPT && ")]
+    [InlineData("192.0.2.7", "")]
+    [InlineData("::; reboot", "")]
+    [InlineData("fe80::1%; reboot", "")]
+    public void Port_of_overlays_is_opened_for_other_nodes_only(string node, string command)
+    {
+        const string rules = "table ip6 filter {\n\tchain INPUT {\n\t\ttype filter hook input priority 0; policy drop;\n\t}\n}\n";
+
+        var finding = Assert.Single(FirewallChecks.Of(rules, ["4789/udp", "2377/tcp"], "swarm0", [node]));
+
+        Assert.Equal(command + "ip6tables -I INPUT -p tcp --dport 2377 -j ACCEPT", finding.Advice);
     }
 
     [Fact]
@@ -121,5 +156,5 @@ public sealed class MachineChecksTests
         );
 
     private static List<Finding> Problems(Machine machine) =>
-        [.. MachineChecks.Of(machine, ["4789/udp"], "swarm0").Where(finding => finding.Level != FindingLevel.Ok)];
+        [.. MachineChecks.Of(machine, ["4789/udp"], "swarm0", ["192.0.2.7"]).Where(finding => finding.Level != FindingLevel.Ok)];
 }

@@ -44,6 +44,20 @@ public sealed class ChaosTests : IAsyncLifetime
         Assert.DoesNotContain(Name, LabApi.Names(_host));
     }
 
+    [Theory]
+    [InlineData("no-leader")]
+    [InlineData("cloned-worker")]
+    [InlineData("disk-set-back")]
+    public async Task Cluster_copes_with_a_half_broken_node(string scenario)
+    {
+        var run = await Shell.RunAsync(
+            LabFixture.Binary,
+            ["chaos", "run", Scenario(scenario), "--offline", "--lab", Name, "--report", _reports.FullName]
+        );
+
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+
     [Fact]
     public async Task Invalid_scenario_is_refused()
     {

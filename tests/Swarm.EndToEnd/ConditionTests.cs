@@ -88,6 +88,58 @@ public sealed class ConditionTests : IAsyncLifetime
         Task<ShellResult> StatesAsync() => _daemon.DockerAsync("service", "ps", "--format", "{{.DesiredState}} {{.CurrentState}}", "web");
     }
 
+    [Fact]
+    public async Task Cause_of_a_service_that_is_down_shows_where_users_look()
+    {
+        await CreateAsync("exits", "--entrypoint", "/bin/busybox sh -c '/bin/busybox cat /app.conf'");
+        await CreateAsync("unplaced", "--constraint", "node.role==workers");
+        await CreateAsync("unhealthy", "--health-cmd", "exit 1", "--health-interval", "100ms");
+        (string Name, string Text)[] causes =
+        [
+            ("exits", "can't open"),
+            ("unplaced", "none meets node.role==workers"),
+            ("unhealthy", "(health check"),
+        ];
+        foreach (var (name, text) in causes)
+        {
+            await UntilAsync(() => WarningsAsync("service", "ps", name), text);
+            await UntilAsync(() => WarningsAsync("service", "ls"), text);
+            await UntilAsync(() => SwarmAsync("top"), text);
+        }
+
+        Assert.Matches("^NODE.*\n- +service +", (await SwarmAsync("doctor")).Output);
+        Assert.Contains(
+            "did you mean swarm.cron?",
+            (await SwarmAsync("service", "update", "-d", "--label-add=swarm.corn=@daily", "exits")).Error
+        );
+        Assert.Contains("use --mount", (await SwarmAsync("service", "create", "-d", "-v", "data:data", "busybox")).Error);
+
+        async Task<ShellResult> WarningsAsync(params string[] arguments) => new(0, (await SwarmAsync(arguments)).Error, "");
+    }
+
+    [Fact]
+    public async Task Prune_spares_the_image_of_a_service_without_tasks_and_logs_have_a_limit_unless_it_is_switched_off()
+    {
+        await _daemon.DockerOkAsync("import", "--change", "ENV A=1", _environment.Image, "idle");
+        await _daemon.DockerOkAsync("import", "--change", "ENV A=2", _environment.Image, "unused");
+        await _daemon.DockerOkAsync("service", "create", "-d", "--no-resolve-image", "--replicas=0", "idle");
+        Assert.Equal("map[max-file:5 max-size:10m]", await LogOptionsAsync("limited"));
+
+        await _daemon.DockerOkAsync("system", "prune", "--all", "--force");
+
+        Assert.Equal(["busybox", "idle"], (await _daemon.DockerOkAsync("images", "--format", "{{.Repository}}")).Split('\n').Order());
+        Assert.Equal("off", (await SwarmAsync("system", "cleanup", "off")).Output);
+        Assert.Equal("map[]", await LogOptionsAsync("free"));
+
+        async Task<string> LogOptionsAsync(string name)
+        {
+            await CreateAsync(name);
+            await UntilAsync(() => _daemon.DockerAsync("ps"), name + ".1");
+            var id = await _daemon.DockerOkAsync("ps", "-qf", $"name={name}.1");
+            return await _daemon.DockerOkAsync("inspect", "-f", "{{.HostConfig.LogConfig.Config}}", id);
+        }
+    }
+
     private Task<string> CreateAsync(string name, params string[] flags) =>
         _daemon.DockerOkAsync([
             "service",

@@ -12,6 +12,17 @@ internal static class GoldenRecords
 {
     internal static readonly DateTimeOffset Time = new(2026, 11, 23, 22, 0, 0, TimeSpan.Zero);
 
+    /// <summary>The content of cleanup.snapshot.</summary>
+    internal static readonly ImmutableArray<IStoreObject> Cleanup =
+    [
+        new Cluster { Id = "cluster1", CleansUp = true },
+        new SwarmTask
+        {
+            Id = "task1",
+            Status = new() { State = TaskState.Failed, Output = "no database" },
+        },
+    ];
+
     /// <summary>The content of successors.snapshot: a handover during an update, and a node that the leader waits for.</summary>
     internal static readonly ImmutableArray<IStoreObject> Successors =
     [

@@ -47,6 +47,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("successors.snapshot"))), GoldenRecords.Successors);
 
     [Fact]
+    public void Records_of_the_first_cleanup_and_output_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("cleanup.snapshot"))), GoldenRecords.Cleanup);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -90,9 +90,12 @@ public sealed class ManagerAccess(
             { LocalState: LocalNodeState.Locked } => SwarmLocked.Text,
             { LocalState: LocalNodeState.Inactive } => NoSwarm,
             { ControlAvailable: true } or { LocalState: LocalNodeState.Pending } => Preparing,
-            { LocalState: LocalNodeState.Error } => NoSwarm,
+            { LocalState: LocalNodeState.Error } => $"This node is not a swarm manager. It could not return to its swarm: {state.Error}",
+            { Error.Length: > 0 } => $"This node is not a swarm manager. It reports: {state.Error}",
             _ => Worker,
         };
+
+    internal string? TroubleOf(StoreView view, Service service) => Manager.Checkups.ServiceTrouble.TextOf(view, service, time.GetUtcNow());
 
     /// <inheritdoc cref="Manager.Images.ClusterImages.PinAsync"/>
     internal Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>

@@ -19,6 +19,7 @@ public static class ManagerEndpoints
         routes.MapPost("/swarm/leader", context => TransferAsync(context, node, access));
         routes.MapPost("/swarm/peers", context => MeetAsync(context, node));
         BackupEndpoints.Map(routes, access);
+        CleanupEndpoints.Map(routes, access);
     }
 
     private static async Task TransferAsync(HttpContext context, INodeLifecycle node, ManagerAccess access)

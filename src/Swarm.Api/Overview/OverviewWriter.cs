@@ -143,8 +143,8 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             { Status.State: TaskState.Running } => task.DesiredState > TaskState.Running
                 ? "stopping"
                 : Tasks.SilentTasks.StatusOf(view, task).Error,
-            { Status.Error: { Length: > 0 } error } => error,
-            { Restarts: > 0 } when previous is not null => previous.Status.Error is { Length: > 0 } error
+            { Status.Error.Length: > 0 } => task.Status.Cause,
+            { Restarts: > 0 } when previous is not null => previous.Status.Cause is { Length: > 0 } error
                 ? $"restarting after: {error}"
                 : "restarting after the task has ended",
             { DesiredState: TaskState.Ready } when previous is not null && IsRunning(previous) => "waiting for the previous task to stop",

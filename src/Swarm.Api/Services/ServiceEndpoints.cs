@@ -43,7 +43,9 @@ public static class ServiceEndpoints
             return;
         }
 
-        var services = found.Select(one => ServiceWriter.Write(one, status: ServiceStatuses.Count(view, one)));
+        var services = found.Select(one =>
+            ServiceWriter.Write(one, status: ServiceStatuses.Count(view, one) with { Problem = access.TroubleOf(view, one) })
+        );
         await context.WriteJsonAsync<IReadOnlyList<Service>>([.. services], SwarmJson.Default.IReadOnlyListService);
     }
 

@@ -108,6 +108,7 @@ internal static class TaskMapping
             State = State(status.State),
             Message = NullIfEmpty(status.Message),
             Err = NullIfEmpty(status.Error),
+            Output = NullIfEmpty(status.Output),
             ContainerStatus = status.Container is { } container
                 ? new Wire.ContainerStatus
                 {

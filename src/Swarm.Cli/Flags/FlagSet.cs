@@ -188,7 +188,7 @@ internal sealed class FlagSet
     }
 
     private string Suggest(string name) =>
-        Suggestions.Nearest(name, _flags.Where(flag => !flag.IsHidden).Select(flag => flag.Name)) is { } near
+        Model.Suggestions.Nearest(name, _flags.Where(flag => !flag.IsHidden).Select(flag => flag.Name)) is { } near
             ? $" (did you mean --{near}?)"
             : "";
 

@@ -76,12 +76,12 @@ internal static class InfoText
     private static void AppendSwarm(StringBuilder text, SwarmInfo swarm)
     {
         text.AppendLine($" Swarm: {(swarm.LocalNodeState is { Length: > 0 } state ? state : "inactive")}");
+        AppendOptional(text, " Error", swarm.Error);
         if (string.IsNullOrEmpty(swarm.NodeID))
         {
             return;
         }
 
-        AppendOptional(text, " Error", swarm.Error);
         text.AppendLine($"  NodeID: {swarm.NodeID}\n  Is Manager: {Word(swarm.ControlAvailable)}");
         if (swarm.ControlAvailable)
         {

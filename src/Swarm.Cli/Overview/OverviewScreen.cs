@@ -51,6 +51,11 @@ internal sealed class OverviewScreen
     internal string Draw(int rows, int columns)
     {
         var lines = Cluster is null ? [] : OverviewText.Tables(Cluster, _order);
+        if (_left == 0 && lines.Exists(line => line.Text.Length > columns))
+        {
+            lines.InsertRange(0, OverviewText.Problems(Cluster!, columns));
+        }
+
         _page = Math.Max(1, rows - FixedRows);
         _top = Math.Clamp(_top, 0, Math.Max(0, lines.Count - _page));
         _left = Math.Clamp(_left, 0, Math.Max(0, lines.Select(line => line.Text.Length).DefaultIfEmpty().Max() - columns));
@@ -64,7 +69,7 @@ internal sealed class OverviewScreen
         {
             var line = _top + i < lines.Count ? lines[_top + i] : new OverviewLine("");
             var text = line.Text[Math.Min(_left, line.Text.Length)..];
-            Row(i + 2, line.IsHeading ? "7" : "0", line.IsHeading ? text.PadRight(columns) : text);
+            Row(i + 2, StyleOf(line), line.IsHeading ? text.PadRight(columns) : text);
         }
 
         Row(_page + FixedRows, "2", lines.Count > _page ? $"{_top + 1}-{_top + _page}/{lines.Count}   {Keys}" : Keys);
@@ -73,6 +78,14 @@ internal sealed class OverviewScreen
         void Row(int row, string style, string text) =>
             screen.Append($"\e[{row}H\e[K\e[{style}m").Append(text.AsSpan(0, Math.Min(columns, text.Length))).Append("\e[0m");
     }
+
+    private static string StyleOf(OverviewLine line) =>
+        line switch
+        {
+            { IsHeading: true } => "7",
+            { IsProblem: true } => "31",
+            _ => "0",
+        };
 
     private void Apply(string key)
     {

@@ -14,11 +14,13 @@ internal enum OverviewOrder
 }
 
 /// <param name="IsHeading">Whether the line names the columns of a table.</param>
-internal readonly record struct OverviewLine(string Text, bool IsHeading = false);
+internal readonly record struct OverviewLine(string Text, bool IsHeading = false, bool IsProblem = false);
 
 /// <summary>Lays out the tables of `swarm top`. As in `docker stats`, a busy processor is 100%.</summary>
 internal static class OverviewText
 {
+    private const int MaxProblems = 5;
+
     private static readonly OverviewColumns Columns = new(bytes => Units.BinarySize(bytes), cpus => Invariant($"{cpus * 100:0.0}%"), "-");
 
     internal static string Summary(ClusterOverview cluster) =>
@@ -36,6 +38,17 @@ internal static class OverviewText
             new(""),
             .. Table(Columns.Tasks, Sorted(cluster.Tasks, order, task => (task.Cpus, task.Memory, task.Restarts))),
         ];
+
+    /// <summary>Repeats the notes of nodes and of services that lack tasks in whole lines, because a narrow screen cuts them off.</summary>
+    internal static IEnumerable<OverviewLine> Problems(ClusterOverview cluster, int columns) =>
+        cluster
+            .Services.Where(service => service.Running < service.Desired)
+            .Select(service => (service.Name, service.Note))
+            .Concat(cluster.Nodes.Select(node => (Name: node.Hostname, node.Note)))
+            .Where(one => one.Note.Length > 0)
+            .Take(MaxProblems)
+            .SelectMany(one => TerminalText.Printable($"{one.Name}: {one.Note}").EnumerateRunes().Chunk(Math.Max(1, columns)))
+            .Select(line => new OverviewLine(string.Concat(line), IsProblem: true));
 
     private static List<OverviewLine> VolumeTable(IReadOnlyList<ClusterVolume> volumes) =>
         volumes.Count == 0 ? [] : [new(""), .. Table(Columns.Volumes, volumes)];

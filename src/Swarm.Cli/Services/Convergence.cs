@@ -132,6 +132,11 @@ internal sealed class Convergence(Session session)
         }
 
         var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start));
+        if (verdict is { Failure: null } && progress.Wanted == 0 && service.Spec?.Mode is { Global: not null } or { GlobalJob: not null })
+        {
+            var needs = (service.Spec.TaskTemplate?.Placement?.Constraints ?? []).DefaultIfEmpty("its needs");
+            session.Warn($"service {waited.Name} has no task: no available node meets {string.Join(" and ", needs)}");
+        }
 
         return
             verdict is { IsUpdateFailure: true }
@@ -154,8 +159,9 @@ internal sealed class Convergence(Session session)
     private async Task<string?> LastErrorAsync(string id, CancellationToken cancellation) =>
         (await _client.TasksAsync(cancellation, new KeyValuePair<string, string>("service", id)))
             .Where(task => task.Status is { State: "failed" or "rejected", Err.Length: > 0 })
-            .MaxBy(task => task.Status!.Timestamp)
-            ?.Status!.Err;
+            .OrderBy(task => task.Status!.Timestamp)
+            .Select(TaskErrors.Of)
+            .LastOrDefault();
 
     private async System.Threading.Tasks.Task PrintAsync(PendingService waited, IReadOnlyList<WireTask> tasks, string line)
     {
@@ -169,7 +175,7 @@ internal sealed class Convergence(Session session)
         var troubled = tasks.Where(task =>
             task.Status?.State is "failed" or "rejected" || task.DesiredState is not ("shutdown" or "remove")
         );
-        foreach (var error in troubled.Select(task => task.Status?.Err).Where(error => !string.IsNullOrEmpty(error)).OfType<string>())
+        foreach (var error in troubled.Select(TaskErrors.Of).OfType<string>())
         {
             if (waited.Errors.Count < MaxErrors && waited.Errors.Add(error))
             {

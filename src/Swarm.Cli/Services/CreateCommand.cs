@@ -4,6 +4,17 @@ namespace Swarm.Cli.Services;
 
 internal static class CreateCommand
 {
+    /// <summary>Options that a container's own program is unlikely to have, unlike --name or --config.</summary>
+    private static readonly string[] MisplacedOptions =
+    [
+        "--replicas",
+        "--publish",
+        "--constraint",
+        "--mount",
+        "--detach",
+        "--with-registry-auth",
+    ];
+
     public static Command Create()
     {
         var flags = new FlagSet { StopsAtFirstArgument = true };
@@ -16,6 +27,11 @@ internal static class CreateCommand
         return new Command("IMAGE [COMMAND] [ARG...]", "Create a service", flags, ArgumentCount.AtLeast(1), async call =>
         {
             var session = call.Session;
+            if (call.Arguments is [_, var first, ..] && MisplacedOptions.Contains(first.Split('=')[0]))
+            {
+                session.Warn($"{first.Split('=')[0]} is passed to the container, because options of the service come before the image");
+            }
+
             var bare = new ServiceSpec
             {
                 Name = name.IsSet ? name.Value : null,

@@ -41,6 +41,13 @@ internal static class ListCommand
             {
                 Raw = list.IsQuiet ? "id: {{.ID}}" : raw,
             }.WriteAsync(session, template, services.OrderBy(service => service.Spec?.Name, NaturalOrder.Instance));
+            foreach (
+                var problem in services.Where(_ => template.Length == 0).Select(service => service.ServiceStatus?.Problem).OfType<string>()
+            )
+            {
+                session.Warn(problem);
+            }
+
             foreach (var service in services.Where(service => template.Length == 0 && HasTroubledUpdate(service)))
             {
                 await session.Error.WriteLineAsync($"WARNING: service {service.Spec?.Name}: {service.UpdateStatus!.Message}");

@@ -96,7 +96,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         // A task that waits for its turn or has just started says nothing about the earlier ones.
         var isTried = !Ended.Contains(state) && (newest.DesiredState != "ready") && (isJob || state != "running");
         return !isTried && !isJudged && slot.Find(task => Ended.Contains(task.Status?.State)) is { } ended
-            ? WithTaskId(ended, ended.Status?.Err is { Length: > 0 } error ? error : "container exited")
+            ? WithTaskId(ended, TaskErrors.Of(ended) ?? "container exited")
             : null;
     }
 

@@ -7,6 +7,7 @@ namespace Swarm.Cli.Services;
 internal sealed class TaskList(Session session, bool isUntruncated, bool resolvesNames)
 {
     private const int ErrorWidth = 30;
+    private const int MaxCauses = 5;
     private const string Indent = " \\_ ";
 
     public async Task WriteAsync(IReadOnlyList<TaskInspect> tasks, string format, bool isQuiet, CancellationToken cancellation)
@@ -45,8 +46,29 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
                 "id: {{.ID}}\nname: {{.Name}}\nimage: {{.Image}}\nnode: {{.Node}}\ndesired_state: {{.DesiredState}}\n"
                 + "current_state: {{.CurrentState}}\nerror: {{.Error}}\nports: {{.Ports}}\n";
         await new ListFormat<Row>(Fields(isQuiet), table) { Raw = isQuiet ? "id: {{.ID}}" : raw }.WriteAsync(session, format, rows);
+        foreach (var cause in format is "" or "table" && !isQuiet && !session.IsDocker ? Causes(rows, services) : [])
+        {
+            session.Warn(cause);
+        }
+
         NodeWarnings.Write(session, format, isQuiet ? [] : all, onlyFailures: true);
     }
+
+    /// <summary>Returns what the table cuts off: the latest error of each slot that does not run, or has just failed.</summary>
+    private IEnumerable<string> Causes(List<Row> rows, Dictionary<string, string> services) =>
+        rows.GroupBy(row => NameOf(row.Task, services), row => row.Task)
+            .SelectMany(
+                slot => slot.Take(2).Where(task => HidesCause(task, slot.First())).Take(1),
+                (slot, task) => (Name: slot.Key, Error: TaskErrors.Of(task))
+            )
+            .DistinctBy(cause => cause.Error)
+            .Take(MaxCauses)
+            .Select(cause => $"{cause.Name}: {cause.Error}");
+
+    private bool HidesCause(TaskInspect task, TaskInspect newest) =>
+        task.Status is { State: "failed" or "rejected" or "pending", Err: { } error }
+        && (newest.Status?.State != "running" || Age(newest) < TimeSpan.FromMinutes(1))
+        && (task.Status.Output is not null || (!isUntruncated && error.Length > ErrorWidth));
 
     private FieldList<Row> Fields(bool isQuiet) =>
         new()

@@ -49,4 +49,7 @@ public sealed record ServiceStatus
     public ulong RunningTasks { get; init; }
     public ulong DesiredTasks { get; init; }
     public ulong CompletedTasks { get; init; }
+
+    /// <summary>An extension: why the service lacks tasks, if that is known.</summary>
+    public string? Problem { get; init; }
 }

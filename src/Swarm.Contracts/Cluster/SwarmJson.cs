@@ -17,6 +17,7 @@ namespace Swarm.Api.Wire;
 [JsonSerializable(typeof(ClusterVolumeList))]
 [JsonSerializable(typeof(ClusterVolumeChange))]
 [JsonSerializable(typeof(VolumePolicy))]
+[JsonSerializable(typeof(CleanupPolicy))]
 [JsonSerializable(typeof(NodeSpec))]
 [JsonSerializable(typeof(Node))]
 [JsonSerializable(typeof(IReadOnlyList<Node>))]

@@ -25,6 +25,9 @@ public sealed record TaskStatus
     public string? State { get; init; }
     public string? Message { get; init; }
     public string? Err { get; init; }
+
+    /// <summary>An extension: the last lines of a task that has failed, or of its health check.</summary>
+    public string? Output { get; init; }
     public ContainerStatus? ContainerStatus { get; init; }
     public PortStatus? PortStatus { get; init; }
 }

@@ -39,6 +39,7 @@ internal static class CheckupEndpoint
         state.LocalState switch
         {
             LocalNodeState.Inactive => Finding.Ok("cluster", "in none"),
+            LocalNodeState.Active when state.Error.Length > 0 => Finding.Failure("cluster", state.Error, "run swarm doctor on a manager"),
             LocalNodeState.Active => Finding.Ok("cluster", "a member; a manager checks all nodes"),
             LocalNodeState.Locked => Finding.Failure("cluster", "this manager is locked", "swarm unlock"),
             _ => Finding.Failure("cluster", $"not connected {state.Error}".TrimEnd(), "read the daemon's log: journalctl -u swarm"),

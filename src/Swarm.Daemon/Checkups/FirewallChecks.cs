@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using Swarm.Rpc.Work;
 
@@ -15,7 +16,8 @@ internal static partial class FirewallChecks
     /// <param name="rules">Output of `nft list ruleset`, or `null` if it cannot be read.</param>
     /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
     /// <param name="bridge">Name of the default bridge.</param>
-    public static IEnumerable<Finding> Of(string? rules, IReadOnlyList<string> ports, string bridge)
+    /// <param name="nodes">Addresses of the other nodes.</param>
+    public static IEnumerable<Finding> Of(string? rules, IReadOnlyList<string> ports, string bridge, IReadOnlyList<string> nodes)
     {
         if (rules is null)
         {
@@ -36,13 +38,16 @@ internal static partial class FirewallChecks
             }
 
             var named = Number().Matches(table).Select(match => match.Value).ToHashSet();
-            var closed = ports.Where(port => !named.Contains(port.Split('/')[0])).ToList();
+            var sources = nodes
+                .Where(node => IsAddress(node) && !name.StartsWith(IsIPv6(node) ? "ip " : "ip6 ", StringComparison.Ordinal))
+                .ToList();
+            var closed = ports.Where(port => !named.Contains(port.Split('/')[0]) && (sources.Count > 0 || !IsOfOverlays(port))).ToList();
             if (DroppingChain(name, table, "input") is { } input && closed.Count > 0)
             {
                 yield return Finding.Warning(
                     Topic,
                     $"table {name} drops incoming packets and has no rule for {string.Join(", ", closed)}",
-                    Opening(name, table, input, closed)
+                    Opening(name, table, input, closed, sources)
                 );
             }
         }
@@ -52,9 +57,11 @@ internal static partial class FirewallChecks
     private static string? DroppingChain(string name, string table, string hook) =>
         BaseChain()
             .Matches(table)
-            .Where(chain => chain.Groups["hook"].Value == hook && (name == Firewalld || chain.Groups["policy"].Value == "drop"))
+            .Where(chain => chain.Groups["hook"].Value == hook && (name == Firewalld || Drops(chain)))
             .Select(chain => chain.Groups["name"].Value)
             .FirstOrDefault();
+
+    private static bool Drops(Match chain) => chain.Groups["policy"].Value == "drop" || RefusalOfAll().IsMatch(chain.Groups["rules"].Value);
 
     private static string Forwarding(string name, string chain, string bridge)
     {
@@ -70,37 +77,56 @@ internal static partial class FirewallChecks
         return $"nft '{string.Join("; ", commands)}'";
     }
 
-    private static string Opening(string name, string table, string chain, List<string> ports)
+    /// <summary>VXLAN is not authenticated, so the ports of overlays are opened for the other nodes only.</summary>
+    private static string Opening(string name, string table, string chain, List<string> ports, List<string> nodes)
     {
-        if (name == Firewalld)
-        {
-            return $"firewall-cmd --permanent {string.Join(' ', ports.Select(port => "--add-port=" + port))} && firewall-cmd --reload";
-        }
+        var rules = ports.SelectMany(
+            port => IsOfOverlays(port) ? nodes : [""],
+            (port, source) => Command(port.Split('/')[0], port.Split('/')[1], source)
+        );
+        return string.Join(" && ", name == Firewalld ? rules.Append("firewall-cmd --reload") : rules);
 
-        var isOfUfw = table.Contains("-user-input", StringComparison.Ordinal);
-        var program = name.StartsWith("ip6 ", StringComparison.Ordinal) ? "ip6tables" : "iptables";
-        return string.Join(" && ", ports.Select(port => port.Split('/')).Select(port => Command(port[0], port[1])));
-
-        string Command(string number, string protocol)
+        string Command(string number, string protocol, string source)
         {
-            if (isOfUfw)
+            var isForAll = source.Length == 0;
+            if (name == Firewalld)
             {
-                return $"ufw allow {number}/{protocol}";
+                var family = IsIPv6(source) ? "ipv6" : "ipv4";
+                var rule = $"rule family={family} source address={source} port port={number} protocol={protocol} accept";
+                return "firewall-cmd --permanent " + (isForAll ? $"--add-port={number}/{protocol}" : $"--add-rich-rule='{rule}'");
+            }
+
+            if (table.Contains("-user-input", StringComparison.Ordinal))
+            {
+                return isForAll ? $"ufw allow {number}/{protocol}" : $"ufw allow from {source} to any port {number} proto {protocol}";
             }
 
             if (IsOfIptables(name, chain))
             {
-                return $"{program} -I INPUT -p {protocol} --dport {number} -j ACCEPT";
+                var program = name.StartsWith("ip6 ", StringComparison.Ordinal) ? "ip6tables" : "iptables";
+                return $"{program} -I INPUT {(isForAll ? "" : $"-s {source} ")}-p {protocol} --dport {number} -j ACCEPT";
             }
 
-            return $"nft insert rule {name} {chain} {protocol} dport {number} accept";
+            var match = $"{(IsIPv6(source) ? "ip6" : "ip")} saddr {source} ";
+            return $"nft insert rule {name} {chain} {(isForAll ? "" : match)}{protocol} dport {number} accept";
         }
     }
 
+    private static bool IsOfOverlays(string port) => port.EndsWith("/udp", StringComparison.Ordinal);
+
+    /// <summary>A worker chooses its address, and the parser accepts any text as a zone.</summary>
+    private static bool IsAddress(string text) => IPAddress.TryParse(text, out _) && !text.Contains('%', StringComparison.Ordinal);
+
+    private static bool IsIPv6(string address) => address.Contains(':', StringComparison.Ordinal);
+
     private static bool IsOfIptables(string name, string chain) => name is "ip filter" or "ip6 filter" && chain is "INPUT" or "FORWARD";
 
-    [GeneratedRegex(@"chain (?<name>\S+) \{\s+type filter hook (?<hook>\w+) [^;]*; policy (?<policy>\w+);")]
+    [GeneratedRegex(@"chain (?<name>\S+) \{\s+type filter hook (?<hook>\w+) [^;]*; policy (?<policy>\w+);(?<rules>(\n\t\t.*)*)")]
     private static partial Regex BaseChain();
+
+    /// <summary>Matches a rule without a condition that drops or rejects. Without libxtables, nft prints the target of iptables.</summary>
+    [GeneratedRegex(@"^\s*(counter (packets \d+ bytes \d+ )?)?(drop|reject|(# )?xt[ _](target ""?)?REJECT)\b", RegexOptions.Multiline)]
+    private static partial Regex RefusalOfAll();
 
     /// <summary>Matches numbers, except the values of counters.</summary>
     [GeneratedRegex(@"(?<!packets |bytes )\b\d+\b")]

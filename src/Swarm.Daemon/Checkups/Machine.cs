@@ -107,7 +107,7 @@ internal sealed partial record Machine
             .FirstOrDefault(File.Exists);
 
     /// <summary>Measures the nearest folder that exists, because the data root may not yet.</summary>
-    private static Disk DiskOf(string dataRoot)
+    internal static Disk DiskOf(string dataRoot)
     {
         var fields = new ulong[StructWords];
         for (var folder = dataRoot; folder is not null; folder = Path.GetDirectoryName(folder))

@@ -33,7 +33,8 @@ internal static class MachineChecks
 
     /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
     /// <param name="bridge">Name of the default bridge.</param>
-    public static IEnumerable<Finding> Of(Machine machine, IReadOnlyList<string> ports, string bridge) =>
+    /// <param name="nodes">Addresses of the other nodes.</param>
+    public static IEnumerable<Finding> Of(Machine machine, IReadOnlyList<string> ports, string bridge, IReadOnlyList<string> nodes) =>
         [
             Kernel(machine),
             ControlGroups(machine),
@@ -43,7 +44,11 @@ internal static class MachineChecks
                 ? Finding.Ok("time service", "keeps the clock")
                 : Finding.Warning("time service", "nothing keeps the clock", "install systemd-timesyncd or chrony"),
             .. OrOk(Ports(machine.TakenPorts), "ports", "no other program listens on 80, 443 or 2377"),
-            .. OrOk(FirewallChecks.Of(machine.Firewall, ports, bridge), "firewall", "no nftables policy drops the traffic of containers"),
+            .. OrOk(
+                FirewallChecks.Of(machine.Firewall, ports, bridge, nodes),
+                "firewall",
+                "no nftables policy drops the traffic of containers"
+            ),
         ];
 
     public static IEnumerable<Finding> OrOk(IEnumerable<Finding> problems, string topic, string text) =>

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using System.Net.Sockets;
 using Swarm.Linux;
 using Swarm.Model;
+using Swarm.Networking.Overlay;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Checkups;
@@ -14,7 +16,17 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
     /// <summary>Maximum time for connections and for nft.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan DiskInterval = TimeSpan.FromMilliseconds(250);
+
     public ConditionBoard Conditions { get; init; } = new(time);
+
+    /// <summary>`null` if no daemon runs.</summary>
+    public DataPathProbe? DataPath { get; init; }
+
+    /// <inheritdoc cref="DataPath"/>
+    public DiskUse? Use { get; init; }
+
+    private bool HasFailedDisk => Conditions.Current.Any(condition => condition is { Topic: Condition.StorageTopic, IsWarning: false });
 
     public async Task<CheckupResponse> RunAsync(CheckupRequest request, CancellationToken cancellation)
     {
@@ -22,25 +34,65 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
         using var timeout = new CancellationTokenSource(Limit, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var connecting = Task.WhenAll(request.Peers.Select(peer => ConnectAsync(peer, limit.Token)));
+        var (small, large) = (ProbeAsync(isFullSize: false, cancellation), ProbeAsync(isFullSize: true, cancellation));
         var machine = await Machine.ReadAsync(dataRoot, runtime, limit.Token);
-        var refused = (await connecting).OfType<Finding>();
-        var tried = await (trial?.RunAsync(cancellation) ?? Task.FromResult<IReadOnlyList<Finding>>([]));
+        var tried = await TryContainerAsync(cancellation);
+        var refused = request
+            .Peers.Zip(await connecting, (peer, finding) => (peer.NodeId, Finding: finding))
+            .Where(one => one.Finding is not null)
+            .ToList();
+        var findings = MachineChecks
+            .Of(machine, PortsOf(request), bridge, request.DataPathSources)
+            .Select(finding =>
+                finding is { Topic: "disk", Level: not FindingLevel.Ok } ? Use?.Explain(finding, machine.Disk) ?? finding : finding
+            )
+            .ToList();
+
+        // The disk's finding says more than its condition, and explains a trial that has failed for lack of space.
+        var isFull = findings.Exists(finding => finding is { Topic: "disk", Level: FindingLevel.Failure });
+        findings.AddRange(tried.Concat(Conditions.Current.Select(FindingOf)).Where(finding => !(isFull && IsAboutSpace(finding))));
+        findings.AddRange(refused.Where(one => one.NodeId.Length == 0).Select(one => one.Finding!));
+        if (refused.Count == 0 && !request.Peers.IsEmpty)
+        {
+            findings.Add(Finding.Ok("network", "connects to " + string.Join(", ", request.Peers.Select(peer => peer.Name))));
+        }
+
         return new CheckupResponse
         {
             Version = ProgramVersion.Current.Text,
             Started = started,
-            Findings =
-            [
-                .. MachineChecks.Of(machine, PortsOf(request), bridge),
-                .. tried,
-                .. Conditions.Current.Select(FindingOf),
-                .. request.Peers.IsEmpty
-                    ? []
-                    : MachineChecks.OrOk(refused, "network", "connects to " + string.Join(", ", request.Peers.Select(peer => peer.Name))),
-            ],
+            Findings = [.. findings],
+            Unconnected = [.. refused.Select(one => one.NodeId)],
+            Silent = await small,
+            SilentAtFullSize = await large,
             Finished = time.GetUtcNow(),
         };
     }
+
+    private static bool IsAboutSpace(Finding finding) =>
+        finding.Text == DiskWatch.Full.Message
+        || (finding.Topic == "container" && finding.Text.Contains("no space left", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>A disk that hangs would hang the trial too. The trial then ends by itself when the disk returns.</summary>
+    private async Task<IReadOnlyList<Finding>> TryContainerAsync(CancellationToken cancellation)
+    {
+        Task<IReadOnlyList<Finding>>? trying = null;
+        while (trial is not null && !HasFailedDisk)
+        {
+            trying ??= Task.Run(() => trial.RunAsync(cancellation), cancellation);
+            if (await Task.WhenAny(trying, Task.Delay(DiskInterval, time, cancellation)) == trying)
+            {
+                return await trying;
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+        }
+
+        return [];
+    }
+
+    private Task<ImmutableArray<string>?> ProbeAsync(bool isFullSize, CancellationToken cancellation) =>
+        DataPath?.FindSilentAsync(isFullSize, cancellation) ?? Task.FromResult<ImmutableArray<string>?>(null);
 
     private static List<string> PortsOf(CheckupRequest request) =>
         request.DataPathPort == 0 ? [] : [$"{request.DataPathPort}/udp", .. request.Ports];

@@ -4,8 +4,8 @@ using Swarm.Engine.Records;
 
 namespace Swarm.Daemon;
 
-/// <summary>Tells which containers use an image.</summary>
-internal sealed class ImageUse(ContainerEngine engine) : IImageUse
+/// <summary>Tells which containers use an image, and which images services need.</summary>
+internal sealed class ImageUse(ContainerEngine engine, TaskImages ofTasks) : IImageUse
 {
     public IReadOnlyList<ImageUser> UsersOf(string imageId) =>
         [
@@ -16,4 +16,6 @@ internal sealed class ImageUse(ContainerEngine engine) : IImageUse
                 )
                 .Select(container => new ImageUser(container.Id, container.State.IsRunning, container.Record.Config.Image ?? imageId)),
         ];
+
+    public IEnumerable<string> Reserved() => ofTasks.NeededIds();
 }

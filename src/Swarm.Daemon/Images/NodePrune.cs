@@ -20,7 +20,7 @@ internal sealed class NodePrune(ContainerEngine engine, ImageStore images, Build
         var kept = request.KeptImages.Select(images.Sharing.FindId).OfType<string>().ToHashSet(StringComparer.Ordinal);
         space += images.Prune(request.All, image => !kept.Contains(image.Id), use).Bytes;
         space += images.PruneLeftovers(DateTimeOffset.MaxValue);
-        space += cache.Prune(_ => true).Bytes;
+        space += cache.Prune(record => !kept.Contains(record.Id)).Bytes;
         return new PruneNodeResponse { SpaceReclaimed = space };
     }
 }

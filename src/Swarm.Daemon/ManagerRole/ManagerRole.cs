@@ -60,6 +60,7 @@ internal sealed class ManagerRole : IAsyncDisposable
     internal ServedPort? UiPort { get; private init; }
 
     /// <param name="outdated">Called with the reason when this manager was removed or left behind and must give up its role.</param>
+    /// <param name="diverged">Called with the proof when a leader has contradicted this manager's log.</param>
     /// <exception cref="UntrustedLogException">The log is damaged, missing, or not the one that this node wrote.</exception>
     internal static async Task<ManagerRole> StartAsync(
         ClusterMember.Parts parts,
@@ -67,6 +68,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         PeerAddressBook book,
         OwnAddress address,
         Action<string> outdated,
+        Action<string> diverged,
         RaftBootstrap bootstrap,
         CancellationToken cancellation
     )
@@ -77,6 +79,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         var conditions = parts.Tasks.Conditions.OpenSection();
         var loops = new BackgroundLoops(conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
         loops.Run("log failure", async token => parts.Fatal(await consensus.Failed.WaitAsync(token)));
+        loops.Run("log conflict", async token => diverged(await consensus.Diverged.WaitAsync(token)));
         var changes = new MembershipQueue();
         var dispatcher = new Dispatcher(store, parts.Time, NodeDaemon.Random, parts.Loggers, book.Find);
         List<LeaderLoop> leading = [];
@@ -127,6 +130,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         }
 
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
+        loops.Run("state comparison", new StateWatch(store, conditions, parts.Time).RunAsync);
         leading.Add(new("cluster conditions", new ClusterConditions(store, conditions, parts.Time).RunAsync));
         var floating = new FloatingConditions(store, new FloatingControl(store, nodes, parts.Time), conditions, parts.Time);
         leading.Add(new("floating addresses", floating.RunAsync));

@@ -12,11 +12,25 @@ internal static class ClusterFiles
         ("certificates", Named("swarm-node.key", "swarm-node.crt", "swarm-node.lock", "swarm-root-ca.crt", "raft-key")),
         ("raft/log", OwnNames.IsLogSegment),
         ("raft/snapshots", OwnNames.IsSnapshot),
-        ("raft", Named("log", "snapshots", "vote", "mark", "members", "space.tmp")),
+        ("raft", Named("log", "snapshots", "vote", "mark", "members", "space.tmp", "probe.tmp", Divergence.FileName)),
         ("registry/ingest", OwnNames.IsUnfinishedBlob),
         ("registry/sha256", OwnNames.IsHash),
         ("registry", Named("ingest", "sha256")),
-        ("", Named("agent", "certificates", "raft", "registry", "node.json", "managers", "log-identity", "recovering")),
+        (
+            "",
+            Named(
+                "agent",
+                "certificates",
+                "raft",
+                "registry",
+                "node.json",
+                "managers",
+                "log-identity",
+                "recovering",
+                "task-images.json",
+                "probe.tmp"
+            )
+        ),
     ];
 
     /// <summary>Deletes these files, and the directories that are empty then. Idempotent.</summary>

@@ -32,6 +32,12 @@ internal sealed partial class ClusterMember
             {
                 _role.Readmit();
             }
+
+            // A clone of this manager may have joined under its own address before it was refused.
+            if (node is { Spec.Role: NodeRole.Manager, Manager: { } recorded } && recorded.Address != _address.Current)
+            {
+                Manager?.JoinAgain();
+            }
         }
 
         if (update.TrustRoot is { } roots)

@@ -102,16 +102,34 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     internal NodeRecord Record => _record;
 
-    /// <summary>Why this node cannot take part in its cluster until an operator acts. Empty if it can.</summary>
-    internal string Problem =>
-        _isRemoved ? "this node was removed from the cluster: to use it again, run `swarm leave --force` and join"
-        : _role.Refusal.Length == 0 && _parts.Time.GetUtcNow() is var now && Certificate.NotAfter <= now
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $"this node's certificate expired at {Certificate.NotAfter.ToUniversalTime():u}, and its clock says {now:u}: "
-                    + $"it is renewed when a manager responds. If none does, run `swarm leave --force` and join again"
-            )
-        : _role.Refusal;
+    /// <summary>Why this node does not take part in its cluster. Empty if it does.</summary>
+    internal string Problem
+    {
+        get
+        {
+            if (_isRemoved)
+            {
+                return "this node was removed from the cluster: to use it again, run `swarm leave --force` and join";
+            }
+
+            if (_role.Refusal is { Length: > 0 } refusal)
+            {
+                return refusal;
+            }
+
+            if (_parts.Time.GetUtcNow() is var now && Certificate.NotAfter <= now)
+            {
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"this node's certificate expired at {Certificate.NotAfter.ToUniversalTime():u}, and its clock says {now:u}: "
+                        + $"it is renewed when a manager responds. If none does, run `swarm leave --force` and join again"
+                );
+            }
+
+            // The API explains a manager's missing leader in Docker's words.
+            return Manager is null ? _agent?.Disconnection ?? "" : "";
+        }
+    }
 
     internal ManagerRole? Manager => _role.Manager;
 
@@ -234,6 +252,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         )
         {
             Tls = _tls,
+            Instance = Ids.New(NodeDaemon.Random),
+            WorksAlone = true,
             Conditions = _parts.Tasks.Conditions,
             Describe = network.Describe,
             Proxy = _parts.Tasks.Sites is { } host ? StartProxy(host) : null,
@@ -241,6 +261,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         };
         _agent.ClusterUpdated += Apply;
         _agent.SessionFailed += _renewal.CheckClock;
+        _agent.RefusedAsClone += _role.Refuse;
+        _parts.Tasks.Upkeep?.Start(_loops, _agent, _writes.Conditions);
         _loops.Run("agent", _agent.RunAsync);
         _loops.Run("own subnets", token => network.WatchAsync(_agent.RestartSession, token));
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);

@@ -26,19 +26,24 @@ internal sealed partial class RoleSwitch(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
     );
 
-    // The reason why another manager permanently refused this one. Only the first is kept.
-    private readonly Channel<string> _refusals = Channel.CreateBounded<string>(
+    // Why this node must stop being a manager. Only the first is kept.
+    private readonly Channel<Dismissal> _refusals = Channel.CreateBounded<Dismissal>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
     private readonly SemaphoreSlim _change = new(1, 1);
     private volatile ManagerRole? _manager;
-    private volatile string _refusal = "";
+    private volatile Dismissal? _refusal;
 
     /// <summary>The running manager role, or <c>null</c> on a worker.</summary>
     internal ManagerRole? Manager => _manager;
 
-    /// <summary>Why another manager refused this one, until a manager wants it back. Empty if none did.</summary>
-    internal string Refusal => _refusal;
+    /// <summary>Why this node has stopped being a manager without a demotion. Empty if it has not.</summary>
+    internal string Refusal => _refusal is { IsDivergence: true } ? $"{DivergedText(_refusal)}: {Remedy}" : _refusal?.Reason ?? "";
+
+    private string Remedy => Divergence.RemedyFor(parts.Credentials.Identity.NodeId);
+
+    /// <summary>Stops the manager role, and keeps its log.</summary>
+    internal void Refuse(string reason) => _refusals.Writer.TryWrite(new(reason, IsDivergence: false));
 
     /// <summary>Requests the role of a new certificate.</summary>
     internal void Request(NodeRole role) => _roles.Writer.TryWrite(role);
@@ -46,9 +51,9 @@ internal sealed partial class RoleSwitch(
     /// <summary>Forgets a refusal, because the leader wants this node as a manager: the one that refused it had older data.</summary>
     internal void Readmit()
     {
-        if (_refusal.Length > 0)
+        if (_refusal is { IsDivergence: false })
         {
-            SetRefusal("");
+            SetRefusal(null);
             Request(parts.Credentials.Identity.Role);
         }
     }
@@ -56,13 +61,25 @@ internal sealed partial class RoleSwitch(
     /// <param name="offer">Whether other managers may use the new manager at once.</param>
     internal async Task StartManagerAsync(RaftBootstrap bootstrap, bool offer, CancellationToken cancellation)
     {
+        if (Divergence.Load(parts.Directory) is { } proof)
+        {
+            if (bootstrap != RaftBootstrap.Recover)
+            {
+                SetRefusal(new(proof, IsDivergence: true));
+                return;
+            }
+
+            Divergence.Delete(parts.Directory);
+        }
+
         managers.SetReported(parts.Credentials.Identity.NodeId, address.Current);
         var manager = await ManagerRole.StartAsync(
             parts,
             channels,
             managers,
             address,
-            reason => _refusals.Writer.TryWrite(reason),
+            Refuse,
+            conflict => _refusals.Writer.TryWrite(new(conflict, IsDivergence: true)),
             bootstrap,
             cancellation
         );
@@ -110,16 +127,20 @@ internal sealed partial class RoleSwitch(
     /// </summary>
     internal async Task FollowRefusalsAsync(CancellationToken cancellation)
     {
-        await foreach (var reason in _refusals.Reader.ReadAllAsync(cancellation))
+        await foreach (var refusal in _refusals.Reader.ReadAllAsync(cancellation))
         {
             await _change.WaitAsync(cancellation);
             try
             {
                 if (_manager is not null)
                 {
-                    LogOutdated(reason);
-                    SetRefusal(reason);
+                    LogOutdated(refusal.Reason);
+                    SetRefusal(refusal);
                     await StopManagerAsync();
+                    if (refusal.IsDivergence)
+                    {
+                        Divergence.Save(parts.Directory, refusal.Reason);
+                    }
                 }
             }
             finally
@@ -141,7 +162,7 @@ internal sealed partial class RoleSwitch(
 
     public void Dispose()
     {
-        parts.Tasks.Conditions.Clear("role", "refused");
+        SetRefusal(null);
         _change.Dispose();
     }
 
@@ -156,7 +177,7 @@ internal sealed partial class RoleSwitch(
 
     private async Task ApplyAsync(NodeRole role, CancellationToken cancellation)
     {
-        if (role == NodeRole.Manager && _manager is null && _refusal.Length == 0)
+        if (role == NodeRole.Manager && _manager is null && _refusal is null)
         {
             await StartManagerAsync(RaftBootstrap.Join, offer: true, cancellation);
             MaintainMembership();
@@ -171,18 +192,29 @@ internal sealed partial class RoleSwitch(
         {
             await StopManagerAsync();
             LogIdentity.Discard(parts.Directory);
-            SetRefusal("");
+            SetRefusal(null);
             LogRole("worker");
         }
     }
 
-    private void SetRefusal(string reason)
+    private void SetRefusal(Dismissal? refusal)
     {
-        _refusal = reason;
-        const string remedy = "let it reach the current managers, or leave the cluster and join it again";
-        var refused = Condition.Warning("role", "refused", $"this node is no longer a manager: {reason}", remedy);
-        parts.Tasks.Conditions.Replace(refused.Topic, reason.Length > 0 ? [refused] : []);
+        _refusal = refusal;
+        var board = parts.Tasks.Conditions;
+        board.Clear("role", "refused");
+        board.Clear(StateWatch.Topic, "log");
+        if (refusal is { IsDivergence: true })
+        {
+            board.Raise(Condition.Failure(StateWatch.Topic, "log", DivergedText(refusal), Remedy));
+        }
+        else if (refusal is not null)
+        {
+            const string remedy = "let it reach the current managers, or leave the cluster and join it again";
+            board.Raise(Condition.Warning("role", "refused", $"this node is no longer a manager: {refusal.Reason}", remedy));
+        }
     }
+
+    private static string DivergedText(Dismissal refusal) => $"this manager has stopped: {Divergence.Describe(refusal.Reason)}";
 
     private async Task StopManagerAsync()
     {
@@ -201,4 +233,6 @@ internal sealed partial class RoleSwitch(
 
     [LoggerMessage(111, LogLevel.Information, "This node is now a {Role}")]
     private partial void LogRole(string role);
+
+    private sealed record Dismissal(string Reason, bool IsDivergence);
 }

@@ -38,6 +38,11 @@ internal sealed partial class SwarmMembership
             return;
         }
 
+        if (!force && Divergence.Load(directory) is not null)
+        {
+            throw new EngineException(503, "This node has a state of the cluster that no other manager has. Use `--force` to delete it.");
+        }
+
         if (member.Manager is { } manager)
         {
             if (!force)
@@ -89,6 +94,7 @@ internal sealed partial class SwarmMembership
     private void DeleteClusterData()
     {
         _keys = null;
+        tasks.Upkeep?.Images.Clear();
         ClusterFiles.Delete(directory);
     }
 

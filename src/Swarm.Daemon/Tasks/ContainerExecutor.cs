@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
+using System.Text;
 using Swarm.Agent;
 using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Images;
+using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
 using Swarm.Model;
 using Swarm.Model.Templates;
+using ContainerCreateRequest = Swarm.Engine.Containers.Wire.ContainerCreateRequest;
 using ContainerStatus = Swarm.Model.ContainerStatus;
 
 namespace Swarm.Daemon;
@@ -13,9 +16,17 @@ namespace Swarm.Daemon;
 /// <summary>Runs the cluster's tasks as containers of this node's engine. Finds a task's container by its label.</summary>
 /// <param name="description">This node's description for the managers.</param>
 /// <param name="files">Secrets and configs of the tasks.</param>
-internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore images, TaskFiles files, NodeDescription description)
-    : ITaskExecutor
+internal sealed class ContainerExecutor(
+    ContainerEngine engine,
+    IImageStore images,
+    TaskImages taskImages,
+    TaskFiles files,
+    NodeDescription description
+) : ITaskExecutor
 {
+    /// <summary>More lines than a status shows, because some may be empty.</summary>
+    private const int LastLines = 10;
+
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) => Task.FromResult(description);
 
     public async Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation)
@@ -29,16 +40,15 @@ internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore imag
                 return;
             }
 
-            var request = TaskContainer.Of(task, template);
+            var request = WithLogLimit(TaskContainer.Of(task, template));
 
             // An existing image is used without contacting the registry, which may be slow.
             if (images.Find(task.Spec.Container.Image) is null)
             {
                 progress("pulling");
-                await images.PullAsync(
+                await taskImages.PullAsync(
                     task.Spec.Container.Image,
                     task.Spec.Container.RegistryAuth is { Length: > 0 } auth ? auth : null,
-                    progress: null,
                     cancellation
                 );
             }
@@ -123,6 +133,37 @@ internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore imag
         return container is null ? null : StatusOf(container);
     }
 
+    public async Task<string> LastOutputAsync(SwarmTask task, CancellationToken cancellation)
+    {
+        var container = Find(task.Id);
+        if (
+            container is { BecameUnhealthy.IsCompleted: true }
+            && container.Health?.Log.LastOrDefault(one => one.ExitCode != 0) is { } probe
+        )
+        {
+            return $"{probe.Output.TrimEnd()} (health check, status {probe.ExitCode})";
+        }
+
+        if (container?.State.FinishedAt is null || container.Record.HostConfig.LogConfig?.Type == LogOptions.None)
+        {
+            return "";
+        }
+
+        try
+        {
+            var request = new LogRequest(Stdout: true, Stderr: true, Follow: false, Timestamps: false, Since: null, Until: null, LastLines);
+            var lines = engine
+                .Logs.Open(container)
+                .ReadAsync(request, cancellation)
+                .Select(line => Encoding.UTF8.GetString(line.Text.Span));
+            return string.Concat(await lines.ToListAsync(cancellation));
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or EngineException)
+        {
+            return $"(the log cannot be read: {e.Message})";
+        }
+    }
+
     public async Task RemoveAsync(string taskId, CancellationToken cancellation)
     {
         if (Find(taskId) is { } container)
@@ -142,6 +183,19 @@ internal sealed class ContainerExecutor(ContainerEngine engine, IImageStore imag
             let exited = !running && container.State.FinishedAt is not null
             select new RecoveredTask(id, running, StatusOf(container), exited ? ExitOf(container) : null),
         ]);
+
+    /// <summary>Only json-file has no limit of its own. One that the service or the daemon sets, even -1, wins.</summary>
+    private ContainerCreateRequest WithLogLimit(ContainerCreateRequest request)
+    {
+        var log = LogOptions.Merge(request.HostConfig!.LogConfig, engine.Defaults);
+        if (!taskImages.CleansUp || log.Type != LogOptions.JsonFile || !log.Config!.TryAdd("max-size", "10m"))
+        {
+            return request;
+        }
+
+        log.Config.TryAdd("max-file", "5");
+        return request with { HostConfig = request.HostConfig with { LogConfig = log } };
+    }
 
     private Container? Find(string taskId) => engine.Containers.FirstOrDefault(c => TaskContainer.TaskIdOf(c.Record) == taskId);
 

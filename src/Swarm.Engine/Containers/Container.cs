@@ -50,15 +50,15 @@ public sealed class Container
         internal set => _health = value;
     }
 
-    /// <summary>Completes when the container is found unhealthy for the first time.</summary>
+    /// <summary>Completes when the container is found unhealthy for the first time in this run.</summary>
     public Task BecameUnhealthy => UnhealthySource.Task;
 
-    internal TaskCompletionSource UnhealthySource { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    internal TaskCompletionSource UnhealthySource { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when the container is found healthy for the first time.</summary>
+    /// <summary>Completes when the container is found healthy for the first time in this run.</summary>
     public Task BecameHealthy => HealthySource.Task;
 
-    internal TaskCompletionSource HealthySource { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    internal TaskCompletionSource HealthySource { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Cancels the health checks of the current run.</summary>
     internal CancellationTokenSource? HealthChecks { get; set; }

@@ -27,6 +27,8 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
         if (isNewRun || container.Health is null)
         {
             container.Health = new HealthState();
+            container.HealthySource = Unfinished(container.HealthySource);
+            container.UnhealthySource = Unfinished(container.UnhealthySource);
         }
 
         var cancel = CancellationTokenSource.CreateLinkedTokenSource(ended);
@@ -46,6 +48,9 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
             container.Health = health with { Status = HealthState.Unhealthy };
         }
     }
+
+    private static TaskCompletionSource Unfinished(TaskCompletionSource source) =>
+        source.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : source;
 
     private async Task ProbeAsync(Container container, HealthPlan plan, DateTimeOffset started, CancellationTokenSource cancel)
     {

@@ -29,12 +29,12 @@ public sealed partial class ImageStore
     /// <summary>Deletes unused images: untagged ones, or all. In the latter case, images in use keep only their last tag.</summary>
     public (IReadOnlyList<ImageDeletion> Deleted, long Bytes) Prune(bool all, Func<Image, bool> matches, IImageUse use)
     {
-        var inUse = new UsersAndPins(this, use);
+        var inUse = new UsersAndPins(this, use) { ReservedIds = [.. use.Reserved()] };
         lock (_gate)
         {
             var before = Layers.All.Values.Sum(layer => layer.Size);
             var deleted = DeleteAll(PlanPrune(all, matches, inUse));
-            foreach (var image in all ? List().Where(image => image.RepoTags.Length > 1 && !image.HasChildren && matches(image)) : [])
+            foreach (var image in all ? List().Where(image => image.RepoTags.Length > 1 && !image.HasChildren && IsTrimmed(image)) : [])
             {
                 var stored = _state.Images[Digest.Parse(image.Id)];
                 deleted.AddRange(
@@ -47,6 +47,8 @@ public sealed partial class ImageStore
 
             return (deleted, before - Layers.All.Values.Sum(layer => layer.Size));
         }
+
+        bool IsTrimmed(Image image) => matches(image) && !inUse.ReservedIds.Contains(image.Id);
     }
 
     /// <summary>Returns the images to prune, children before parents, including unnamed parents.</summary>
@@ -60,7 +62,7 @@ public sealed partial class ImageStore
             IndexNames = state.IndexNames.RemoveRange(
                 state
                     .NamedIndexes.Select(index => state.Images[index.Primary].ToImage(state, Layers))
-                    .Where(image => matches(image) && inUse.UsersOf(image.Id).Count == 0)
+                    .Where(image => matches(image) && inUse.IsFree(image.Id))
                     .Select(image => image.Id)
             ),
         };
@@ -69,7 +71,7 @@ public sealed partial class ImageStore
             // Delete all images without children in one round, to avoid quadratic runtime.
             var round = state
                 .Images.Values.Where(image =>
-                    !state.HasChildren(image.Id) && IsWanted(image.ToImage(state, Layers)) && inUse.UsersOf(image.Id.ToString()).Count == 0
+                    !state.HasChildren(image.Id) && IsWanted(image.ToImage(state, Layers)) && inUse.IsFree(image.Id.ToString())
                 )
                 .ToList();
             if (round.Count == 0)
@@ -264,6 +266,10 @@ public sealed partial class ImageStore
     /// <summary>Combines the images used by containers and by builds in progress. Called under the lock.</summary>
     private sealed class UsersAndPins(ImageStore store, IImageUse use) : IImageUse
     {
+        public HashSet<string> ReservedIds { get; init; } = [];
+
+        public bool IsFree(string imageId) => !ReservedIds.Contains(imageId) && UsersOf(imageId).Count == 0;
+
         public IReadOnlyList<ImageUser> UsersOf(string imageId) =>
             store._pins.Contains(Digest.Parse(imageId))
                 ? [new ImageUser("build in progress", Running: true, imageId)]

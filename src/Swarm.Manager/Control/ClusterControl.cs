@@ -58,6 +58,14 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
         );
     }
 
+    /// <summary>Sets <see cref="Cluster.CleansUp"/>.</summary>
+    internal Task SetCleanupAsync(bool isOn, CancellationToken cancellation) =>
+        store.CommitAsync(
+            view => (new StoreTransaction().Update(ClusterOf(view) with { CleansUp = isOn }), true),
+            nameTaken: null,
+            cancellation
+        );
+
     /// <summary>Returns the unlock key (SWMKEY-1-...), or an empty string if autolock is off.</summary>
     public async Task<string> UnlockKeyAsync(CancellationToken cancellation) =>
         ClusterOf(await store.ReadAsync(cancellation)).Lock?.Key ?? "";

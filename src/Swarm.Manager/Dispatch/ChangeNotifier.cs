@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Dispatch;
 
 /// <summary>Wakes the sessions of nodes affected by a commit.</summary>
-internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, NetworkTables tables, ProxyFeed proxy)
+internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, NetworkTables tables, ProxyFeed proxy, ImageFeed images)
 {
     private ImmutableDictionary<string, NetworkTable> _networks = ImmutableDictionary<string, NetworkTable>.Empty;
 
@@ -16,19 +16,27 @@ internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, 
             using var watch = store.Watch();
             _networks = tables.Take().ByNetwork;
             proxy.Update(watch.Start);
+            images.Update(watch.Start);
             NotifyAll();
             try
             {
                 while (await watch.Commits.WaitToReadAsync(cancellation))
                 {
                     StoreView? forProxy = null;
+                    StoreView? forImages = null;
                     while (watch.Commits.TryRead(out var commit))
                     {
                         Notify(commit);
                         forProxy = forProxy is not null || proxy.IsAffectedBy(commit) ? commit.View : null;
+                        forImages = commit.Changes.Any(change => change.Table == TableKind.Service) ? commit.View : forImages;
                     }
 
                     if (forProxy is not null && proxy.Update(forProxy))
+                    {
+                        NotifyAll();
+                    }
+
+                    if (forImages is not null && images.Update(forImages))
                     {
                         NotifyAll();
                     }

@@ -27,6 +27,8 @@ internal sealed class DispatcherTerm
     private readonly NetworkTables _tables;
     private readonly DrainTracker _drains;
     private readonly ProxyFeed _proxy;
+    private readonly ImageFeed _images;
+    private readonly CloneGuard _clones;
     private readonly ContainerAttachments _attachments;
     private readonly TimeProvider _time;
 
@@ -48,6 +50,8 @@ internal sealed class DispatcherTerm
         _tables = new NetworkTables(store);
         _drains = new DrainTracker(_sessions, time);
         _proxy = new ProxyFeed(store.View);
+        _images = new ImageFeed(store.View);
+        _clones = new CloneGuard(supervisor.Conditions, time);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
 
@@ -57,7 +61,7 @@ internal sealed class DispatcherTerm
         Task[] loops =
         [
             _writer.RunAsync(_leading),
-            new ChangeNotifier(_store, _sessions, _tables, _proxy).RunAsync(_leading),
+            new ChangeNotifier(_store, _sessions, _tables, _proxy, _images).RunAsync(_leading),
             _runner.RunAsync(_liveness, _leading),
             _runner.RunAsync(new OrphanLoop(), _leading),
         ];
@@ -140,8 +144,13 @@ internal sealed class DispatcherTerm
             id = Ids.New(_random);
         }
 
+        if (_store.View.Nodes.Find(caller.NodeId) is { } known)
+        {
+            _clones.Check(known, _sessions.Find(caller.NodeId), request, LivenessLoop.PeriodOf(_store.View));
+        }
+
         _liveness.NoteReturn(_store.View, caller.NodeId);
-        var session = _sessions.Open(id, caller.NodeId, request.HasNetworks);
+        var session = _sessions.Open(id, caller.NodeId, request.HasNetworks, request.Instance);
         using var alive = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, _leading);
         try
         {
@@ -165,7 +174,7 @@ internal sealed class DispatcherTerm
                 session.Drains = true;
                 var snapshot = _tables.Take();
                 var node = snapshot.View.Nodes.Find(caller.NodeId) ?? throw NotAMember(caller);
-                var message = updates.Next(snapshot, node, _proxy.Current);
+                var message = updates.Next(snapshot, node, _proxy.Current, _images.Current);
                 session.Drains = assignments.Withheld.Count > 0;
                 if (message is not null)
                 {

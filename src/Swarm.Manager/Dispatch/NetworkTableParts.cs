@@ -10,8 +10,8 @@ namespace Swarm.Manager.Dispatch;
 internal sealed class NetworkTableParts(Network network, int dataPathPort)
 {
     /// <summary>Service label that makes nodes prefer their own tasks for published ports.</summary>
-    private const string Routing = "swarm.ingress";
-    private const string LocalFirst = "local-first";
+    internal const string Routing = "swarm.ingress";
+    internal const string LocalFirst = "local-first";
 
     /// <summary>Tasks in this network, by node.</summary>
     private readonly Dictionary<string, SortedSet<string>> _tasks = new(StringComparer.Ordinal);
@@ -227,7 +227,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         }
     }
 
-    private static string AddressOf(Node node) =>
+    internal static string AddressOf(Node node) =>
         node.Status.DataPathAddress.Length > 0 ? node.Status.DataPathAddress : node.Status.Address;
 
     /// <summary>Sets a value but keeps the instances of equal values, and of tables without changes.</summary>

@@ -13,6 +13,7 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
     private long _lastSeen = now;
     private long _periodTicks;
     private long _acknowledged;
+    private long _contested;
     private volatile bool _registered;
     private volatile bool _streamBroken;
     private volatile bool _drains;
@@ -71,6 +72,13 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
         get => _drains;
         set => _drains = value;
     }
+
+    /// <inheritdoc cref="Rpc.Dispatch.SessionRequest.Instance"/>
+    internal string Instance { get; init; } = "";
+
+    /// <summary>Records that another daemon asks for this node's session, and returns when one first did.</summary>
+    internal long ContestedSince(long timestamp) =>
+        Interlocked.CompareExchange(ref _contested, timestamp, 0) is not 0 and var first ? first : timestamp;
 
     internal void End() => _ended.Cancel();
 }

@@ -14,9 +14,11 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
     private string? _trustRoot;
     private string? _issuingRoot;
     private ProxyConfiguration? _proxy;
+    private ImmutableArray<string> _images;
+    private bool? _cleansUp;
 
     /// <summary>Returns the next message, or <c>null</c> if nothing has changed.</summary>
-    internal SessionMessage? Next(NetworkSnapshot snapshot, Node node, ProxyConfiguration proxy)
+    internal SessionMessage? Next(NetworkSnapshot snapshot, Node node, ProxyConfiguration proxy, ImmutableArray<string> images)
     {
         var view = snapshot.View;
         var message = new SessionMessage
@@ -35,15 +37,20 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
             Recoveries = view.Cluster?.Recoveries,
             Assignments = assignments.Next(snapshot),
             Proxy = ReferenceEquals(proxy, _proxy) ? null : proxy,
+            CleansUp = view.Cluster?.CleansUp == _cleansUp ? null : view.Cluster?.CleansUp,
+            NeededImages = images == _images ? null : images,
         };
-        _proxy = proxy;
+        (_proxy, _images, _cleansUp) = (proxy, images, view.Cluster?.CleansUp);
         (_node, _managers, _trustRoot, _issuingRoot) = (
             node,
             managers,
             message.TrustRoot ?? _trustRoot,
             message.IssuingRoot ?? _issuingRoot
         );
-        return message is { Node: null, Managers.IsEmpty: true, TrustRoot: null, IssuingRoot: null, Assignments: null, Proxy: null }
+        return
+            message
+                is { Node: null, Managers.IsEmpty: true, TrustRoot: null, IssuingRoot: null, Assignments: null, Proxy: null }
+                    and { CleansUp: null, NeededImages: null }
             ? null
             : message;
     }

@@ -30,6 +30,7 @@ internal static class StatusRules
         var status = reported with
         {
             Message = Cut(reported.Message),
+            Output = Cut(reported.Output),
 
             // Keep the managers' reason for stopping the task, which the agent does not know.
             Error = reported.Error.Length == 0 && task.DesiredState > TaskState.Running ? task.Status.Error : Cut(reported.Error),

@@ -6,6 +6,8 @@ namespace Swarm.Manager.Loops;
 /// <summary>Runs the loops of the leader. One that fails is logged, reported as a condition and started again.</summary>
 internal sealed partial class LoopSupervisor(ConditionBoard conditions, TimeProvider time, ILogger logger)
 {
+    internal ConditionBoard Conditions => conditions;
+
     /// <summary>Runs a loop until cancelled.</summary>
     /// <param name="pause">Time before the loop starts again.</param>
     internal async Task RunAsync(LeaderLoop loop, TimeSpan pause, CancellationToken leading)

@@ -40,6 +40,10 @@ internal static class NodeHealth
     /// <summary>Returns whether the node is ready for tasks: neither paused nor drained.</summary>
     internal static bool TakesTasks(Node node) => node.Status.State == NodeState.Ready && node.Spec.Availability == NodeAvailability.Active;
 
+    /// <summary>Returns whether the node reports that its disk is full, broken or hanging.</summary>
+    internal static bool IsSick(Node? node) =>
+        node?.Status.Conditions.Any(condition => condition is { Topic: Condition.StorageTopic, IsWarning: false }) == true;
+
     /// <summary>Returns whether a change of the node may affect which tasks it can run.</summary>
     internal static bool MattersToTasks(Node? old, Node? now) =>
         old is null
@@ -47,6 +51,7 @@ internal static class NodeHealth
         || old.Role != now.Role
         || old.Status.State != now.Status.State
         || old.Status.Address != now.Status.Address
+        || IsSick(old) != IsSick(now)
         || (!ReferenceEquals(old.Spec, now.Spec) && !Codec.AreEqual(old.Spec, now.Spec))
         || (!ReferenceEquals(old.Description, now.Description) && !Codec.AreEqual(old.Description, now.Description));
 }

@@ -119,7 +119,9 @@ internal static class Handover
             state.Condition == SlotCondition.Outdated
             || !NodeHealth.EndedByItself(failed)
             || RestartRules.Allows(policy, failed, state.Slot.Tasks);
-        if (mayRetry && pass.HasPassed(failed.Meta.UpdatedAt, RestartRules.DelayAfter(policy, state.Slot.Tasks)))
+        var isQuick = RestartRules.MayTryElsewhere(state.Slot.Tasks, nextNodeId: null);
+        var delay = isQuick ? RestartRules.RejectionDelay : RestartRules.DelayAfter(policy, state.Slot.Tasks);
+        if (mayRetry && pass.HasPassed(failed.Meta.UpdatedAt, delay))
         {
             pass.Withdraw(failed, StopReasons.Superseded);
         }

@@ -123,10 +123,11 @@ internal static class SlotRules
     }
 
     /// <summary>The restart delay counts from the creation of the replacement, by the managers' clock: those of nodes may differ.</summary>
-    private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting) =>
-        waiting.Restarts == 0
-        || pass.HasPassed(
-            waiting.Meta.CreatedAt,
-            RestartRules.DelayAfter(pass.PolicyOf(waiting), slot.Holders.Where(task => task.DesiredState > TaskState.Running))
-        );
+    private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting)
+    {
+        var earlier = slot.Holders.Where(task => task.DesiredState > TaskState.Running);
+        return waiting.Restarts == 0
+            || (waiting.NodeId.Length > 0 && RestartRules.MayTryElsewhere(earlier, waiting.NodeId))
+            || pass.HasPassed(waiting.Meta.CreatedAt, RestartRules.DelayAfter(pass.PolicyOf(waiting), earlier));
+    }
 }

@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;

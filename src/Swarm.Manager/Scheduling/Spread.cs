@@ -79,7 +79,7 @@ internal sealed class Spread
 
         private string Value { get; }
 
-        private BranchOrder Order => new(_tasks, Value);
+        private BranchOrder Order => new(Best?.DoubtAbout(_task, _now) ?? Doubt.None, _tasks, Value);
 
         internal void Take(Action<NodeInfo> place)
         {
@@ -104,19 +104,20 @@ internal sealed class Spread
                 return;
             }
 
-            _branches.Peek().Drop();
-            if (_branches.Peek().Best is null)
+            var branch = _branches.Dequeue();
+            branch.Drop();
+            if (branch.Best is not null)
             {
-                _branches.Dequeue();
+                _branches.Enqueue(branch, branch.Order);
             }
         }
 
         private Rank RankOf(NodeInfo node) => Rank.Of(node, _task, _now);
     }
 
-    private readonly record struct BranchOrder(int Tasks, string Value) : IComparable<BranchOrder>
+    private readonly record struct BranchOrder(Doubt Doubt, int Tasks, string Value) : IComparable<BranchOrder>
     {
         public int CompareTo(BranchOrder other) =>
-            Tasks != other.Tasks ? Tasks.CompareTo(other.Tasks) : string.CompareOrdinal(Value, other.Value);
+            (Doubt, Tasks).CompareTo((other.Doubt, other.Tasks)) is not 0 and var order ? order : string.CompareOrdinal(Value, other.Value);
     }
 }

@@ -81,6 +81,14 @@ public sealed record SessionRequest
 
     [Key(6)]
     public ImmutableArray<Condition> Conditions { get; init; } = [];
+
+    /// <summary>Differs for each start of a daemon, and tells a clone from a node that has moved. Empty from earlier versions.</summary>
+    [Key(7)]
+    public string Instance { get; init; } = "";
+
+    /// <summary>Whether a leader has refused this daemon as a clone. Later leaders then do so, too.</summary>
+    [Key(8)]
+    public bool IsClone { get; init; }
 }
 
 [MessagePackObject]
@@ -121,6 +129,14 @@ public sealed record SessionMessage
     /// <summary>The configuration of the HTTP proxy, if it has changed.</summary>
     [Key(7)]
     public ProxyConfiguration? Proxy { get; init; }
+
+    /// <summary><see cref="Cluster.CleansUp"/>, if it has changed.</summary>
+    [Key(8)]
+    public bool? CleansUp { get; init; }
+
+    /// <summary>The images that services and their rollbacks need, if they have changed.</summary>
+    [Key(9)]
+    public ImmutableArray<string>? NeededImages { get; init; }
 }
 
 [MessagePackObject]

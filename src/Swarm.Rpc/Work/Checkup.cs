@@ -18,6 +18,10 @@ public sealed record CheckupRequest
     /// <summary>The node's other ports that machines must reach, such as 2377/tcp.</summary>
     [Key(2)]
     public ImmutableArray<string> Ports { get; init; } = [];
+
+    /// <summary>The addresses from which other nodes send the packets of overlay networks.</summary>
+    [Key(3)]
+    public ImmutableArray<string> DataPathSources { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -29,6 +33,10 @@ public sealed record CheckupPeer
     /// <summary>The node's host:port.</summary>
     [Key(1)]
     public string Address { get; init; } = "";
+
+    /// <summary>The node's id, if the caller judges <see cref="CheckupResponse.Unconnected"/> itself and wants no finding for it.</summary>
+    [Key(2)]
+    public string NodeId { get; init; } = "";
 }
 
 [MessagePackObject]
@@ -47,6 +55,18 @@ public sealed record CheckupResponse
 
     [Key(3)]
     public ImmutableArray<Finding> Findings { get; init; } = [];
+
+    /// <summary>The ids of the peers that accept no connection. <c>null</c> from earlier versions.</summary>
+    [Key(4)]
+    public ImmutableArray<string>? Unconnected { get; init; }
+
+    /// <summary>The ids of the nodes that answer no probe of the data path. <c>null</c> if this node cannot send any.</summary>
+    [Key(5)]
+    public ImmutableArray<string>? Silent { get; init; }
+
+    /// <summary>The same for probes of the largest size.</summary>
+    [Key(6)]
+    public ImmutableArray<string>? SilentAtFullSize { get; init; }
 }
 
 public enum FindingLevel : byte

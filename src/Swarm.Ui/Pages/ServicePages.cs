@@ -104,13 +104,19 @@ internal static class ServicePages
                     ["Node"] = [("Node", task => Text(snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname))],
                     ["State"] =
                     [
-                        ("State", task => State(task.Status.State.ToString().ToLowerInvariant())),
+                        ("State", task =>
+                            State(
+                                task is { Restarts: > 0, Status.State: TaskState.Ready }
+                                    ? "restarting"
+                                    : task.Status.State.ToString().ToLowerInvariant()
+                            )
+                        ),
                         ("Since", task => Time(task.Status.Timestamp)),
                     ],
                     ["Restarts"] = [],
                     ["Note"] =
                     [
-                        ("Note", task => Text(rows.GetValueOrDefault(task.Id)?.Note ?? task.Status.Error)),
+                        ("Note", task => Text(rows.GetValueOrDefault(task.Id)?.Note ?? task.Status.Cause)),
                         ("", task => HasShell(task) ? Html.Of($"""<a href="shell/{task.Id}">Shell</a>""") : Html.Empty),
                     ],
                 }

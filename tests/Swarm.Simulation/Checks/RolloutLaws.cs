@@ -74,7 +74,11 @@ internal sealed class RolloutLaws(SimulatedCluster world)
         return !slot.Exists(task => task is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running })
             && !slot.Exists(task =>
                 task.Status.State is TaskState.Failed or TaskState.Rejected or TaskState.Complete or TaskState.Orphaned
-                && (task.Meta.CreatedAt >= service.UpdateStatus!.StartedAt || task.Meta.UpdatedAt + Unseen > now)
+                && (
+                    task.SpecVersion == service.SpecVersion
+                    || task.Meta.CreatedAt >= service.UpdateStatus!.StartedAt
+                    || task.Meta.UpdatedAt + Unseen > now
+                )
             )
             && !slot.Exists(task => task.DesiredState <= TaskState.Running && HasJustLackedRoom(task, now))
             && slot.TrueForAll(task => task.Status.State.IsTerminal() || IsOnAvailableNode(view, task))

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Agent;
+using Swarm.Model;
 
 namespace Swarm.Simulation.World;
 
@@ -13,6 +14,7 @@ public sealed class Machine
     {
         _world = world;
         Id = id;
+        Conditions = new ConditionBoard(world.Time);
         Link = new Link(world, id);
         Executor = new ScriptedExecutor(world, id);
         Networks = new ScriptedNetworks(world);
@@ -30,6 +32,8 @@ public sealed class Machine
     public ScriptedVolumes Volumes { get; }
 
     public MemoryJournal Journal { get; } = new();
+
+    public ConditionBoard Conditions { get; }
 
     public bool IsUp => _daemon is not null;
 
@@ -49,7 +53,10 @@ public sealed class Machine
             _world.Time,
             _world.Random,
             NullLoggerFactory.Instance
-        );
+        )
+        {
+            Conditions = Conditions,
+        };
         _world.Track($"agent of {Id}", agent.RunAsync(_daemon.Token));
     }
 

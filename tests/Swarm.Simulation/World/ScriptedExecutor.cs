@@ -20,6 +20,11 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     /// <summary>Number of containers that have been started.</summary>
     public int Starts { get; private set; }
 
+    public bool IsDiskFull { get; set; }
+
+    /// <summary>Whether preparations never end.</summary>
+    public bool IsDiskHanging { get; set; }
+
     public IEnumerable<string> All => _containers.Keys;
 
     /// <summary>Simulates a power cut: all containers stop, and their exit status is lost.</summary>
@@ -65,6 +70,16 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         }
 
         progress("pulling");
+        if (IsDiskFull)
+        {
+            throw new TaskRejectedException("no space left on device");
+        }
+
+        if (IsDiskHanging)
+        {
+            await Task.Delay(TimeSpan.FromDays(1), world.Time, cancellation);
+        }
+
         await SpendAsync(5, world.Random.Next(10) == 0 ? 3000 : 200, cancellation);
         if (task.Spec.Container.Image.Contains(Images.Missing, StringComparison.Ordinal) || Fails(50))
         {

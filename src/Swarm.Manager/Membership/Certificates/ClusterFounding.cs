@@ -63,6 +63,7 @@ public static class ClusterFounding
             SubnetSize = options.SubnetSize,
             DataPathPort = options.DataPathPort,
             WaitsForVolumes = true,
+            CleansUp = true,
             RootCa = new RootCa
             {
                 LastForcedRotation = options.Spec.ForceRotate, // nothing to rotate yet

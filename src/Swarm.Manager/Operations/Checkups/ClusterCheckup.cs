@@ -28,7 +28,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     {
         var view = store.View;
         var nodes = view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
-        var peers = nodes.Where(node => node.Status.State == NodeState.Ready).OrderBy(node => node.Role != NodeRole.Manager).ToList();
+        var peers = nodes.OrderBy(node => (node.Role != NodeRole.Manager, node.Status.State == NodeState.Ready)).Take(MaxPeers).ToList();
         var asking = new FloatingControl(store, client, time).StatusAsync(view, cancellation);
         var answers = await Task.WhenAll(
             nodes.Select(node =>
@@ -39,6 +39,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Peers = PeersOf(node, peers),
                         DataPathPort = view.Cluster?.DataPathPort ?? 0,
                         Ports = [.. PortsOf(node, view)],
+                        DataPathSources = [.. nodes.Where(other => other.Id != node.Id).Select(Dispatch.NetworkTableParts.AddressOf)],
                     },
                     cancellation
                 )
@@ -56,6 +57,13 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
             .Concat(KeptTasks.Crowded(view, time.GetUtcNow()))
             .ToList();
+        var now = store.View;
+        var troubles = now
+            .Services.OrderBy(service => service.UniqueName, StringComparer.Ordinal)
+            .Select(service => ServiceTrouble.Of(now, service, time.GetUtcNow()))
+            .OfType<Finding>();
+        var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, view.Cluster?.DataPathPort ?? 0);
+        var ofPaths = paths.Judge();
         var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
         return
         [
@@ -64,16 +72,17 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                 answer.Response is { } response
                     ?
                     [
+                        .. ReferenceEquals(answer, answered[0]) ? troubles : [],
                         // The leader's condition would repeat the fresher finding below.
                         .. response.Findings.Where(finding => finding.Topic != FloatingStatus.Topic),
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
-                        .. Membership(answer.Node),
+                        .. ofPaths.Contains(answer.Node.Id) ? ofPaths[answer.Node.Id] : Membership(answer.Node),
                         .. ReferenceEquals(answer, firstManager) ? MissingLeader(answers) : [],
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
                         .. ofServices.Where(_ => ReferenceEquals(answer, answered[0])),
                     ]
-                    : [Silence(answer.Node, answer.Fault!)]
+                    : [Silence(answer.Node, answer.Fault!, paths)]
             )),
         ];
     }
@@ -105,8 +114,12 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         [
             .. peers
                 .Where(peer => peer.Id != node.Id)
-                .Take(MaxPeers)
-                .Select(peer => new CheckupPeer { Name = peer.Description.Hostname, Address = TaskExecs.AddressOf(peer) }),
+                .Select(peer => new CheckupPeer
+                {
+                    Name = peer.Description.Hostname,
+                    Address = TaskExecs.AddressOf(peer),
+                    NodeId = peer.Id,
+                }),
         ];
 
     /// <summary>Also asks nodes that are down, which may only be unable to reach the managers.</summary>
@@ -172,15 +185,13 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     }
 
     /// <summary>A node that does not know the call answers with gRPC's "Method is unimplemented".</summary>
-    private static Finding Silence(Node node, RpcFault fault) =>
+    private Finding Silence(Node node, RpcFault fault, NodePaths paths) =>
         fault.Message.Contains("unimplemented", StringComparison.OrdinalIgnoreCase)
             ? Finding.Warning("version", $"{node.Description.EngineVersion} is too old to be checked", "swarm machine init --upgrade")
-            : Finding.Failure(
-                "daemon",
-                $"does not answer: {fault.Message}",
-                node.Status.State == NodeState.Ready
-                    ? $"let the other nodes connect to {TaskExecs.AddressOf(node)} by TCP"
-                    : $"start the machine and its daemon (systemctl start swarm), or remove it: swarm node rm {node.Id}"
+            : paths.Silence(
+                node,
+                fault,
+                store.Leadership.LeaderId is not null && store.View.Nodes.Find(node.Id)?.Status.State == NodeState.Ready
             );
 
     private sealed record Answer(Node Node, CheckupResponse? Response, RpcFault? Fault)

@@ -23,18 +23,7 @@ public sealed class ClusterPrune(IObjectStore store, INodeWorkClient client)
         {
             All = all,
             Volumes = volumes,
-            KeptImages =
-            [
-                .. view
-                    .Services.SelectMany(service => new[] { service.Spec, service.PreviousSpec })
-                    .OfType<ServiceSpec>()
-                    .Select(spec => spec.Task.Container.Image)
-                    .Concat(
-                        view.Tasks.Where(task => task is { DesiredState: <= TaskState.Running, Spec.Attached: null })
-                            .Select(task => task.Spec.Container.Image)
-                    )
-                    .Distinct(),
-            ],
+            KeptImages = Dispatch.ImageFeed.Of(view),
         };
         return await Task.WhenAll(
             view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)

@@ -18,10 +18,22 @@ internal static class RestartRules
     /// <summary>
     /// Minimum delay after a node rejected a task, since an immediate retry would probably be rejected too.
     /// </summary>
-    private static readonly TimeSpan RejectionDelay = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan RejectionDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum number of times that the delay doubles after consecutive rejections.</summary>
     private const int MaxDoublings = 5;
+
+    /// <summary>After this many nodes have rejected a task, the cause is probably its spec.</summary>
+    private const int MaxQuickAttempts = 3;
+
+    /// <summary>Returns whether the slot's last tasks were rejected by a few different nodes, so that another is worth a try.</summary>
+    /// <param name="slot">The previous tasks of the slot, oldest first.</param>
+    /// <param name="nextNodeId">The node of the next attempt, or <c>null</c> if it is not chosen yet.</param>
+    internal static bool MayTryElsewhere(IEnumerable<SwarmTask> slot, string? nextNodeId)
+    {
+        var nodes = slot.Reverse().TakeWhile(task => task.Status.State == TaskState.Rejected).Select(task => task.NodeId).ToList();
+        return nodes.Count is > 0 and <= MaxQuickAttempts && nodes.Append(nextNodeId).Distinct().Count() > nodes.Count;
+    }
 
     /// <summary>Returns how long a replacement waits, counted from its creation.</summary>
     /// <param name="slot">The previous tasks of the slot, oldest first.</param>

@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Restart;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
@@ -18,7 +19,7 @@ internal static class UpdateFailure
     {
         var failures = slots
             .Where(slot => slot.Progress != SlotProgress.Failed)
-            .SelectMany(slot => slot.Slot.Live.Where(task => IsFailure(pass, task)).Take(1))
+            .SelectMany(slot => slot.Slot.Live.Where(task => IsFailure(pass, task) && !IsFaultOfNode(pass, slot.Slot, task)).Take(1))
             .ToList();
         if (failures is not [.., var last])
         {
@@ -39,7 +40,7 @@ internal static class UpdateFailure
             {
                 UpdateStatus = status,
             }
-            : Fail(pass, status, $"failure or early termination of task {last.Id}{Detail(last.Status.Error)}");
+            : Fail(pass, status, $"failure or early termination of task {last.Id}{Detail(last.Status.Cause)}");
     }
 
     /// <summary>Returns the service with its update rolled back or paused, or <c>null</c> if the update may wait longer.</summary>
@@ -59,6 +60,12 @@ internal static class UpdateFailure
             && !pass.IsStale(task)
             && pass.Update.Includes(task);
     }
+
+    /// <summary>A full disk says nothing about the new spec. The node may not have reported it yet.</summary>
+    private static bool IsFaultOfNode(ServicePass pass, Slot slot, SwarmTask task) =>
+        task is { Slot: > 0, Status.State: TaskState.Rejected }
+        && (NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) || task.Status.Error.Contains("no space left", StringComparison.Ordinal))
+        && RestartRules.MayTryElsewhere(slot.Tasks, nextNodeId: null);
 
     private static ImageUpdate? AutomaticOf(ServicePass pass) => pass.Update.IsRollingBack ? null : ImageHistory.Current(pass.Service);
 

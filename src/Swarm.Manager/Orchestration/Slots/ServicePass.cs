@@ -90,7 +90,7 @@ internal sealed class ServicePass(
     internal bool IsStale(SwarmTask task) => task.IsRelocating || HasDrifted(task);
 
     /// <inheritdoc cref="MisplacedTasks.ReasonOf"/>
-    internal string? MisplacementOf(SwarmTask task) => _misplaced.ReasonOf(task);
+    internal string? MisplacementOf(SwarmTask task) => _misplaced.ReasonOf(task) ?? StuckTasks.ReasonToLeave(this, task);
 
     /// <summary>
     /// Returns whether this pass has already changed the task. A transaction can write an object only once.
@@ -119,7 +119,7 @@ internal sealed class ServicePass(
 
     internal void WakeIn(TimeSpan wait) => wakeIn(wait);
 
-    internal bool IsStopped(SwarmTask task) => NodeHealth.IsStopped(View, task);
+    internal bool IsStopped(SwarmTask task) => NodeHealth.IsStopped(View, task) || StuckTasks.IsOverdue(this, task);
 
     internal bool AreOthersStopped(Slot slot, SwarmTask except) => slot.Tasks.All(task => task.Id == except.Id || IsStopped(task));
 

@@ -24,6 +24,8 @@ internal static class StopReasons
 
     internal static string Silent(Node node) => $"node {node.Description.Hostname} did not respond";
 
+    internal static string Sick(Node node) => $"the disk of node {node.Description.Hostname} has failed";
+
     /// <summary>Returns why a node runs no task at all, or <c>null</c> if it may. Silence is no such reason.</summary>
     internal static string? Of(Node? node) =>
         node switch

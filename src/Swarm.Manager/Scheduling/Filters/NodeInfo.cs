@@ -56,8 +56,22 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
         changed?.Invoke(this);
     }
 
-    /// <inheritdoc cref="RecentFailures.IsFaulty"/>
-    internal bool IsFaulty(SwarmTask task, DateTimeOffset now) => _failures.IsFaulty(task, now);
+    internal bool IsFaulty(SwarmTask task, DateTimeOffset now) => DoubtAbout(task, now) != Doubt.None;
+
+    internal Doubt DoubtAbout(SwarmTask task, DateTimeOffset now)
+    {
+        if (Loops.NodeHealth.IsSick(Node))
+        {
+            return Doubt.Sick;
+        }
+
+        if (_failures.IsFaulty(task, now))
+        {
+            return Doubt.KeepsFailing;
+        }
+
+        return _failures.HasRejected(task, now) ? Doubt.HasRejected : Doubt.None;
+    }
 
     /// <summary>Adds a task, or updates its share of the counters.</summary>
     internal void Set(SwarmTask task)

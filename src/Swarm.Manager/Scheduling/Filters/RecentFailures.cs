@@ -27,6 +27,12 @@ internal sealed class RecentFailures
     /// </summary>
     private readonly Dictionary<(string ServiceId, long SpecVersion), List<DateTimeOffset>> _failures = [];
 
+    /// <summary>How long one rejection counts. It says more about the node than a program's exit does.</summary>
+    private static readonly TimeSpan RejectionWindow = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time of the latest rejection, by spec.</summary>
+    private readonly Dictionary<(string ServiceId, long SpecVersion), DateTimeOffset> _rejections = [];
+
     internal void Add(SwarmTask task)
     {
         var key = (task.ServiceId, task.SpecVersion);
@@ -34,6 +40,11 @@ internal sealed class RecentFailures
         {
             Forget(task.Meta.UpdatedAt);
             _failures[key] = times = new List<DateTimeOffset>(FaultyAfter);
+        }
+
+        if (task.Status.State == TaskState.Rejected && task.Meta.UpdatedAt > _rejections.GetValueOrDefault(key))
+        {
+            _rejections[key] = task.Meta.UpdatedAt;
         }
 
         times.Add(task.Meta.UpdatedAt);
@@ -51,6 +62,9 @@ internal sealed class RecentFailures
         && times.Count == FaultyAfter
         && times[0] > now - Window;
 
+    internal bool HasRejected(SwarmTask task, DateTimeOffset now) =>
+        _rejections.TryGetValue((task.ServiceId, task.SpecVersion), out var last) && last > now - RejectionWindow;
+
     private void Forget(DateTimeOffset now)
     {
         if (_failures.Count < MaxSpecs)
@@ -63,6 +77,7 @@ internal sealed class RecentFailures
             if (times[^1] <= now - Window)
             {
                 _failures.Remove(key);
+                _rejections.Remove(key);
             }
         }
     }

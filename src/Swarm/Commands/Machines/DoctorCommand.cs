@@ -12,6 +12,9 @@ namespace Swarm.Commands.Machines;
 /// <summary>`swarm doctor`.</summary>
 internal static class DoctorCommand
 {
+    /// <summary>These findings come first, and are about no node.</summary>
+    private const string ServiceTopic = "service";
+
     public static Command Build(Cli cli)
     {
         var all = new Option<bool>("--all", "-a") { Description = "Also list the checks that passed" };
@@ -19,7 +22,7 @@ internal static class DoctorCommand
             "table",
             "json"
         );
-        var command = new Command("doctor", "Check the machines of all nodes with a trial container, and say what to do") { all, format };
+        var command = new Command("doctor", "Check the services, the nodes and the paths between them, and say what to do") { all, format };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
         {
             IReadOnlyList<NodeFindings> nodes;
@@ -64,7 +67,8 @@ internal static class DoctorCommand
     {
         var table = new TextTable("NODE", "CHECK", "RESULT", "DETAILS");
         var rows = nodes
-            .SelectMany(node => node.Findings.Select(finding => (node.Node, Finding: finding)))
+            .SelectMany(node => node.Findings.Select(finding => (Node: finding.Topic == ServiceTopic ? "-" : node.Node, Finding: finding)))
+            .OrderBy(row => row.Finding.Topic != ServiceTopic)
             .Where(row => listsPassed || row.Finding.Level != FindingLevel.Ok)
             .ToList();
         foreach (var (node, finding) in rows)

@@ -59,18 +59,48 @@ public sealed class ClusterCheckupTests
     [Fact]
     public async Task Node_that_is_down_fails_once_and_not_for_each_of_its_peers()
     {
-        var peers = new Dictionary<string, string>();
-        _nodes.Checkup = (node, request) =>
-        {
-            peers[node] = string.Join(',', request.Peers.Select(peer => peer.Name));
-            return node == "down" ? throw new RpcFault(RpcStatus.Unavailable, "no route") : Answer();
-        };
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "down" => throw new RpcFault(RpcStatus.Unavailable, "no route"),
+                _ => Answer() with { Unconnected = ["down"], Silent = ["down"] },
+            };
 
         var (name, finding) = Assert.Single(await FindAsync("daemon", "a", "b", "down"));
 
         Assert.Equal(("down", FindingLevel.Failure), (name, finding.Level));
         Assert.Contains("swarm node rm down", finding.Advice, StringComparison.Ordinal);
-        Assert.Equal(("b", "a"), (peers["a"], peers["b"]));
+        Assert.Empty(await FindAsync("network", "a", "b", "down"));
+    }
+
+    [Fact]
+    public async Task Node_that_only_some_reach_is_not_taken_for_dead()
+    {
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "down" => throw new RpcFault(RpcStatus.Unavailable, "no route"),
+                _ => Answer() with { Unconnected = node == "a" ? ["down"] : [] },
+            };
+
+        Assert.Equal("is reached from b, but not from a", Assert.Single(await FindAsync("network", "a", "b", "down")).Value.Text);
+    }
+
+    [Fact]
+    public async Task Broken_data_path_is_blamed_on_one_node_and_never_on_an_earlier_version()
+    {
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "old" => Answer(),
+                "c" => Answer() with { Silent = ["a", "b", "old"] },
+                _ => Answer() with { Silent = ["c", "old"] },
+            };
+
+        var (name, finding) = Assert.Single(await FindAsync("data path", "a", "b", "c", "old"));
+
+        Assert.Equal("c", name);
+        Assert.EndsWith("between this node and a, b", finding.Text, StringComparison.Ordinal);
     }
 
     private CheckupResponse Answer(double offset = 0) =>

@@ -1,4 +1,4 @@
-namespace Swarm.Cli.Flags;
+namespace Swarm.Model;
 
 /// <summary>Suggests corrections for mistyped words.</summary>
 internal static class Suggestions

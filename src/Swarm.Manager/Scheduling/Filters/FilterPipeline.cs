@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Scheduling.Filters;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Filters;
 
 /// <summary>
 /// Applies all node filters to tasks with the same needs, in the order of their cost. The first filter that rejects a
@@ -46,8 +45,13 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
 
         var reasons = Enumerable.Range(0, _filters.Length).Where(i => refusals[i] > 0).OrderByDescending(i => refusals[i]).ThenBy(i => i);
         var text = string.Join("; ", reasons.Select(i => _filters[i].Explain(refusals[i])));
-        return text.Length == 0 ? "no suitable node" : $"no suitable node ({text})";
+        return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){UnmetConstraint(nodes)}";
     }
+
+    private string UnmetConstraint(IEnumerable<NodeInfo> nodes) =>
+        needs.Constraints?.FirstOrDefault(constraint => !nodes.Any(node => constraint.IsSatisfiedBy(node.Node))) is { } unmet
+            ? $": none meets {unmet.Key}{(unmet.Equal ? "==" : "!=")}{unmet.Value}"
+            : "";
 
     private int FirstRefusal(NodeInfo node)
     {

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Swarm.Engine.Images;
+using Swarm.Linux;
+using Swarm.Rpc.Dispatch;
+
+namespace Swarm.Daemon;
+
+/// <summary>
+/// Knows which images the cluster's services need, and which this node has pulled for tasks. Both are stored, so that a prune spares the
+/// needed ones also without a leader. Thread-safe.
+/// </summary>
+/// <param name="directory">The node's cluster directory.</param>
+internal sealed class TaskImages(ImageStore images, string directory)
+{
+    private const string FileName = "task-images.json";
+
+    private TaskImageRecord _record = Load(directory);
+    private TaskImageRecord? _saved;
+
+    /// <inheritdoc cref="Model.Cluster.CleansUp"/>
+    internal bool CleansUp => _record.CleansUp;
+
+    internal IEnumerable<string> NeededIds() =>
+        _record.Needed.SelectMany(name => new[] { images.Find(name)?.Id, images.Sharing.FindId(name) }).OfType<string>();
+
+    internal void Take(SessionMessage message)
+    {
+        if (message is not { CleansUp: null, NeededImages: null })
+        {
+            Change(record =>
+                record with
+                {
+                    CleansUp = message.CleansUp ?? record.CleansUp,
+                    Needed = message.NeededImages ?? record.Needed,
+                }
+            );
+        }
+    }
+
+    /// <summary>Pulls the image of a task. One that the node already had under another name does not count as pulled.</summary>
+    internal async Task PullAsync(string name, string? credentials, CancellationToken cancellation)
+    {
+        var before = images.List().Select(image => image.Id).ToHashSet();
+        await images.PullAsync(name, credentials, progress: null, cancellation);
+        if (images.Find(name) is { } pulled && !before.Contains(pulled.Id))
+        {
+            Change(record => record with { Pulled = record.Pulled.SetItem(pulled.Id, [.. pulled.RepoTags]) });
+        }
+    }
+
+    /// <summary>Removes the pulled images that nothing needs, unless a user has given them another tag. Returns the bytes freed.</summary>
+    internal long RemoveUnneeded(IImageUse use)
+    {
+        var pulled = _record.Pulled;
+        return images.Prune(all: true, image => pulled.TryGetValue(image.Id, out var tags) && image.RepoTags.All(tags.Contains), use).Bytes;
+    }
+
+    /// <summary>Writes the file if something has changed. Calls must not overlap.</summary>
+    internal void Save()
+    {
+        if (_record.Pulled.Keys.Where(id => images.Find(id) is null).ToList() is { Count: > 0 } gone)
+        {
+            Change(record => record with { Pulled = record.Pulled.RemoveRange(gone) });
+        }
+
+        var now = _record;
+        if (now != _saved)
+        {
+            DurableFile.Write(
+                Path.Combine(directory, FileName),
+                JsonSerializer.SerializeToUtf8Bytes(now, TaskImageJson.Default.TaskImageRecord)
+            );
+            _saved = now;
+        }
+    }
+
+    /// <summary>Forgets everything, because the node has left its cluster.</summary>
+    internal void Clear() => Change(_ => TaskImageRecord.Empty);
+
+    private void Change(Func<TaskImageRecord, TaskImageRecord> change) => ImmutableInterlocked.Update(ref _record, change);
+
+    private static TaskImageRecord Load(string directory)
+    {
+        try
+        {
+            var record = JsonSerializer.Deserialize(
+                File.ReadAllBytes(Path.Combine(directory, FileName)),
+                TaskImageJson.Default.TaskImageRecord
+            );
+            return record is { Needed.IsDefault: false, Pulled: not null } ? record : TaskImageRecord.Empty;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or JsonException)
+        {
+            // The leader sends the needed images again, and those that do not count as pulled are never removed.
+            return TaskImageRecord.Empty;
+        }
+    }
+}
+
+/// <param name="Pulled">The tags that each image had after its pull, by its id.</param>
+internal sealed record TaskImageRecord(bool CleansUp, ImmutableArray<string> Needed, ImmutableDictionary<string, string[]> Pulled)
+{
+    internal static readonly TaskImageRecord Empty = new(false, [], ImmutableDictionary<string, string[]>.Empty);
+}
+
+[JsonSerializable(typeof(TaskImageRecord))]
+internal sealed partial class TaskImageJson : JsonSerializerContext;

@@ -1,0 +1,122 @@
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Rpc.Work;
+using Swarm.Store;
+
+namespace Swarm.Manager.Checkups;
+
+/// <summary>Explains why a service lacks tasks, for `doctor` and `service ls`.</summary>
+internal static class ServiceTrouble
+{
+    private const string Topic = "service";
+
+    /// <summary>This many restarts in a row are a crash loop, if the last task has not settled.</summary>
+    private const int LoopRestarts = 2;
+
+    /// <summary>A task is no news while it starts for this long, or once it has run for this long.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns <c>null</c> for a job, and for a service whose tasks run or have only just been created.</summary>
+    internal static Finding? Of(StoreView view, Service service, DateTimeOffset now)
+    {
+        if (service.PendingDelete || service.Spec.Mode.IsJob())
+        {
+            return null;
+        }
+
+        var name = service.UniqueName;
+        var isGlobal = service.Spec.Mode.IsPerNode();
+        var slots = view.TasksOfService(service.Id)
+            .Where(task => task is { IsWithdrawn: false, DesiredState: not TaskState.Remove } && !(isGlobal && HasLeft(view, task)))
+            .OrderByDescending(task => task.Meta.CreatedAt)
+            .GroupBy(task => (task.Slot, isGlobal ? task.NodeId : ""), (_, tasks) => tasks.ToList())
+            .Where(slot => !isGlobal || slot[0].DesiredState <= TaskState.Running || NodeHealth.EndedByItself(slot[0]))
+            .ToList();
+        if (isGlobal && slots.Count == 0 && service.Spec.Task.Placement.Constraints is { IsDefaultOrEmpty: false } constraints)
+        {
+            var none = $"service {name} has no task: no available node meets {string.Join(" and ", constraints)}";
+            return Finding.Warning(Topic, none, "correct the constraints, or the labels of a node");
+        }
+
+        if (slots.Select(slot => CauseOf(view, slot, now)).OfType<Finding>().MaxBy(finding => finding.Level) is not { } cause)
+        {
+            return null;
+        }
+
+        var running = slots.Count(slot => slot.Exists(task => Runs(view, task)));
+        return cause with { Text = $"service {name} runs {running} of {slots.Count} tasks: {cause.Text}" };
+    }
+
+    internal static string? TextOf(StoreView view, Service service, DateTimeOffset now) => Of(view, service, now)?.Text;
+
+    /// <param name="slot">The tasks of a slot, newest first.</param>
+    private static Finding? CauseOf(StoreView view, List<SwarmTask> slot, DateTimeOffset now)
+    {
+        var task = slot.Find(one => Runs(view, one)) ?? slot[0];
+        var (name, isRecent) = (task.ServiceName, now - task.Meta.UpdatedAt < SettleTime);
+        var ended = task.Restarts > 0 || task.Status.State.IsTerminal() ? slot.Find(NodeHealth.EndedByItself) : null;
+        if (Runs(view, task))
+        {
+            var isInLoop =
+                isRecent
+                && task.Restarts >= LoopRestarts
+                && ended is { Status.State: TaskState.Failed }
+                && NodeHealth.EndedWithin(ended, SettleTime);
+            return isInLoop ? Ending(view, task, ended!) with { Level = FindingLevel.Warning } : null;
+        }
+
+        if (task.Status is { State: < TaskState.Running, Error: { Length: > 0 } obstacle })
+        {
+            return Finding.Failure(Topic, obstacle, $"provide what it waits for, or change the service: swarm service update {name}");
+        }
+
+        if (!task.Status.State.IsTerminal() && view.Nodes.Find(task.NodeId) is { Status.State: NodeState.Down } down)
+        {
+            return Finding.Failure(Topic, $"node {down.Description.Hostname} is down", "bring the node back, or drain it");
+        }
+
+        if (ended is not null)
+        {
+            var isDone =
+                ReferenceEquals(ended, task)
+                && ended.Status.State == TaskState.Complete
+                && task.Spec.Restart.Condition != RestartCondition.Any;
+            return isDone ? null : Ending(view, task, ended);
+        }
+
+        var state = task.Status.State == TaskState.Starting ? "waiting for its health check" : task.Status.Message;
+        return isRecent
+            ? null
+            : Finding.Warning(Topic, $"a task has not started yet ({state})", $"wait, or read swarm service logs {name}");
+    }
+
+    private static Finding Ending(StoreView view, SwarmTask current, SwarmTask ended)
+    {
+        var name = ended.ServiceName;
+        var count = current.Restarts > 0 ? $" (restart {current.Restarts})" : "";
+        if (ended.Status.State == TaskState.Rejected)
+        {
+            var node = view.Nodes.Find(ended.NodeId)?.Description.Hostname ?? ended.NodeId;
+            return Finding.Failure(
+                Topic,
+                $"node {node} rejected a task{count}: {ended.Status.Cause}",
+                $"remove that cause, or correct service {name}"
+            );
+        }
+
+        if (ended.Status.State == TaskState.Complete)
+        {
+            return Finding.Warning(Topic, $"its program ends with status 0{count}", "keep it in the foreground, or make the service a job");
+        }
+
+        var again =
+            current.DesiredState > TaskState.Running ? "; its restart policy allows no further attempt until service update --force" : "";
+        return Finding.Failure(Topic, ended.Status.Cause + count, $"read its log: swarm service logs {name}{again}");
+    }
+
+    private static bool HasLeft(StoreView view, SwarmTask task) =>
+        view.Nodes.Find(task.NodeId) is not { } node || NodeHealth.IsLost(node) || NodeHealth.IsDrained(node);
+
+    private static bool Runs(StoreView view, SwarmTask task) =>
+        task.Status.State == TaskState.Running && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
+}

@@ -1,0 +1,57 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+
+namespace Swarm.Manager.Slots;
+
+/// <summary>Decides when a slot stops waiting for a task whose node responds, but does not get on with it.</summary>
+internal static class StuckTasks
+{
+    /// <summary>Docker's grace period for a container that names none.</summary>
+    private static readonly TimeSpan DefaultGracePeriod = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long a node that reports no problem may need beyond the grace period, as in SwarmKit.</summary>
+    private static readonly TimeSpan StopTime = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a task may make no progress on a sick node.</summary>
+    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns whether the task should have stopped by now, and another may run beside it.</summary>
+    internal static bool IsOverdue(ServicePass pass, SwarmTask task)
+    {
+        if (task.DesiredState <= TaskState.Running || !MayRunTwice(pass, task))
+        {
+            return false;
+        }
+
+        var grace = task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? DefaultGracePeriod;
+        var margin = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
+        return grace >= TimeSpan.Zero && pass.HasExpired(task.Meta.UpdatedAt, grace + margin);
+    }
+
+    /// <summary>Returns why a task that has not started must go to another node, or <c>null</c> if it need not or cannot.</summary>
+    internal static string? ReasonToLeave(ServicePass pass, SwarmTask task)
+    {
+        if (
+            task.Status.State is < TaskState.Assigned or > TaskState.Ready
+            || pass.View.Nodes.Find(task.NodeId) is not { } node
+            || !NodeHealth.IsSick(node)
+            || !MayRunTwice(pass, task)
+            || !pass.HasPassed(task.Meta.UpdatedAt, StartTime)
+        )
+        {
+            return null;
+        }
+
+        var filters = new FilterPipeline(new TaskNeeds(task));
+        var hasRoom = pass.View.Nodes.Any(other =>
+            !NodeHealth.IsSick(other) && filters.Accepts(NodeInfo.Of(other, pass.View.TasksOnNode(other.Id)))
+        );
+        return hasRoom ? StopReasons.Sick(node) : null;
+    }
+
+    private static bool MayRunTwice(ServicePass pass, SwarmTask task) =>
+        pass.Service.Spec.Mode == ServiceMode.Replicated
+        && !task.Spec.Container.Mounts.Any(mount => mount is { Source.Length: > 0, ReadOnly: false })
+        && task.ExclusiveVolumes.IsEmpty;
+}
