@@ -83,6 +83,7 @@ internal sealed class GitServer : IDisposable
 
     private static string Run(string script)
     {
+        Requires.Programs("git");
         var start = new ProcessStartInfo("/bin/sh", ["-ec", script]) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (
             var (name, value) in new[]

@@ -15,7 +15,11 @@ public sealed class LocalSourceTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly FolderCopies _copies;
 
-    public LocalSourceTests() => _copies = new FolderCopies(new CacheDirectories(_folder["kept"], IdMap.None), IdMap.None.Root);
+    public LocalSourceTests()
+    {
+        Requires.Root();
+        _copies = new FolderCopies(new CacheDirectories(_folder["kept"], IdMap.None), IdMap.None.Root);
+    }
 
     private string Kept => Assert.Single(Directory.GetDirectories(_folder["kept"]));
 

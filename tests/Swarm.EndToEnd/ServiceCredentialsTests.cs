@@ -160,6 +160,7 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
                 command: sleep infinity
                 stop_signal: SIGKILL
                 network_mode: none
+                deploy: {update_config: {monitor: 1s} }
                 security_opt: [{{string.Join(", ", options.Select(option => $"\"{option}\""))}}]
             """
         );

@@ -128,11 +128,7 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
         Puppeteer.LaunchAsync(
             new LaunchOptions
             {
-                ExecutablePath = Environment
-                    .GetEnvironmentVariable("PATH")!
-                    .Split(':')
-                    .Select(folder => $"{folder}/chromium")
-                    .First(File.Exists),
+                ExecutablePath = Testing.Requires.Program("chromium"),
                 AcceptInsecureCerts = true,
                 Timeout = 120_000,
                 Args =

@@ -10,6 +10,11 @@ public sealed class KernelAbiTests
     [InlineData("aarch64")]
     public async Task Numbers_are_those_of_the_headers(string processor)
     {
+        Requires.Programs("clang");
+        Requires.That(
+            Directory.Exists($"/usr/{processor}-linux-gnu/include/asm") || Directory.Exists($"/usr/include/{processor}-linux-gnu/asm"),
+            $"the kernel's headers for {processor}"
+        );
         var abi = processor == "aarch64" ? KernelAbi.Arm64 : KernelAbi.X64;
         (string Name, long Value)[] numbers =
         [

@@ -5,6 +5,7 @@ public sealed class NullDeviceTests
     [Fact]
     public void Changed_mode_of_the_private_null_device_does_not_affect_the_host()
     {
+        Requires.Root();
         const UnixFileMode mine = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         var fd = NullDevice.Open();
         try

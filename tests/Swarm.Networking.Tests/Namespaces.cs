@@ -11,6 +11,8 @@ public sealed class Namespaces : IDisposable
 
     public NetworkNamespace Add(string name)
     {
+        Requires.Root();
+        Requires.Programs("nft", "ip");
         var ns = NetworkNamespace.Create(Path.Combine(Folder, name));
         _open.Add(ns);
         return ns;

@@ -28,6 +28,7 @@ internal sealed class Pebble : IDisposable
     /// <param name="bindingKey">The key of the customer "ann", if accounts need an external binding.</param>
     internal static async Task<Pebble> StartAsync(IPAddress proxy, int httpPort, int tlsPort, string? bindingKey = null)
     {
+        Requires.Programs("pebble", "pebble-challtestsrv");
         var pebble = new Pebble();
         var (at, pem, configuration) = (
             pebble._address,

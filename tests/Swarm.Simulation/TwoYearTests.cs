@@ -10,6 +10,7 @@ namespace Swarm.Simulation;
 /// SWARM_SIM_SEED=n selects another sequence of events.
 /// </summary>
 [Collection(nameof(RealTime))]
+[Trait("Needs", "Time")]
 public sealed class TwoYearTests(ITestOutputHelper output)
 {
     private const int Days = 730;

@@ -4,6 +4,7 @@ namespace Swarm.Simulation;
 
 /// <summary>Tests a cluster with wrong clocks, using the real certificates, connections and consensus.</summary>
 [Collection(nameof(RealTime))]
+[Trait("Needs", "Time")]
 public sealed class WrongClockTests : IAsyncLifetime
 {
     private LongRunningCluster _cluster = null!;

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Swarm.Store.Tests;
 
 /// <summary>Tests a member that needs the whole state while the others keep writing.</summary>
+[Trait("Needs", "Time")]
 public sealed class CatchUpTests(ITestOutputHelper output)
 {
     private const int Records = 190;

@@ -5,6 +5,7 @@ using Swarm.Store.Consensus.Raft;
 namespace Swarm.Store.Tests;
 
 /// <summary>Tests managers that are far apart: round trips with jitter, and 2 % packet loss.</summary>
+[Trait("Needs", "Time")]
 public sealed class DistantManagerTests
 {
     // Guard: RaftConsensus.MeasureAsync. Without it, no leader is elected for round trips of 160 ms and more.

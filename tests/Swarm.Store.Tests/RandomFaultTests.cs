@@ -7,6 +7,7 @@ namespace Swarm.Store.Tests;
 /// Writes through every member while members are isolated, unresponsive, stopped and restarted. No acknowledged write
 /// may be lost, and all replicas must be identical.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class RandomFaultTests
 {
     private static readonly string[] Ids = ["a", "b", "c", "d", "e"];

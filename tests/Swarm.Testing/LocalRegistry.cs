@@ -35,6 +35,7 @@ public sealed class LocalRegistry : IAsyncDisposable
     /// <param name="tls">Lines for http.tls in the configuration, or empty for plain HTTP.</param>
     public static async Task<LocalRegistry> StartAsync(bool password = false, string tls = "")
     {
+        Requires.Programs("docker-registry", "skopeo");
         var folder = Directory.CreateTempSubdirectory("swarm-images-registry-").FullName;
         var port = FreePort();
         var auth = "";
@@ -112,6 +113,7 @@ public sealed class LocalRegistry : IAsyncDisposable
 
     public static void Skopeo(params string[] arguments)
     {
+        Requires.Programs("skopeo");
         var start = new ProcessStartInfo("skopeo", ["--insecure-policy", .. arguments])
         {
             RedirectStandardError = true,

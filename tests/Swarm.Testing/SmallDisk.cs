@@ -9,6 +9,7 @@ public sealed class SmallDisk : IDisposable
 
     public SmallDisk(int kibibytes)
     {
+        Requires.Root();
         Folder = Directory.CreateTempSubdirectory("agent-disk-").FullName;
         MountNamespace.MountNew("tmpfs", "tmpfs", Folder, $"size={kibibytes}k");
     }

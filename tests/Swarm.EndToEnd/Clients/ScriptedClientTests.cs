@@ -47,7 +47,7 @@ public sealed class ScriptedClientTests : IAsyncLifetime
             }
         }
 
-        throw new InvalidOperationException("no python3 has docker-py: install Debian's python3-docker");
+        throw Testing.Requires.Missing("docker-py (Debian: python3-docker)");
     }
 }
 

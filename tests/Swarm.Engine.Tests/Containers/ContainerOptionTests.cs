@@ -49,6 +49,7 @@ public sealed class ContainerOptionTests
     [RootFact]
     public async Task Only_privileged_containers_get_all_devices()
     {
+        Requires.That(File.Exists("/dev/kmsg"), "/dev/kmsg");
         await using var fixture = await EngineFixture.StartAsync();
         const string look = "[ -e /dev/kmsg ] && echo kmsg; [ -e /dev/mine ] && echo mine; grep CapEff /proc/self/status";
         var (_, plain) = await fixture.RunToEndAsync(

@@ -14,7 +14,7 @@ public sealed class RuntimeTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [RootFact]
+    [RootFact("/usr/sbin/runc")]
     public async Task Every_container_has_a_seccomp_filter_after_one_was_cached()
     {
         await using var fixture = await StartAsync();
@@ -25,7 +25,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact]
+    [RootFact("/usr/sbin/runc")]
     public async Task Ordinary_user_can_open_its_output_by_name_and_has_the_domain_name()
     {
         await using var fixture = await StartAsync();
@@ -36,7 +36,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact]
+    [RootFact("/usr/sbin/runc")]
     public async Task Later_mount_of_the_host_appears_in_a_slave_bind_mount()
     {
         var shared = _folder.Make("shared");
@@ -62,7 +62,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact]
+    [RootFact("/usr/sbin/runc")]
     public async Task Input_that_arrives_before_the_terminal_reaches_the_process()
     {
         await using var fixture = await StartAsync();
@@ -84,7 +84,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact]
+    [RootFact("/usr/sbin/runc")]
     public async Task Runtime_that_is_too_old_is_refused_until_it_is_replaced()
     {
         var program = _folder["crun"];

@@ -17,6 +17,7 @@ public sealed class CopyUpTests : IDisposable
 
     public CopyUpTests()
     {
+        Requires.Root();
         _root = _folder.Make("image");
         var app = Directory.CreateDirectory(Path.Combine(_root, "app"), Private).FullName;
         for (var i = 0; i < Files; i++)

@@ -18,6 +18,7 @@ public sealed class VolumeRemovalTests : IDisposable
 
     public VolumeRemovalTests()
     {
+        Requires.Root();
         _volumes = Open();
         _mounts = new VolumeMounts(_volumes);
         var options = new Dictionary<string, string>

@@ -21,6 +21,7 @@ public sealed class VolumeTransferTests : IDisposable
 
     public VolumeTransferTests()
     {
+        Requires.Root();
         (_source, _target) = (Open("source"), Open("target"));
         _source.Create(new VolumeCreateRequest { Name = Name }, anonymous: false);
     }

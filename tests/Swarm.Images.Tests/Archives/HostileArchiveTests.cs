@@ -10,6 +10,7 @@ public sealed class HostileArchiveTests : IDisposable
 
     public HostileArchiveTests()
     {
+        Requires.Root();
         _root = _folder.Make("root");
         _outside = _folder.Make("outside");
         File.WriteAllText(_folder["outside/secret"], "untouched");

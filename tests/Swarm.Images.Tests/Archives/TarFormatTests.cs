@@ -118,6 +118,7 @@ public sealed class TarFormatTests
     [Fact]
     public void File_capabilities_are_preserved()
     {
+        Requires.Root();
         using var folder = new TemporaryFolder();
         byte[] capability = [1, 0, 0, 2, 0, 0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
         var entry = Tar.File("ping", "x") with { Uid = 7, ExtendedAttributes = [new TarAttribute("security.capability", capability)] };

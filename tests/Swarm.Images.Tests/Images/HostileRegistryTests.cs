@@ -12,6 +12,8 @@ public sealed class HostileRegistryTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
+    public HostileRegistryTests() => Requires.Root();
+
     [Fact]
     public async Task Layer_with_a_wrong_diff_id_is_rejected()
     {

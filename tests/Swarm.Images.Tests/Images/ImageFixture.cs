@@ -31,6 +31,7 @@ internal sealed class ImageFixture : IDisposable, IImageUse
     /// <param name="root">Data directory; empty for one in <see cref="Folder"/>.</param>
     public static async Task<ImageFixture> OpenAsync(string root = "")
     {
+        Requires.Root();
         var fixture = new ImageFixture { Root = root };
         await fixture.RestartAsync();
         return fixture;
@@ -41,6 +42,7 @@ internal sealed class ImageFixture : IDisposable, IImageUse
 
     public string BusyboxArchive(string reference = "busybox")
     {
+        Requires.Programs(Busybox);
         var path = Folder["busybox.tar"];
         using var file = File.Create(path);
         BusyboxImage.Write(file, Busybox, reference);

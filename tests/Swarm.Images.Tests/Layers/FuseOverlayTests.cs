@@ -14,6 +14,7 @@ public sealed class FuseOverlayTests : IDisposable
 
     public FuseOverlayTests()
     {
+        Requires.Root();
         _layers = new LayerStore(_folder["layers"]);
         _rootfs = new RootfsStore(_folder["rootfs"], _layers);
     }
@@ -79,6 +80,7 @@ public sealed class FuseOverlayTests : IDisposable
 
     private async Task<string> MountAsync()
     {
+        Requires.Programs("fuse-overlayfs");
         var tar = Tar.Of(Tar.File("gone", "x"), Tar.File("changed", "x"), Tar.Folder("replaced"), Tar.File("replaced/old", "x")).ToArray();
         await _layers.UnpackAsync([], Digest.Of(tar), () => new MemoryStream(tar), default);
         _rootfs.Create("c", [Digest.Of(tar).ToString()]);

@@ -14,6 +14,7 @@ public sealed class LayerStoreTests : IDisposable
 
     public LayerStoreTests()
     {
+        Requires.Root();
         _layers = new LayerStore(_folder["layers"]);
         _rootfs = new RootfsStore(_folder["rootfs"], _layers);
     }

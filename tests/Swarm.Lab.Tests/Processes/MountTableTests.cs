@@ -20,7 +20,8 @@ public sealed class MountTableTests
         );
 
     [Fact]
-    public void Mount_table_of_this_machine_contains_the_root() => Assert.Contains(MountTable.Read(), m => m is { Target: "/", Root: "/" });
+    public void Mount_table_of_this_machine_contains_the_root() =>
+        Assert.Contains(MountTable.Read(), mount => mount is { Target: "/", Root: ['/', ..] });
 
     [Fact]
     public void Detaching_below_a_directory_without_mounts_keeps_the_directory()

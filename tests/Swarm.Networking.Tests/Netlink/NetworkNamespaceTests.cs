@@ -8,6 +8,8 @@ public sealed class NetworkNamespaceTests : IDisposable
 {
     private readonly Namespaces _namespaces = new();
 
+    public NetworkNamespaceTests() => Requires.Root();
+
     public void Dispose() => _namespaces.Dispose();
 
     [Fact]

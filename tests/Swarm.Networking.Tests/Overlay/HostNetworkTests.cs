@@ -68,6 +68,7 @@ public sealed class HostNetworkTests : IAsyncLifetime
     [Fact]
     public async Task Published_port_passes_iptables_that_drop_forwarded_packets_also_after_their_reload()
     {
+        Requires.Programs("iptables-nft");
         var host = _net.Hosts["h1"];
         const string rules = "*filter\\n:FORWARD DROP\\n:DOCKER-USER -\\n-A FORWARD -j DOCKER-USER\\n-A FORWARD -j REJECT\\nCOMMIT\\n";
         await PublishAsync();
