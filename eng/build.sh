@@ -7,6 +7,9 @@ builds=$root/artifacts/builds
 # One compiler for all projects is twice as fast as one for each. What it would keep for the next build ends with end_compiler.
 build_flags=(--nologo -p:UseSharedCompilation=true)
 
+# After a build without the analyzers, the next one with them compiles everything again. A script that makes both sets this.
+analyze_quick_build=false
+
 # compile ARGUMENT...: runs dotnet for a build. On two cores, the compiler loses much time by profiling itself and collecting garbage.
 compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000 dotnet "$@"; }
 
@@ -88,15 +91,21 @@ build_exclusively() {
     exec 9>&-
 }
 
+# Passes on the output of a build, with a short line for each project.
+show_progress() { sed -u -E '/^  (Restored |Determining |.*up-to-date for restore)/d; / -> .*\/$/d; s/^  (\S+) -> .*/  compiled \1/'; }
+
 # publish PROJECT FOLDER [FLAG...]
 publish() {
-    compile publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v quiet -p:CopyOutputSymbolsToPublishDirectory=false "${@:3}" \
-        >&2 9>&- || die "the build of $1 failed (its output is above)"
+    {
+        compile publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v minimal -p:CopyOutputSymbolsToPublishDirectory=false \
+            "${@:3}" | show_progress
+        [ "${PIPESTATUS[0]}" -eq 0 ]
+    } >&2 9>&- || die "the build of $1 failed (its output is above)"
 }
 
 publish_quick() {
     say "building (a minute or two on two cores, less after a change)"
-    publish Swarm "$1" -p:QuickBuild=true -p:RunAnalyzers=false
+    publish Swarm "$1" -p:QuickBuild=true "-p:RunAnalyzers=$analyze_quick_build"
     ln -s "$(dotnet_root)" "$1/runtime"
 }
 

@@ -1,4 +1,4 @@
-# What this machine must have. Sourced by ./swarm, ./test and .ci/run; expects $root.
+# What this machine must have. Sourced by ./swarm and ./test; expects $root.
 # Progress goes to standard error: standard output belongs to the command that the user asked for.
 
 # This comes first, because the bash of macOS cannot read the other scripts.
@@ -17,11 +17,9 @@ die() {
     exit 1
 }
 
-# command:Debian package, one a line; python3/MODULE is one of Python's, /PATH a file. The first group builds, the second runs a node, the third the tests, the last their virtual machines.
+# command:Debian package, one a line; python3/MODULE is one of Python's, /PATH a file. The first group builds, and the second runs a node.
 build_needs=(clang:clang)
 node_needs=(crun:crun nft:nftables ip:iproute2 busybox:busybox-static mkfs.ext4:e2fsprogs)
-test_needs=(slirp4netns:slirp4netns fuse-overlayfs:fuse-overlayfs pgrep:procps runc:runc openssl:openssl ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils docker-registry:docker-registry skopeo:skopeo socat:socat conntrack:conntrack iptables-nft:iptables ping:iputils-ping curl:curl pebble:pebble /usr/bin/mypy:mypy mmdebstrap:mmdebstrap chromium:chromium python3/docker:python3-docker /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross)
-machine_needs=(qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils ssh:openssh-client)
 
 # Debian's modules are those of Debian's python3, which need not be the first on the PATH.
 is_there() {
@@ -107,56 +105,4 @@ apt_get() {
         die "apt-get $1 failed (its output is above)"
     fi
     rm -f "$log"
-}
-
-# The client alone: Debian's package would also start a daemon. Unpacked into artifacts/tools, nothing is installed.
-require_docker_cli() {
-    command -v docker >/dev/null 2>&1 && return 0
-    local tools=$root/artifacts/tools
-    if [ ! -x "$tools/usr/bin/docker" ]; then
-        command -v apt-get >/dev/null 2>&1 || die "the end-to-end tests need the docker client on the PATH"
-        say "fetching the docker client"
-        local work
-        work=$(mktemp -d)
-        chmod 755 "$work"
-        apt_get update
-        (cd "$work" && apt-get -qq download docker.io >/dev/null 2>&1) || die "cannot fetch the docker client: install one and run this again"
-        mkdir -p "$tools"
-        dpkg-deb -x "$work"/docker.io_*.deb "$tools"
-        rm -rf "$work"
-    fi
-    export PATH="$tools/usr/bin:$PATH"
-}
-
-# A client for Node.js, into artifacts/clients. Its test is skipped where npm or npm's registry is not.
-fetch_dockerode() {
-    local clients=$root/artifacts/clients version=5.0.1
-    export DOCKERODE=$clients/dockerode-$version/node_modules/dockerode
-    [ -d "$DOCKERODE" ] && return 0
-    command -v npm >/dev/null 2>&1 || return 0
-    say "fetching dockerode"
-    local stage=$clients/.stage log=$root/artifacts/npm.log
-    rm -rf "$stage"
-    mkdir -p "$stage"
-    if ! timeout 120 npm install --prefix "$stage" --ignore-scripts --no-audit --no-fund "dockerode@$version" >"$log" 2>&1; then
-        say "npm did not fetch dockerode, its test is skipped (see $log)"
-        return 0
-    fi
-    mv -T "$stage" "$clients/dockerode-$version"
-}
-
-# The docker client's plugins for building and for compose, where Debian or Docker put them, else into artifacts/clients. Their tests are skipped without.
-find_docker_plugins() {
-    local folder=$root/artifacts/clients/docker-plugins log=$root/artifacts/plugins.log place
-    for place in /usr/libexec/docker/cli-plugins /usr/lib/docker/cli-plugins "$folder/bin"; do
-        export DOCKER_PLUGINS=$place
-        [ -x "$place/docker-buildx" ] && [ -x "$place/docker-compose" ] && return 0
-    done
-    command -v micromamba >/dev/null 2>&1 || return 0
-    say "fetching the docker client's plugins"
-    rm -rf "$folder"
-    if ! timeout 120 micromamba create -y -p "$folder" -c conda-forge --override-channels docker-buildx docker-compose >"$log" 2>&1; then
-        say "the docker client's plugins cannot be had, their tests are skipped (see $log)"
-        rm -rf "$folder"
-    fi
 }

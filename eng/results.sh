@@ -3,7 +3,7 @@
 
 results=$root/artifacts/results
 passed=0 failed=0 skipped=0
-summary=()
+summary=() reports=() omissions=()
 
 # record NAME PASSED FAILED SKIPPED NOTE
 record() {
@@ -11,10 +11,13 @@ record() {
     summary+=("$(printf '%-32s %5d passed %4d failed %4d skipped  %s' "$1" "$2" "$3" "$4" "$5")")
 }
 
-# step NAME COMMAND...: keeps the output, the exit status and the seconds of a command.
+# announce TEXT: with the time since the start of the run.
+announce() { say "$(printf '%2d:%02d' $((SECONDS / 60)) $((SECONDS % 60))) $1"; }
+
+# step NAME COMMAND...: keeps the output, the exit status and the seconds of a command, and shows its result.
 step() {
-    local name=$1 started=$SECONDS status
-    say "testing $name"
+    local name=$1 started=$SECONDS status outcome
+    announce "$name begins"
     rm -f "$results/$name".{trx,status}
     # Not in a condition, where the command would continue after its own errors.
     set +e
@@ -22,7 +25,25 @@ step() {
     status=$?
     set -e
     echo "$status $((SECONDS - started))" >"$results/$name.status"
+    outcome="ended after $((SECONDS - started)) s"
+    [ ! -e "$results/$name.trx" ] || outcome+=": $(counter "$name" passed) of $(counter "$name" total) passed"
+    [ $status -eq 0 ] || outcome+=", FAILED (artifacts/results/$name.log)"
+    announce "$name $outcome"
 }
+
+# beside COMMAND...: runs it in the background, where it would otherwise ignore Ctrl-C.
+beside() { (trap - INT QUIT && "$@") & }
+
+# in_parallel LIMIT COMMAND ARGUMENT...: runs the command for each argument, in their order.
+in_parallel() (
+    local argument
+    for argument in "${@:3}"; do
+        # A step's result is in its files.
+        while [ "$(jobs -pr | wc -l)" -ge "$1" ]; do wait -n || true; done
+        beside "$2" "$argument"
+    done
+    wait
+)
 
 show_failure() {
     say "$1 failed; its output:"
@@ -44,6 +65,7 @@ counter() { sed -n "s/.*<Counters[^>]* $2=\"\([0-9]*\)\".*/\1/p" "$results/$1.tr
 judge_project() {
     local status seconds total left_out bad note
     read -r status seconds <"$results/$1.status"
+    [ ! -s "$results/$1.trx" ] || reports+=("$results/$1.trx")
     total=$(counter "$1" total) note="$seconds s"
     left_out=$((total - $(counter "$1" executed))) bad=$(($(counter "$1" failed) + $(counter "$1" error)))
     if [ "$total" -eq 0 ]; then
@@ -57,11 +79,28 @@ judge_project() {
     [ "$bad" -eq 0 ] || show_failure "$1"
 }
 
+show_slowest_classes() {
+    [ ${#reports[@]} -gt 0 ] || return 0
+    printf '\nThe slowest classes:\n'
+    LC_ALL=C sed -nE 's/.*<UnitTestResult .* testName="([[:alnum:]_.+]+)\.[^.]\w*["(&].* duration="([0-9:.]+)".*/\1:\2/p' "${reports[@]}" |
+        LC_ALL=C awk -F: '{ sum[$1] += $2 * 3600 + $3 * 60 + $4 } END { for (class in sum) printf "%7d s  %s\n", sum[class], class }' |
+        sort -rn | sed -n 1,20p
+}
+
+show_skip_reasons() {
+    printf '\nSkipped:\n'
+    sed -n '/<UnitTestResult .*outcome="NotExecuted"/,/<\/UnitTestResult>/s/.*<Message>\(.*\)<\/Message>.*/\1/p' "${reports[@]}" |
+        sort | uniq -c | sort -rn
+}
+
 # Prints the table and the last line. Fails unless something passed and nothing failed.
 conclude() {
     local last="$passed passed, $failed failed"
     [ "$skipped" -eq 0 ] || last+=", $skipped skipped"
     printf '\n'
-    printf '%s\n' "${summary[@]}" '' "$last"
+    printf '%s\n' "${summary[@]}"
+    [ "$skipped" -eq 0 ] || show_skip_reasons
+    [ ${#omissions[@]} -eq 0 ] || printf '%s\n' '' 'Left out:' "${omissions[@]/#/  }"
+    printf '\n%s\n' "$last"
     [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
 }
