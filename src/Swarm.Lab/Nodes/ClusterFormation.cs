@@ -36,11 +36,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
             return;
         }
 
-        using var archive = new MemoryStream();
-        BusyboxImage.Write(archive, busybox, Image);
-        archive.Position = 0;
-        using var client = lab.Connect(node);
-        await client.LoadImagesAsync(archive, cancellation);
+        await LoadArchiveAsync(node, ArchiveOf(busybox), cancellation);
     }
 
     /// <summary>Loads the image on all nodes, and starts a container on one. They share the kernel, the runtime and the disk.</summary>
@@ -52,7 +48,8 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
             return;
         }
 
-        await Task.WhenAll(record.Nodes.Select(node => LoadImageAsync(node.Name, busybox, cancellation)));
+        var archive = ArchiveOf(busybox);
+        await Task.WhenAll(record.Nodes.Select(node => LoadArchiveAsync(node.Name, archive, cancellation)));
         using var client = lab.Connect(record.Nodes[^1].Name);
         var request = new ContainerCreateRequest
         {
@@ -232,6 +229,20 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
 
             await Task.Delay(PollInterval, lab.Host.Time, cancellation);
         }
+    }
+
+    private static byte[] ArchiveOf(string busybox)
+    {
+        using var archive = new MemoryStream();
+        BusyboxImage.Write(archive, busybox, Image);
+        return archive.ToArray();
+    }
+
+    private async Task LoadArchiveAsync(string node, byte[] archive, CancellationToken cancellation)
+    {
+        using var content = new MemoryStream(archive, writable: false);
+        using var client = lab.Connect(node);
+        await client.LoadImagesAsync(content, cancellation);
     }
 
     private static bool IsReady(NodeView view, LabRole role) =>
