@@ -21,6 +21,7 @@ public sealed class Topology : IAsyncDisposable
 
     private Topology()
     {
+        Requires.Root();
         Requires.Programs("socat", "ping");
         Host = _namespaces.Add("host");
         Outside = _namespaces.Add("outside");

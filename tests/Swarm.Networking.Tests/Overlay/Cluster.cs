@@ -28,6 +28,7 @@ public sealed class Cluster : IAsyncDisposable
 
     private Cluster(int hosts)
     {
+        Requires.Root();
         Requires.Programs("socat", "ping");
         var wires = _namespaces.Add("wires");
         using var route = RouteSocket.In(wires);
