@@ -92,7 +92,7 @@ build_exclusively() {
 }
 
 # Passes on the output of a build, with a short line for each project.
-show_progress() { sed -u -E '/^  (Restored |Determining |.*up-to-date for restore)/d; / -> .*\/$/d; s/^  (\S+) -> .*/  compiled \1/'; }
+show_progress() { sed -u -E '/^  (Restored |.*up-to-date for restore)/d; / -> .*\/$/d; s/^  (\S+) -> .*/  compiled \1/'; }
 
 # publish PROJECT FOLDER [FLAG...]
 publish() {

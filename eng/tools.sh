@@ -16,8 +16,8 @@ dockerode_version=5.0.1
 
 has_plugins() { [ -x "$DOCKER_PLUGINS/docker-buildx" ] && [ -x "$DOCKER_PLUGINS/docker-compose" ]; }
 
-# Our client is compared with this version.
-has_docker_28() { [[ $(docker --version 2>/dev/null) == 'Docker version 28.'* ]]; }
+# Our client is compared with this version. conda-forge's build does not know its own.
+has_docker_28() { [[ -x $clients/docker/bin/docker || $(docker --version 2>/dev/null) == 'Docker version 28.'* ]]; }
 
 # Lets the tests find what is fetched, now or in an earlier run.
 use_tools() {
@@ -68,7 +68,7 @@ provide_tools() {
     if [ "$1" = yes ] && ! { [ "$(id -u)" -eq 0 ] && is_there apt-get; }; then return 0; fi
     install_missing "${test_needs[@]}"
     unpack_missing docker-registry docker-registry
-    has_docker_28 || from_conda "$clients/docker" docker-cli=28 || is_complete=no
+    has_docker_28 || from_conda "$clients/docker" docker-cli=28.3 || is_complete=no
     unpack_missing docker docker.io
     has_plugins || from_conda "$clients/docker-plugins" docker-buildx docker-compose || is_complete=no
     [ -d "$DOCKERODE" ] || fetch_dockerode || is_complete=no

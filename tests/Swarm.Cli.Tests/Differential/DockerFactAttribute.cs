@@ -11,7 +11,9 @@ internal sealed class DockerFactAttribute : FactAttribute
         try
         {
             using var process = Process.Start(new ProcessStartInfo("docker", "--version") { RedirectStandardOutput = true })!;
-            return process.StandardOutput.ReadToEnd().StartsWith("Docker version 28.", StringComparison.Ordinal);
+            // The build that eng/tools.sh fetches does not know its version.
+            return process.StandardOutput.ReadToEnd().StartsWith("Docker version 28.", StringComparison.Ordinal)
+                || Requires.Program("docker").EndsWith("/artifacts/clients/docker/bin/docker", StringComparison.Ordinal);
         }
         catch (Win32Exception)
         {
