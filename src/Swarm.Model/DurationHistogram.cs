@@ -3,11 +3,14 @@ namespace Swarm.Model;
 /// <summary>Counts durations in fixed buckets. Thread-safe; recording neither locks nor allocates.</summary>
 public sealed class DurationHistogram
 {
+    // A span of constants would allocate at each use in a debug build.
+    private static readonly double[] UpperBounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+
     private readonly long[] _counts = new long[Bounds.Length + 1];
     private long _microseconds;
 
     /// <summary>Inclusive upper bounds in seconds: Prometheus' defaults, which Docker uses, and two more at each end.</summary>
-    public static ReadOnlySpan<double> Bounds => [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+    public static ReadOnlySpan<double> Bounds => UpperBounds;
 
     /// <summary>Sum of all durations in seconds.</summary>
     public double Seconds => Interlocked.Read(ref _microseconds) / 1e6;
