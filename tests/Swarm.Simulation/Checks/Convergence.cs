@@ -131,7 +131,11 @@ public static class Convergence
         {
             var running = slot.Count(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running);
             var ended = slot.Count(task => task.Status.State.IsTerminal());
-            if (running > 1 || ended > (view.Cluster!.Spec.TaskHistoryRetentionLimit + 1))
+
+            // Completions of a job's current run are kept beside the history. A node that was silent can report a second one.
+            var run = view.Services.Find(slot.Key.ServiceId)?.Job?.Iteration;
+            var completions = slot.Count(task => run is not null && task.JobIteration == run && task.Status.State == TaskState.Complete);
+            if (running > 1 || ended > (view.Cluster!.Spec.TaskHistoryRetentionLimit + Math.Max(1, completions)))
             {
                 differences.Add($"slot {slot.Key} has {running} running and {ended} ended tasks");
             }

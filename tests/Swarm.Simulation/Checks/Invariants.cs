@@ -130,6 +130,12 @@ public sealed class Invariants(SimulatedCluster world)
             );
         }
 
+        // The order of a service that has just been removed is unknown, and its successor may have been allowed to start first.
+        if (service is null or { PendingDelete: true } && task.PredecessorId.Length > 0)
+        {
+            return;
+        }
+
         if (service?.Spec.Update?.Order == UpdateOrder.StartFirst || world.Leader < 0 || _leaderSince + Grace > world.Time.Elapsed)
         {
             return;

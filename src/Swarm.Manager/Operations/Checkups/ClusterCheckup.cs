@@ -180,6 +180,11 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             answering > managers.Count / 2
                 ? "repair the managers' other failures, or ask again after the election; journalctl -u swarm shows it"
                 : "bring back more than half of the managers; only if they are lost for good, run swarm recover";
+        if (answers.Count(answer => answer.Response is not null) == 1 && answers.Length > 1)
+        {
+            advice += "; but first ask another manager, because this one reaches no node and may itself be cut off";
+        }
+
         var text = $"the cluster has no leader, so nothing can be changed: {answering} of {managers.Count} managers answer";
         return [Finding.Failure("leader", text, advice)];
     }

@@ -105,7 +105,7 @@ internal sealed class ReapingLoop : ControlLoop
 
     /// <summary>
     /// Returns the old tasks of a slot beyond the cluster's limit. Those that the restart policy counts stay, and a slot without a
-    /// running task keeps its last one to show the reason. Withdrawn successors displace neither.
+    /// running task keeps its last one to show the reason. Withdrawn and moved tasks displace neither.
     /// </summary>
     private static IEnumerable<SwarmTask> Surplus(StoreView view, IEnumerable<SwarmTask> slot, bool isLive)
     {
@@ -118,7 +118,8 @@ internal sealed class ReapingLoop : ControlLoop
         var attempts = (int)Math.Min(slot.Max(task => task.Spec.Restart.MaxAttempts), MaxCountedAttempts);
         var needed = attempts == 0 && isLive ? 0 : attempts + 1;
         var newest = slot.OrderByDescending(task => task.Meta.CreatedAt).ThenByDescending(task => task.Id, StringComparer.Ordinal).ToList();
-        var holders = newest.Where(task => !task.IsWithdrawn).Take(needed).Select(task => task.Id);
+        var counted = newest.Where(NodeHealth.EndedByItself).Take(attempts);
+        var holders = newest.Where(task => !task.IsWithdrawn).Take(needed).Concat(counted).Select(task => task.Id);
         return newest.Skip(Math.Max(int.CreateSaturating(limit), needed)).ExceptBy(holders, task => task.Id);
     }
 
