@@ -8,7 +8,8 @@ namespace Swarm.Store.Tests;
 /// </summary>
 internal abstract class TestCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
+    /// <summary>With syncs of a second, each split vote costs up to twelve seconds.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
     /// <summary>All running nodes.</summary>
     internal abstract IReadOnlyDictionary<string, ReplicatedStore> Up { get; }
