@@ -118,7 +118,7 @@ internal sealed class ReapingLoop : ControlLoop
         var attempts = (int)Math.Min(slot.Max(task => task.Spec.Restart.MaxAttempts), MaxCountedAttempts);
         var needed = attempts == 0 && isLive ? 0 : attempts + 1;
         var newest = slot.OrderByDescending(task => task.Meta.CreatedAt).ThenByDescending(task => task.Id, StringComparer.Ordinal).ToList();
-        var counted = newest.Where(NodeHealth.EndedByItself).Take(attempts);
+        var counted = newest.Where(NodeHealth.EndedByItself).Take(attempts == 0 ? 0 : needed);
         var holders = newest.Where(task => !task.IsWithdrawn).Take(needed).Concat(counted).Select(task => task.Id);
         return newest.Skip(Math.Max(int.CreateSaturating(limit), needed)).ExceptBy(holders, task => task.Id);
     }

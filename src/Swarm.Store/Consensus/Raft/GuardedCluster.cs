@@ -76,13 +76,17 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
     /// Applies new timeouts. A running follower timer keeps its old timeout, so the follower is restarted. This works
     /// only for members: the core would leave any other node in standby.
     /// </summary>
-    internal async ValueTask ApplyLimitsAsync(RaftOptions limits)
+    /// <returns>False if a timer may still have the old timeout, as during an election. Call it again then.</returns>
+    internal async ValueTask<bool> ApplyLimitsAsync(RaftOptions limits)
     {
         CoreTimeouts<RaftPeer>.Set(this, limits);
         if (Leader is { IsRemote: true } && Members.Any(peer => !peer.IsRemote) && await EnableStandbyModeAsync(CancellationToken.None))
         {
             await RevertToNormalModeAsync(CancellationToken.None);
+            return true;
         }
+
+        return Leader is { IsRemote: false };
     }
 
     /// <summary>Creates a peer for a node that is not a member yet. The caller disposes it.</summary>

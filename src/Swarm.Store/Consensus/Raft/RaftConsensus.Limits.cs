@@ -16,6 +16,7 @@ public sealed partial class RaftConsensus
 
     private async Task MeasureAsync(CancellationToken cancellation)
     {
+        var isApplied = true;
         while (true)
         {
             foreach (var peer in Others)
@@ -33,8 +34,10 @@ public sealed partial class RaftConsensus
                     limits.LowerElectionTimeout.TotalMilliseconds,
                     limits.UpperElectionTimeout.TotalMilliseconds
                 );
-                await _cluster.ApplyLimitsAsync(limits);
+                isApplied = false;
             }
+
+            isApplied = isApplied || await _cluster.ApplyLimitsAsync(_limits.Current);
         }
     }
 }
