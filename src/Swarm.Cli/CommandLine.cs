@@ -302,7 +302,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             return await RefuseAsync(session, e.Message + HintFor(session, found), Help.Usage(found), found.Path, WrongFlag);
         }
 
-        // The global flags are accepted here too, but whoever writes -v after a command does not ask for the version.
+        // Global flags are also parsed after a command, where -v is a mistake and not a request for the version.
         if (session.Options.ShowsVersion)
         {
             var hint = found.Path.Contains(" service ", StringComparison.Ordinal) ? " (for a volume, use --mount)" : "";

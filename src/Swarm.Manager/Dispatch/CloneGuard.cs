@@ -6,7 +6,7 @@ namespace Swarm.Manager.Dispatch;
 
 /// <summary>
 /// Keeps a node's identity with the machine that has its session. Another daemon at another address must wait until that session ends
-/// or falls silent. If the session goes on instead, the other is a clone.
+/// or times out. If the session stays active, the second daemon is a clone.
 /// </summary>
 internal sealed class CloneGuard(ConditionBoard conditions, TimeProvider time)
 {

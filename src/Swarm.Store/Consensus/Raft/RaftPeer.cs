@@ -264,7 +264,7 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // An unreachable member keeps its distance, but its disk delays nobody.
+            // Keep the round trips of an unreachable member, but discard its sync time.
             Volatile.Write(ref _syncTicks, 0);
         }
         finally
