@@ -141,7 +141,7 @@ public sealed class CdiTests : IDisposable
               "env":["THING=yes"],
               "deviceNodes":[{"path":"/dev/thing","hostPath":"/dev/zero"}],
               "mounts":[{"hostPath":"{{{_folder["host"]}}}","containerPath":"/opt/thing","options":["ro"]}],
-              "hooks":[{"hookName":"createRuntime","path":"/bin/busybox","args":["busybox","touch","{{{_folder["hooked"]}}}"]}]}}]}
+              "hooks":[{"hookName":"createRuntime","path":"/bin/busybox","args":["busybox","dd","of={{{_folder["hooked"]}}}"]}]}}]}
             """
         );
         await using var fixture = await EngineFixture.StartAsync(options => options with { CdiFolders = [_folder["first"]] });
@@ -161,7 +161,9 @@ public sealed class CdiTests : IDisposable
         }
 
         Assert.Equal("yes\n3\nfrom the host", text.ToString());
-        Assert.True(File.Exists(_folder["hooked"]));
+
+        // A hook must read the state: crun 1.8 fails the start with EPIPE if the hook has ended before the state is written.
+        Assert.Contains("ociVersion", File.ReadAllText(_folder["hooked"]), StringComparison.Ordinal);
 
         var unknown = await fixture.CreateAsync(
             "true",
