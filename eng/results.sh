@@ -87,6 +87,14 @@ show_slowest_classes() {
         sort -rn | sed -n 1,20p
 }
 
+# The output of an early failure may be far above, or cut off.
+show_failed_tests() {
+    [ ${#reports[@]} -gt 0 ] || return 0
+    printf '\nFailed:\n'
+    sed -n '/<UnitTestResult .*outcome="Failed"/,/<\/UnitTestResult>/{s/.* testName="\([^"]*\)".*/  \1/p;s/.*<Message>/      /p}' "${reports[@]}" |
+        cut -c 1-300 | sed -n 1,40p
+}
+
 show_skip_reasons() {
     printf '\nSkipped:\n'
     sed -n '/<UnitTestResult .*outcome="NotExecuted"/,/<\/UnitTestResult>/s/.*<Message>\(.*\)<\/Message>.*/\1/p' "${reports[@]}" |
@@ -99,6 +107,7 @@ conclude() {
     [ "$skipped" -eq 0 ] || last+=", $skipped skipped"
     printf '\n'
     printf '%s\n' "${summary[@]}"
+    [ "$failed" -eq 0 ] || show_failed_tests
     [ "$skipped" -eq 0 ] || show_skip_reasons
     [ ${#omissions[@]} -eq 0 ] || printf '%s\n' '' 'Left out:' "${omissions[@]/#/  }"
     printf '\n%s\n' "$last"
