@@ -11,18 +11,20 @@ internal static partial class MemberList
     private const BindingFlags Declared =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
-    public static HashSet<(string Type, string Member)> OfPackages()
+    public static HashSet<(string Type, string Member)> OfPackages() =>
+        [
+            .. from type in Types()
+            from member in Members(type).Append(type.IsValueType ? "(value type)" : "(type)")
+            select (type.FullName!, member),
+        ];
+
+    public static IEnumerable<Type> Types()
     {
         var packaged = new Regex(
             Packaged().Match(File.ReadAllText(Path.Combine(Repository.Root, "Directory.Build.props"))).Groups[1].Value
         );
         var assemblies = ArrowsTests.Names.Where(name => packaged.IsMatch(name)).Select(Assembly.Load);
-        return
-        [
-            .. from type in assemblies.SelectMany(assembly => assembly.ExportedTypes)
-            from member in Members(type).Append(type.IsValueType ? "(value type)" : "(type)")
-            select (type.FullName!, member),
-        ];
+        return assemblies.SelectMany(assembly => assembly.ExportedTypes);
     }
 
     /// <summary>Leaves out what the compiler derives from the other members, such as the equality of a record.</summary>
