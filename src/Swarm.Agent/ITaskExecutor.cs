@@ -11,6 +11,9 @@ public interface ITaskExecutor
 {
     Task<NodeDescription> DescribeAsync(CancellationToken cancellation);
 
+    /// <summary>Returns why the node lacks the data of a volume that the task has to itself, or <c>null</c> if it lacks none.</summary>
+    string? MissingDataOf(SwarmTask task) => null;
+
     /// <summary>
     /// Pulls the image and creates the container. <paramref name="progress"/> receives descriptions of the current
     /// step, such as "pulling".

@@ -75,6 +75,9 @@ public sealed partial class NodeAgent(
     /// <summary>Whether the node restarts and avoids its own dead containers. The executor must be able to start one again.</summary>
     internal bool WorksAlone { get; init; }
 
+    /// <summary>Lists the node's volumes for a leader that cannot dial it.</summary>
+    internal Func<CancellationToken, Task<Rpc.Volumes.CopyList>>? ListVolumes { get; init; }
+
     internal bool HasSession => _contact.AloneFor is null;
 
     /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
@@ -316,6 +319,7 @@ public sealed partial class NodeAgent(
     {
         var timeout = TimeSpan.FromSeconds(2);
         var roundTrip = TimeSpan.MaxValue;
+        var volumes = new VolumeAnswers(ListVolumes);
         while (true)
         {
             using var timeoutSource = new CancellationTokenSource(timeout, time);
@@ -332,7 +336,8 @@ public sealed partial class NodeAgent(
             var sent = time.GetTimestamp();
             try
             {
-                response = await client.HeartbeatAsync(request, call.Token);
+                response = await client.HeartbeatAsync(volumes.AddTo(request), call.Token);
+                volumes.Take(response, session);
                 (reported, known) = (tls, conditions);
             }
             catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested && !session.IsCancellationRequested)

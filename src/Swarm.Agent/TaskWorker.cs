@@ -175,6 +175,12 @@ internal sealed partial class TaskWorker
             );
         }
 
+        while (_context.Executor.MissingDataOf(_task) is { } reason)
+        {
+            Report(TaskState.Preparing, "waiting for its volume", reason);
+            await System.Threading.Tasks.Task.Delay(VolumeTurns.Recheck, _context.Time, cancellation);
+        }
+
         using (await _context.Prepares.EnterAsync(cancellation))
         {
             Report(TaskState.Preparing, "preparing");

@@ -9,6 +9,9 @@ namespace Swarm.Agent;
 /// </summary>
 internal sealed class VolumeTurns
 {
+    /// <summary>The time between two looks for missing data, whose disk may be mounted at any moment.</summary>
+    internal static readonly TimeSpan Recheck = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private readonly List<TaskWorker> _users = [];
 

@@ -34,6 +34,9 @@ public interface INodeLifecycle
 
     Task LeaveAsync(bool force, CancellationToken cancellation);
 
+    /// <summary>Lets the moves of volumes away from this node finish, unless forced. Returns warnings about the data that stays.</summary>
+    Task<IReadOnlyList<string>> PrepareLeaveAsync(bool force, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>([]);
+
     /// <summary>
     /// Transfers the leadership to the manager with the given node id, or to any other manager if the id is empty. Returns
     /// the new leader's node id.

@@ -18,8 +18,10 @@ public sealed partial class EngineClient
     public Task JoinSwarmAsync(Wire.JoinRequest request, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, "/swarm/join", Json(request, Wire.SwarmJson.Default.JoinRequest), cancellation);
 
-    public Task LeaveSwarmAsync(bool force, CancellationToken cancellation) =>
-        PerformAsync(HttpMethod.Post, "/swarm/leave" + new QueryString().Add("force", force), null, cancellation);
+    public Task LeaveSwarmAsync(bool force, CancellationToken cancellation) => LeaveSwarmAsync(force, static _ => { }, cancellation);
+
+    internal Task LeaveSwarmAsync(bool force, Action<string> warn, CancellationToken cancellation) =>
+        PerformAndWarnAsync(HttpMethod.Post, "/swarm/leave" + new QueryString().Add("force", force), warn, cancellation);
 
     /// <param name="node">The manager that becomes the leader. If empty, the managers elect one.</param>
     /// <returns>The id of the new leader.</returns>
@@ -113,5 +115,22 @@ public sealed partial class EngineClient
         );
 
     public Task RemoveNodeAsync(string node, bool force, CancellationToken cancellation) =>
-        PerformAsync(HttpMethod.Delete, $"/nodes/{ApiPath.Segment(node)}{new QueryString().Add("force", force)}", null, cancellation);
+        RemoveNodeAsync(node, force, static _ => { }, cancellation);
+
+    internal Task RemoveNodeAsync(string node, bool force, Action<string> warn, CancellationToken cancellation) =>
+        PerformAndWarnAsync(
+            HttpMethod.Delete,
+            $"/nodes/{ApiPath.Segment(node)}{new QueryString().Add("force", force)}",
+            warn,
+            cancellation
+        );
+
+    private async Task PerformAndWarnAsync(HttpMethod method, string path, Action<string> warn, CancellationToken cancellation)
+    {
+        using var response = await SendAsync(method, path, null, cancellation);
+        foreach (var warning in response.Headers.TryGetValues(Wire.SwarmHeaders.Warning, out var all) ? all : [])
+        {
+            warn(Uri.UnescapeDataString(warning));
+        }
+    }
 }

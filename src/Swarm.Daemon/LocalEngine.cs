@@ -206,6 +206,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 Volumes = new NodeVolumes(
                     containers,
                     new VolumePulls(containers.Volumes, local.Images, time),
+                    new ServiceData(containers, time),
                     engineOptions.Ids.UidText + engineOptions.Ids.GidText,
                     time
                 ),
@@ -357,6 +358,11 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
     private static string EngineId(string dataRoot)
     {
         var path = Path.Combine(dataRoot, "engine-id");
+        if (File.Exists(path) && File.ReadAllText(path).Trim() is var id && (id.Length == 0 || id.Any(one => one is < '!' or > '~')))
+        {
+            DamagedFile.Keep(path);
+        }
+
         if (!File.Exists(path))
         {
             DurableFile.Write(path, Encoding.ASCII.GetBytes(Guid.NewGuid().ToString()));

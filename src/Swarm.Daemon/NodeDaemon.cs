@@ -90,6 +90,7 @@ internal static partial class NodeDaemon
             await using var background = new BackgroundLoops(engine.Tasks.Conditions, time, logger);
             background.Run("supervisor's watchdog", supervisor.WatchAsync);
             background.Run("memory trim", cancellation => MemoryTrim.RunAsync(time, cancellation));
+            FreezeConditions.Follow(engine.Engine.VolumeMoments, engine.Tasks.Conditions);
             var unknownFiles = new UnknownFiles(options.DataRoot, options.ExecRoot, engine.Engine, engine.Tasks.Conditions, time);
             background.Run("unknown files", unknownFiles.WatchAsync);
             var failed = await WaitForStopAsync(stop, fatal.Task);

@@ -25,6 +25,8 @@ internal static partial class OwnNames
 
     public static bool IsUnfinishedVolume(string path) => IsUnique(path, ".creating-") || IsUnique(path, ".removing-");
 
+    public static bool IsStandbyCommit(string path) => IsUnique(path, ".pass-");
+
     public static bool IsUnfinishedLayer(string path) => IsUnique(path, "tmp-");
 
     public static bool IsUnfinishedRootfs(string path) => IsUnique(path, ".tmp-");

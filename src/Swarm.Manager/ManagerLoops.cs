@@ -89,7 +89,7 @@ public sealed partial class ManagerLoops(
         {
             Supervisor = new LoopSupervisor(Conditions, time, _logger),
             Conditions = Conditions,
-            Volumes = Volumes,
+            Volumes = new(store, Volumes) { AskSession = dispatcher.ListVolumesAsync },
             Outside = Outside,
         };
         return Task.WhenAll([

@@ -57,6 +57,28 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
     [Key(12)]
     public ImmutableArray<OtherVolumeCopy> Others { get; init; } = [];
 
+    /// <summary>The copy that was last known to be the data. See <see cref="Identity"/>.</summary>
+    [Key(13)]
+    public VolumeData? Data { get; init; }
+
+    [Key(14)]
+    public VolumeDoubt Doubt { get; init; }
+
+    /// <summary>The copies that a verified one has replaced. No others expire.</summary>
+    [Key(15)]
+    public ImmutableArray<string> ReplacedCopyIds { get; init; } = [];
+
+    [Key(16)]
+    public VolumeStandby? Standby { get; init; }
+
+    /// <summary><see cref="Cluster.Recoveries"/> when the record was last compared with the nodes.</summary>
+    [Key(17)]
+    public long Recoveries { get; init; }
+
+    /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
+    [IgnoreMember]
+    internal VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -111,6 +133,10 @@ public sealed record VolumeMove : VersionedRecord
     /// <summary>Bytes that the target has.</summary>
     [Key(5)]
     public long Copied { get; init; }
+
+    /// <summary>The identity of the data that a replacement brings. Empty if it is new.</summary>
+    [Key(6)]
+    public string DataId { get; init; } = "";
 }
 
 [MessagePackObject]
@@ -140,7 +166,21 @@ public sealed record OtherVolumeCopy : VersionedRecord
     [Key(2)]
     public DateTimeOffset? SetAsideAt { get; init; }
 
-    /// <summary>Whether the copy has been seen to differ from the current one. It may have the better data, so it never expires.</summary>
+    /// <summary>Whether no verified copy has replaced this one. It may have the better data, so it never expires.</summary>
     [Key(3)]
     public bool HasDiverged { get; init; }
+
+    [Key(4)]
+    public string DataId { get; init; } = "";
+
+    [Key(5)]
+    public long Generation { get; init; }
+
+    /// <summary>Bytes on disk, if the copy has been measured.</summary>
+    [Key(6)]
+    public long Size { get; init; }
+
+    /// <summary>When a file was last written, if the copy has been measured. It is shown, and decides nothing.</summary>
+    [Key(7)]
+    public DateTimeOffset? ModifiedAt { get; init; }
 }

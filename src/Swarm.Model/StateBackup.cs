@@ -28,5 +28,9 @@ public sealed record StateBackup : VersionedRecord
     [Key(6)]
     public ImmutableArray<SwarmTask> Completions { get; init; } = [];
 
+    /// <summary>The volumes of services, whose tasks must wait for the data.</summary>
+    [Key(7)]
+    public ImmutableArray<ServiceVolume> Volumes { get; init; } = [];
+
     public override string ToString() => nameof(StateBackup);
 }

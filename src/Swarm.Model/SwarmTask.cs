@@ -124,6 +124,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(21)]
     public bool IsProvisional { get; init; }
 
+    /// <summary>The copy that the node must have for each of <see cref="ExclusiveVolumes"/>, or empty for a new volume.</summary>
+    [Key(22)]
+    public ImmutableArray<string> VolumeCopyIds { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 

@@ -1,10 +1,11 @@
 namespace Swarm.Model;
 
-/// <summary>A label of a volume, or of a service for all its volumes. It lets tasks leave the data behind.</summary>
+/// <summary>A label of a volume, or of a service for all its volumes. It lets tasks leave the data behind, or share it.</summary>
 public static class VolumeLabel
 {
     public const string Name = "swarm.volume";
 
+    internal const string Shared = "shared";
     private const string Disposable = "disposable";
 
     public static bool IsDisposable(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Disposable;
@@ -13,9 +14,9 @@ public static class VolumeLabel
     public static void Check(ServiceSpec spec)
     {
         var all = spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
-        if (all.Any(labels => labels.GetValueOrDefault(Name) is not (null or "" or Disposable)))
+        if (all.Any(labels => labels.GetValueOrDefault(Name) is not (null or "" or Disposable or Shared)))
         {
-            throw new FormatException($"invalid value of label {Name}: expected {Disposable}");
+            throw new FormatException($"invalid value of label {Name}: expected {Disposable} or {Shared}");
         }
     }
 }

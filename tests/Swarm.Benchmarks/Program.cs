@@ -37,6 +37,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["spread"] = () => SpreadBenchmark.MeasureAsync(binary, runs, results),
     ["backup"] = () => BackupBenchmark.MeasureAsync(binary, runs, results),
     ["move"] = () => VolumeMoveBenchmark.MeasureAsync(binary, runs, results),
+    ["standby"] = () => StandbyBenchmark.MeasureAsync(binary, results),
 };
 
 // These run only when they are named. They serve work on one part, and `million` and `entries` take a quarter of an hour each.

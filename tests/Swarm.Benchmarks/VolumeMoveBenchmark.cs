@@ -4,7 +4,7 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>Measures moves of a volume in turns with rsync over ssh between the same nodes. Needs rsync and OpenSSH's server.</summary>
+/// <summary>Measures moves and standby passes in turns with rsync over ssh between the same nodes. Needs rsync and sshd.</summary>
 internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string folder)
 {
     /// <summary>It rewrites 1 % of the files as it stops, so that only the last pass of a move can copy them.</summary>
@@ -27,7 +27,8 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
             $"\"$0\" service create -q --name db --mount src=data,dst=/data --constraint node.hostname==w1 busybox sh -c '{Server}'"
         );
         await ShellAsync(
-            "\"$0\" service update -d --constraint-rm node.hostname==w1 db; ssh-keygen -qt ed25519 -N '' -f key; mkdir -p /run/sshd"
+            "\"$0\" service update -d --constraint-rm node.hostname==w1 --constraint-add node.role==worker db; "
+                + "ssh-keygen -qt ed25519 -N '' -f key; mkdir -p /run/sshd"
         );
         await FillAsync(1, 100);
         List<double> copies = [],
@@ -48,10 +49,53 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         results.Add(Move, copies, "s", "rsync");
         results.Add("outage of the task in a restart", restarts, "s");
         results.Add("outage in that move, with 1 % changed", outages, "s");
+        await MeasureUpdatesAsync(runs, results);
         results.Add("peak memory of both daemons (RSS), 1 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
         await FillAsync(101, 1000);
         results.Add("move of 10 GB in 200,000 files", [await MoveAsync()], "s");
+        await ShellAsync("\"$0\" service update -d --label-add swarm.volume.standby=20s --label-add swarm.volume.freeze=1m db");
+        await StandbyBenchmark.NextPassAsync(lab);
+        var (seconds, freeze) = await StandbyBenchmark.NextPassAsync(lab);
+        results.Add("pass of a standby of 10 GB", [seconds], "s");
+        results.Add("freeze in the pass of 10 GB", [freeze], "s");
         results.Add("peak memory of both daemons (RSS), 10 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
+    }
+
+    /// <summary>Measures the transfers that begin with an old copy, after 1 % of the files have changed.</summary>
+    private async Task MeasureUpdatesAsync(int runs, Results results)
+    {
+        await RsyncAsync();
+        await MoveAsync(keepsCopy: true);
+        List<double> copies = [],
+            returns = [],
+            passes = [],
+            freezes = [];
+        for (var run = 0; run < runs; run++)
+        {
+            returns.Add(await MoveAsync(keepsCopy: true));
+            copies.Add(await RsyncAsync() + await ShellAsync("sync -f ."));
+        }
+
+        await ShellAsync("\"$0\" service update -d --label-add swarm.volume.standby=8s db");
+        await StandbyBenchmark.NextPassAsync(lab);
+        for (var run = 0; run < runs; run++)
+        {
+            await ShellAsync($"head -c 10MB /dev/urandom | split -b 50000 - {Data}/1/; sync -f .");
+            copies.Add(await RsyncAsync() + await ShellAsync("sync -f ."));
+            var (seconds, freeze) = await StandbyBenchmark.NextPassAsync(lab);
+            passes.Add(seconds);
+            freezes.Add(freeze);
+        }
+
+        foreach (var (name, samples) in new[] { ("move back onto the old copy", returns), ("pass of a standby", passes) })
+        {
+            results.Add(name, samples, "s");
+            results.Add(name, copies, "s", "rsync");
+        }
+
+        results.Add("freeze in that pass", freezes, "s");
+        await ShellAsync("rm -r copy; \"$0\" service update -d --label-rm swarm.volume.standby db");
+        await ShellAsync($"timeout 60 sh -c 'until \"$0\" volume discard data {_way.To} 2>&1; do sleep 0.2; done' \"$0\"");
     }
 
     private Task<double> FillAsync(int first, int last) =>
@@ -77,12 +121,12 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         return seconds;
     }
 
-    private async Task<double> MoveAsync()
+    private async Task<double> MoveAsync(bool keepsCopy = false)
     {
         var seconds = await ShellAsync($"\"$0\" volume move data {_way.To}");
         _way = (_way.To, _way.From);
         await OutageAsync();
-        await ShellAsync($"\"$0\" volume discard data {_way.To}; sync -f .");
+        await ShellAsync(keepsCopy ? "\"$0\" volume ls --cluster; sync -f ." : $"\"$0\" volume discard data {_way.To}; sync -f .");
         return seconds;
     }
 

@@ -21,11 +21,11 @@ public sealed class VolumeOffersTests
         var offers = new VolumeOffers(_time);
         offers.Add(Offer, size: 1, uses: 0);
 
-        Assert.Equal("data", offers.VolumeFor("w1", "copy"));
-        Assert.Throws<RpcFault>(() => offers.VolumeFor("w2", "copy"));
-        Assert.Throws<RpcFault>(() => offers.VolumeFor("w1", "other"));
+        Assert.Equal("data", offers.For("w1", "copy").Name);
+        Assert.Throws<RpcFault>(() => offers.For("w2", "copy").Name);
+        Assert.Throws<RpcFault>(() => offers.For("w1", "other").Name);
         _time.Advance(VolumeOffers.Lifetime * 2);
-        Assert.Throws<RpcFault>(() => offers.VolumeFor("w1", "copy"));
+        Assert.Throws<RpcFault>(() => offers.For("w1", "copy").Name);
     }
 
     [Fact]

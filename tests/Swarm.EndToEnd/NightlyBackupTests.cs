@@ -11,14 +11,17 @@ public sealed class NightlyBackupTests
         var guide = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "backup.md"));
         var nightly = Assert.Single(guide.Split("```\n"), block => block.StartsWith("#!/bin/sh", StringComparison.Ordinal));
         const string run = "swarm run --rm --network none -v db:/db box";
+        const string create =
+            "swarm service create -q --name db --no-resolve-image --stop-signal KILL --mount src=db,dst=/db box sleep 1000";
         File.CreateSymbolicLink($"{environment.Folder}/swarm", LabFixture.Binary);
 
         await RunAsync($"swarm import {environment.Image} box; swarm init --advertise-addr 127.0.0.1; {run} sh -c 'echo first >/db/f'");
         var first = (await RunAsync("swarm info --format '{{.Swarm.Cluster.ID}}'")).Output[..12];
+        await RunAsync(create);
         await RunAsync(nightly);
 
         await RunAsync($"swarm leave --force; swarm init --advertise-addr 127.0.0.1; {run} sh -c 'echo second >/db/f'");
-        await RunAsync("swarm service create -q --name db --no-resolve-image --stop-signal KILL --mount src=db,dst=/db box sleep 1000");
+        await RunAsync(create);
         Assert.DoesNotContain("Deleted", (await RunAsync(nightly)).Output, StringComparison.Ordinal);
         Assert.StartsWith("Running", (await RunAsync("swarm service ps --format '{{.CurrentState}}' db")).Output, StringComparison.Ordinal);
 
@@ -27,6 +30,15 @@ public sealed class NightlyBackupTests
         var other = await RestoreAsync("other", $"--origin {first}");
         Assert.Equal("first", other.Output);
         Assert.Contains($"from another cluster or engine: {first}", other.Error, StringComparison.Ordinal);
+
+        await RunAsync("swarm leave --force; swarm volume rm db; swarm init --advertise-addr 127.0.0.1");
+        await RunAsync($"swarm restore $LOCATION --all --origin {first}");
+        Assert.Equal("first", (await RunAsync($"{run} cat /db/f")).Output);
+        Assert.Contains(
+            "Kept volume db",
+            (await RunAsync($"swarm restore $LOCATION --all --origin {first}")).Output,
+            StringComparison.Ordinal
+        );
         await RunAsync("swarm leave --force");
 
         Task<ShellResult> RestoreAsync(string name, string flags) =>
@@ -39,7 +51,7 @@ public sealed class NightlyBackupTests
                 $"PATH={environment.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
                 $"DOCKER_HOST={daemon.Host}",
                 $"LOCATION={environment.Folder}/backups/",
-                .. "VOLUMES=db KEEP=1 SWARM_BACKUP_PASSPHRASE=word sh -ec".Split(' '),
+                .. "KEEP=1 SWARM_BACKUP_PASSPHRASE=word sh -ec".Split(' '),
                 script,
             ]);
             Assert.True(result.ExitCode == 0, $"{script}: {result}\n{daemon.Log}");

@@ -30,17 +30,18 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
         await OkAsync("service update -d --constraint-rm node.hostname==m2 db");
         Assert.EndsWith($"volume {_volume} is on node w2", await OkAsync($"volume move {_volume} w2"));
         await LogAsync("started on w1, stopped on w1, started on m2, stopped on m2, started on w2");
+        await CopiesAsync("w2:current:db.1, m2:aside:, w1:aside:");
         await OkAsync("service update -d --constraint-add node.role==worker db");
         await OkAsync("node update --availability drain w2");
         await LogAsync("started on w1, stopped on w1, started on m2, stopped on m2, started on w2, stopped on w2, started on w1");
 
-        await CopiesAsync("w1:current:db.1, m2:aside:, w1:aside:, w2:aside:");
+        await CopiesAsync("w1:current:db.1, m2:aside:, w2:aside:");
         var stopped = await lab.DockerOkAsync("w2", "ps", "-aq", "-f", $"volume={_volume}");
         Assert.Contains("is not on this node any more", (await lab.DockerAsync("w2", "start", stopped)).Error);
         Assert.DoesNotContain(_volume, await lab.DockerOkAsync("w2", "volume", "ls"));
         Assert.Matches($@"{_volume} +w1 +current +4KiB +db\.1", await OkAsync("top"));
-        await OkAsync($"volume discard {_volume} w1");
-        await CopiesAsync("w1:current:db.1, m2:aside:, w2:aside:");
+        await OkAsync($"volume discard {_volume} m2");
+        await CopiesAsync("w1:current:db.1, w2:aside:");
         Assert.Contains("has no copy", await RefusalAsync($"volume discard {_volume} w1"));
     }
 
@@ -71,7 +72,10 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
         await ShowsAsync("service ps --no-trunc db", text => text.Contains($"waiting for volume {_volume}: its node w1 is down"));
         await OkAsync($"volume recover {_volume} --empty --node m3");
         await LogAsync("started on m3");
-        await OkAsync($"restore {_backups} --volume {_volume} --replace --node w2");
+        var good = Path.GetFileName(Assert.Single(Directory.GetFiles(_backups)));
+        Assert.DoesNotContain("Deleted", await OkAsync($"backup {_backups} --volume {_volume} --keep 1"));
+        Assert.Contains("choose with --origin", await RefusalAsync($"restore {_backups} --volume {_volume} --replace"));
+        await OkAsync($"restore {_backups} --name {good} --replace --node w2");
         await LogAsync("started on w1, started on w2");
         Assert.Contains("Deleted", await OkAsync($"backup {_backups} --volume {_volume} --keep 1"));
 
@@ -79,6 +83,26 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
         await CopiesAsync("w2:current:db.1, m3:aside:, w1:aside:");
         await OkAsync($"volume recover {_volume} --existing --node w1");
         await LogAsync("started on w1, after the backup, started on w1");
+    }
+
+    [Fact]
+    public async Task Data_survives_a_prune_and_its_standby_takes_over_when_the_disk_is_lost()
+    {
+        await CreateOnAsync("w1");
+        Assert.Contains("swarm.volume=shared", await RefusalAsync("service scale -d db=2"));
+        await OkAsync("service update -d --label-add swarm.volume.standby=1h --constraint-add node.role==worker db");
+        await ShowsAsync($"volume ls --cluster -f node=w2 -f name={_volume}", text => text.EndsWith(" s old"));
+        await OkAsync("service scale -d db=0");
+        await ShowsAsync($"-H {lab.Lab.Paths("w1").DockerHost} volume ls -q -f dangling=true -f name={_volume}", text => text == _volume);
+        Assert.DoesNotContain(_volume, await lab.DockerOkAsync("w1", "volume", "prune", "-f", "--filter", "all=true"));
+
+        Directory.Delete($"{lab.Lab.Paths("w1").Data}/volumes/{_volume}", recursive: true);
+        await OkAsync("service scale -d db=1");
+
+        await ShowsAsync("service ps --no-trunc db", text => text.Contains("its data is missing on node w1") && text.Contains("--standby"));
+        Assert.Contains("cannot be read now", await RefusalAsync($"backup {_backups} --volume {_volume}"));
+        Assert.Contains("has every write from before", await OkAsync($"volume recover {_volume} --standby"));
+        await LogAsync("started on w1, started on w2");
     }
 
     [Fact]

@@ -46,6 +46,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void No_acknowledged_order_is_lost_and_no_two_servers_run_at_once() => SimulateAll(Scenario.Volumes, DefaultRuns / 2);
 
+    /// <summary>Law 12, with an operator.</summary>
+    [Fact]
+    public void No_task_starts_on_empty_or_older_data_unless_a_command_asked_for_it() => SimulateAll(Scenario.Operators, 2 * DefaultRuns);
+
     /// <summary>Laws 13 to 17, with slow starts, bad versions, restart limits, and faults that are never healed.</summary>
     [Fact]
     public void Services_survive_mishaps_and_updates_end_on_the_available_nodes() => SimulateAll(Scenario.Mishaps);
@@ -108,6 +112,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
             return SimulateMishaps(world);
         }
 
+        if (scenario == Scenario.Operators)
+        {
+            return SimulateOperator(world);
+        }
+
         var workload = new Workload(world, scenario);
         try
         {
@@ -127,6 +136,28 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         }
 
         return [.. workload.Log, $"{world.Time.Elapsed} converged at index {world.Store.View.Index}"];
+    }
+
+    private static List<string> SimulateOperator(SimulatedCluster world)
+    {
+        var workload = new OperatorWorkload(world);
+        try
+        {
+            workload.Deploy();
+            for (var step = 0; step < Steps / 2; step++)
+            {
+                workload.Step();
+                world.Run(TimeSpan.FromMilliseconds(world.Random.Next(6000)));
+            }
+
+            workload.Conclude();
+        }
+        catch (Exception error)
+        {
+            throw new InvalidOperationException($"{error.Message}\n{string.Join('\n', workload.Log)}", error);
+        }
+
+        return workload.Log;
     }
 
     private static List<string> SimulateMishaps(SimulatedCluster world)

@@ -13,7 +13,7 @@ using static Swarm.Simulation.World.VolumeWorkload;
 namespace Swarm.Simulation;
 
 /// <summary>What happens to services with data. <see cref="VolumeLaws"/> checks the data at every start and stop.</summary>
-public sealed class VolumeTests
+public sealed partial class VolumeTests
 {
     private static readonly ServiceSpec Db = Spec("db", 1, "data"),
         Ring = Spec("ring", 3, "ring-{{.Task.Slot}}");
@@ -90,7 +90,7 @@ public sealed class VolumeTests
 
         var other = FailOver("db", home);
 
-        Assert.Contains(Conditions(), one => one.Message.EndsWith($"uses the one on node {other.Id}, and there is another on {home.Id}"));
+        Assert.Contains(Conditions(), one => one.Message.Contains($"uses the one on node {other.Id}, and there is another on {home.Id}"));
         Ask(() => _world.Volumes.AdoptAsync("data", home.Id, default));
         Assert.Same(home, Run(Db));
         Assert.Equal([(home.Id, "current"), (other.Id, "aside")], VolumeStatus.Of(View).Select(one => (one.Node, one.State)));
@@ -156,7 +156,7 @@ public sealed class VolumeTests
         Settle();
 
         Assert.Equal([home.Id, "node3"], Active("web").Where(task => !before.Contains(task.Id)).Select(task => task.NodeId).Order());
-        Assert.Contains(VolumeStatus.Of(View), one => one is { Node: "node3", Note: "had diverged; kept until you discard it" });
+        Assert.Contains(VolumeStatus.Of(View), one => one.Node == "node3" && one.Note.StartsWith("kept until you discard it"));
     }
 
     [Theory]
@@ -245,13 +245,18 @@ public sealed class VolumeTests
     }
 
     [Fact]
-    public void A_new_service_finds_the_newest_data_that_a_node_already_has()
+    public void A_new_service_waits_for_a_choice_if_several_nodes_have_data()
     {
         _world.Machines[1].Volumes.Mount("data").Orders = 3;
         _world.Machines[2].Volumes.Mount("data").Orders = 7;
         _world.Checks.Volumes.AreEnforced = false;
 
-        Assert.Same(_world.Machines[2], Run(Db));
+        Apply(Db);
+
+        Waits("several copies could be its data");
+        Waits("node1 (0 kB, last written 1970-01-01 00:00:03Z), node2 (0 kB, last written 1970-01-01 00:00:07Z)");
+        Ask(() => _world.Volumes.AdoptAsync("data", "node1", default));
+        Assert.Same(_world.Machines[1], Run(Db));
     }
 
     [Fact]
@@ -340,7 +345,7 @@ public sealed class VolumeTests
         Settle();
         Assert.Single(View.Volumes);
 
-        home.Volumes.Copies.Clear();
+        home.Volumes.Remove("data");
 
         Until(() => View.Volumes.Count == 0);
     }

@@ -95,7 +95,10 @@ public static class SwarmEndpoints
 
     private static async Task LeaveAsync(HttpContext context, INodeLifecycle node)
     {
-        await node.LeaveAsync(context.QueryBool("force"), context.RequestAborted);
+        var force = context.QueryBool("force");
+        var warnings = await node.PrepareLeaveAsync(force, context.RequestAborted);
+        await node.LeaveAsync(force, context.RequestAborted);
+        context.Response.Headers[SwarmHeaders.Warning] = SwarmHeaders.Encode(warnings);
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 

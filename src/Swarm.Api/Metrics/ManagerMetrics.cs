@@ -19,6 +19,7 @@ internal static class ManagerMetrics
         WriteObjects(text, view);
         WriteRaft(text, store);
         WriteServices(text, view, statistics);
+        WriteStandbys(text, view);
         text.Gauge("swarm_scheduler_pending_tasks", "Tasks that wait for a node")
             .Add(view.Tasks.Count(task => task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running }));
         text.Histogram("swarm_scheduler_placement_seconds", "Time from the creation of a task until it is assigned to a node")
@@ -34,6 +35,25 @@ internal static class ManagerMetrics
         text.Gauge("swarm_manager_networks_total", "Networks in the store").Add(view.Networks.Count);
         text.Gauge("swarm_manager_secrets_total", "Secrets in the store").Add(view.Secrets.Count);
         text.Gauge("swarm_manager_configs_total", "Configs in the store").Add(view.Configs.Count);
+    }
+
+    private static void WriteStandbys(PrometheusText text, StoreView view)
+    {
+        Each(
+            text.Gauge("swarm_volume_standby_timestamp_seconds", "Time before which a standby has every write, or 0 if it is not whole"),
+            standby => (standby.TakenAt?.ToUnixTimeMilliseconds() ?? 0) / 1000.0
+        );
+        Each(text.Gauge("swarm_volume_standby_freeze_seconds", "Time for which the last pass of a standby froze the containers"), standby =>
+            standby.Freeze.TotalSeconds
+        );
+
+        void Each(PrometheusText family, Func<VolumeStandby, double> valueOf)
+        {
+            foreach (var volume in view.Volumes.Where(volume => volume.Standby is not null))
+            {
+                family.Add(valueOf(volume.Standby!), ("volume", volume.Name), ("id", volume.Id));
+            }
+        }
     }
 
     private static void WriteRaft(PrometheusText text, IObjectStore store)

@@ -6,6 +6,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Volumes.Moves;
 
 namespace Swarm.Api.Nodes;
 
@@ -84,7 +85,14 @@ public static class NodeEndpoints
 
     private static async Task RemoveAsync(HttpContext context, ManagerAccess access)
     {
-        await access.Nodes.RemoveAsync(context.RouteString("id"), context.QueryBool("force"), context.RequestAborted);
+        var (node, force) = ((await access.ReadAsync(context.RequestAborted)).Node(context.RouteString("id")), context.QueryBool("force"));
+        if (force)
+        {
+            await Departures.WaitAsync(access.Store, node.Id, access.Time, context.RequestAborted);
+        }
+
+        await access.Nodes.RemoveAsync(node.Id, force, context.RequestAborted);
+        context.Response.Headers[SwarmHeaders.Warning] = SwarmHeaders.Encode(Departures.Warnings(access.Store.View, node));
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 

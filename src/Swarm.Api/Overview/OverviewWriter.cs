@@ -30,7 +30,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         var nodes = view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).Select(Write);
         return new Wire.ClusterOverview(leadership.LeaderId is not null, [.. nodes], services, tasks)
         {
-            Volumes = [.. VolumeStatus.Of(view).Select(ClusterVolumeEndpoints.Write)],
+            Volumes = [.. VolumeStatus.Of(view).Select(volume => ClusterVolumeEndpoints.Write(volume, now))],
         };
     }
 

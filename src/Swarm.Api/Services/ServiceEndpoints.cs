@@ -9,6 +9,7 @@ using Swarm.Engine;
 using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
+using Swarm.Manager.Volumes.Moves;
 
 namespace Swarm.Api.Services;
 
@@ -97,7 +98,8 @@ public static class ServiceEndpoints
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
-        string[] warnings = [.. LabelFeatures.Warnings(spec, before).Prepend(warning).OfType<string>()];
+        var risks = DataRisks.Of(access.Store.View, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}");
+        string[] warnings = [.. LabelFeatures.Warnings(spec, before).Prepend(warning).OfType<string>(), .. risks];
         return (spec, warnings.Length > 0 ? warnings : null);
     }
 

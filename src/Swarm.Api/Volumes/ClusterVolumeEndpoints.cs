@@ -6,6 +6,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
 
 namespace Swarm.Api.Volumes;
 
@@ -23,7 +24,13 @@ internal static class ClusterVolumeEndpoints
             BeginAsync(context, access.Tasks.Volumes.MoveAsync(NameOf(context), NodeOf(context), context.RequestAborted))
         );
         routes.MapPost("/swarm/volumes/{name}/adopt", context =>
-            BeginAsync(context, access.Tasks.Volumes.AdoptAsync(NameOf(context), NodeOf(context), context.RequestAborted))
+            BeginAsync(
+                context,
+                access.Tasks.Volumes.AdoptAsync(NameOf(context), NodeOf(context), context.QueryString("copy"), context.RequestAborted)
+            )
+        );
+        routes.MapPost("/swarm/volumes/{name}/promote", context =>
+            BeginAsync(context, access.Tasks.Volumes.PromoteAsync(NameOf(context), context.RequestAborted))
         );
         routes.MapPost("/swarm/volumes/{name}/reset", context => ReplaceAsync(context, access, archive: null));
         routes.MapPost("/swarm/volumes/{name}/replace", context => ReplaceAsync(context, access, context.Request.Body));
@@ -33,7 +40,7 @@ internal static class ClusterVolumeEndpoints
         routes.MapPost("/swarm/volume-policy", context => SetPolicyAsync(context, access));
     }
 
-    internal static ClusterVolume Write(VolumeStatus volume) =>
+    internal static ClusterVolume Write(VolumeStatus volume, DateTimeOffset now) =>
         new(
             volume.Id,
             volume.Name,
@@ -42,11 +49,19 @@ internal static class ClusterVolumeEndpoints
             volume.State,
             volume.Size,
             volume.Users,
-            volume.Note,
+            volume.NoteAt(now),
             volume.Error,
             volume.Path,
             volume.Labels?.ToDictionary()
-        );
+        )
+        {
+            CopyID = volume.CopyId,
+            DataID = volume.DataId,
+            Generation = volume.Generation,
+            ModifiedAt = volume.ModifiedAt,
+            TakenAt = volume.Standby?.TakenAt,
+            FreezeSeconds = volume.Standby?.Freeze.TotalSeconds,
+        };
 
     private static string NameOf(HttpContext context) => context.RouteString("name");
 
@@ -65,7 +80,7 @@ internal static class ClusterVolumeEndpoints
         var filters = Filters.Read(context, "name", "label", "node", "state");
         var (volumes, missing) = await access.Tasks.Volumes.ListAsync(context.QueryParsedBool("size"), context.RequestAborted);
         var shown = volumes
-            .Select(Write)
+            .Select(volume => Write(volume, access.Time.GetUtcNow()))
             .Where(volume =>
                 (!filters.Has("name") || filters["name"].Any(part => volume.Name.Contains(part, StringComparison.Ordinal)))
                 && filters.Labels("label", volume.Labels ?? [])
@@ -77,7 +92,7 @@ internal static class ClusterVolumeEndpoints
 
     private static async Task InspectAsync(HttpContext context, ManagerAccess access) =>
         await context.WriteJsonAsync(
-            Write(await access.Tasks.Volumes.InspectAsync(NameOf(context), context.RequestAborted)),
+            Write(await access.Tasks.Volumes.InspectAsync(NameOf(context), context.RequestAborted), access.Time.GetUtcNow()),
             SwarmJson.Default.ClusterVolume
         );
 
@@ -94,11 +109,12 @@ internal static class ClusterVolumeEndpoints
             }
         }
 
+        var how = new Replacement(VolumeArchiveEndpoints.DataIdOf(context), context.QueryString("joins"), context.QueryParsedBool("hold"));
         try
         {
             await BeginAsync(
                 context,
-                access.Tasks.Volumes.ReplaceAsync(NameOf(context), context.QueryString("node"), archive, context.RequestAborted)
+                access.Tasks.Volumes.ReplaceAsync(NameOf(context), context.QueryString("node"), archive, how, context.RequestAborted)
             );
         }
         catch (Manager.Requests.ControlException) when (archive is not null)
@@ -121,15 +137,21 @@ internal static class ClusterVolumeEndpoints
 
     private static async Task DiscardAsync(HttpContext context, ManagerAccess access)
     {
-        await access.Tasks.Volumes.DiscardAsync(NameOf(context), NodeOf(context), context.RequestAborted);
+        await access.Tasks.Volumes.DiscardAsync(NameOf(context), NodeOf(context), context.QueryParsedBool("force"), context.RequestAborted);
         await context.SendEmptyAsync();
     }
 
     private static Task ExportAsync(HttpContext context, ManagerAccess access)
     {
-        var pause = context.QueryParsedBool("pause");
+        var export = VolumeArchiveEndpoints.ExportOf(context);
         context.Response.ContentType = "application/x-tar";
-        return access.Tasks.Volumes.ExportAsync(NameOf(context), NodeOf(context), pause, context.Response.Body, context.RequestAborted);
+        return access.Tasks.Volumes.ExportAsync(
+            export.Names,
+            NodeOf(context),
+            (export.Pause, export.PauseLimit, export.IsSparse),
+            context.Response.Body,
+            context.RequestAborted
+        );
     }
 
     private static async Task ShowPolicyAsync(HttpContext context, ManagerAccess access)

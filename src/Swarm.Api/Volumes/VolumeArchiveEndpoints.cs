@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
@@ -5,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
+using Swarm.Engine.Volumes;
 
 namespace Swarm.Api.Volumes;
 
@@ -16,27 +17,54 @@ namespace Swarm.Api.Volumes;
 /// </summary>
 internal static class VolumeArchiveEndpoints
 {
-    /// <summary>Each write wakes threads here and in the client, which costs more than copying its bytes.</summary>
-    private const int WriteSize = 1 << 20;
-
     internal static void Map(IEndpointRouteBuilder routes, ContainerEngine engine)
     {
         routes.MapPost("/volumes/{name}/export", context => ExportAsync(context, engine));
         routes.MapPost("/volumes/{name}/import", context => ImportAsync(context, engine));
     }
 
-    private static async Task ExportAsync(HttpContext context, ContainerEngine engine)
+    internal static ExportRequest ExportOf(HttpContext context)
     {
-        var name = context.RouteString("name");
-        if (!context.QueryParsedBool("pause"))
+        var limit = context.QueryString("pauseLimit");
+        if (!int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && limit.Length > 0)
         {
-            await WriteAsync(context, engine, name);
-            return;
+            throw EngineException.BadRequest("pauseLimit must be a number of seconds");
         }
 
-        await using var frozen = await engine.Freezer.FreezeVolumeAsync(name, context.RequestAborted);
-        var writing = WriteAsync(context, engine, name);
-        if (await Task.WhenAny(writing, engine.Freezer.ShuttingDown) != writing)
+        return new ExportRequest(
+            [context.RouteString("name"), .. context.Request.Query["with"].OfType<string>()],
+            context.QueryParsedBool("pause"),
+            seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
+            context.QueryParsedBool("sparse"),
+            context.QueryParsedBool("changes")
+        );
+    }
+
+    /// <summary>Returns the identity of the data in an uploaded archive, or empty.</summary>
+    internal static string DataIdOf(HttpContext context)
+    {
+        var id = context.QueryString("data");
+        if (id.Length > 0 && !VolumeStore.IsId(id))
+        {
+            throw EngineException.BadRequest("data must be the identity of a volume's data, which has 24 hexadecimal digits");
+        }
+
+        return id;
+    }
+
+    private static async Task ExportAsync(HttpContext context, ContainerEngine engine)
+    {
+        var request = ExportOf(context);
+        context.Response.ContentType = "application/x-tar";
+
+        // The kernel enlarges only the buffers of TCP by itself.
+        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is { AddressFamily: AddressFamily.Unix } socket)
+        {
+            socket.SendBufferSize = VolumeMoments.WriteSize;
+        }
+
+        var writing = context.WriteBlockingAsync(body => engine.VolumeMoments.Export(request, body, context.RequestAborted));
+        if (request.Pause && await Task.WhenAny(writing, engine.Freezer.ShuttingDown) != writing)
         {
             context.Abort();
         }
@@ -44,40 +72,20 @@ internal static class VolumeArchiveEndpoints
         await writing;
     }
 
-    private static Task WriteAsync(HttpContext context, ContainerEngine engine, string name)
-    {
-        var listsChanges = context.QueryParsedBool("changes");
-        context.Response.ContentType = "application/x-tar";
-
-        // The kernel enlarges only the buffers of TCP by itself.
-        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is { AddressFamily: AddressFamily.Unix } socket)
-        {
-            socket.SendBufferSize = WriteSize;
-        }
-
-        return context.WriteBlockingAsync(body =>
-        {
-            var output = new BufferedStream(body, WriteSize);
-            var changed = new ChangedFiles();
-            engine.VolumeArchives.Write(name, output, changed);
-            if (listsChanges)
-            {
-                changed.WriteTo(output);
-            }
-
-            output.Flush();
-        });
-    }
-
     private static async Task ImportAsync(HttpContext context, ContainerEngine engine)
     {
-        var name = context.RouteString("name");
+        var (name, dataId) = (context.RouteString("name"), DataIdOf(context));
         if (engine.VolumeUsers.Of(name).FirstOrDefault(container => container.State.IsRunning) is { } user)
         {
             throw EngineException.Conflict($"volume {name} is in use by the running container {user.Id}");
         }
 
         await context.ReadBlockingAsync(body => engine.VolumeArchives.Fill(name, body, context.RequestAborted));
+        if (dataId.Length > 0)
+        {
+            engine.Volumes.MarkRestored(name, dataId);
+        }
+
         await context.SendEmptyAsync();
     }
 }

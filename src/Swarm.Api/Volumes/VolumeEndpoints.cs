@@ -16,9 +16,7 @@ public static class VolumeEndpoints
         routes.MapGet("/volumes", context => ListAsync(context, engine));
         routes.MapPost("/volumes/create", context => CreateAsync(context, engine));
         routes.MapPost("/volumes/prune", context => PruneAsync(context, engine));
-        routes.MapGet("/volumes/{name}", context =>
-            context.WriteJsonAsync(engine.Volumes.Inspect(context.RouteString("name")), EngineJson.Default.VolumeView)
-        );
+        routes.MapGet("/volumes/{name}", context => InspectAsync(context, engine));
         routes.MapDelete("/volumes/{name}", context => RemoveAsync(context, engine));
         routes.MapPut("/volumes/{name}", _ =>
             throw EngineException.NotImplemented("cluster volumes are not supported; other volumes cannot be updated")
@@ -37,6 +35,14 @@ public static class VolumeEndpoints
             && (dangling is null || dangling == !engine.VolumeUsers.Of(v.Name).Any())
         );
         return context.WriteJsonAsync(new VolumeList([.. volumes.Select(engine.Volumes.View)], null), EngineJson.Default.VolumeList);
+    }
+
+    private static Task InspectAsync(HttpContext context, ContainerEngine engine)
+    {
+        var volume = engine.Volumes.Get(context.RouteString("name"));
+        var (id, generation) = VolumeStore.DataOf(volume);
+        context.Response.Headers[Wire.SwarmHeaders.Data] = $"{id} {generation}";
+        return context.WriteJsonAsync(engine.Volumes.View(volume), EngineJson.Default.VolumeView);
     }
 
     private static async Task CreateAsync(HttpContext context, ContainerEngine engine)

@@ -21,8 +21,12 @@ internal static class BackupChoice
     }
 
     private static bool IsFrom(BackupName backup, string origin) =>
-        origin == backup.Origin || origin == backup.Source?.Host || origin == backup.Source?.Owner;
+        origin == backup.Origin
+        || $"{origin}.{backup.Source?.Data}" == backup.Origin
+        || origin == backup.Source?.Host
+        || origin == backup.Source?.Owner;
 
-    /// <summary>Older versions named only the host.</summary>
-    private static bool Continues(BackupName later, BackupName old) => later.Source?.Host == old.Origin && later.Time >= old.Time;
+    /// <summary>Older versions named only the host, or not the data.</summary>
+    private static bool Continues(BackupName later, BackupName old) =>
+        later.Time >= old.Time && (later.Source!.Host == old.Origin || later.Series == $"{old.Series}.{later.Source.Data}");
 }

@@ -14,7 +14,19 @@ internal sealed record BackupInfo(
     string? Volume = null,
     Dictionary<string, string>? Labels = null,
     string? Origin = null
-);
+)
+{
+    /// <summary>The identity of a volume's data.</summary>
+    public string? DataId { get; init; }
+
+    public long Generation { get; init; }
+
+    /// <summary>The names of the backups of other volumes that are of the same freeze.</summary>
+    public IReadOnlyList<string>? Companions { get; init; }
+
+    /// <summary>For a state that was saved with all volumes: the name of each one's backup, by its id. Empty for one that failed.</summary>
+    public Dictionary<string, string>? Volumes { get; init; }
+}
 
 [JsonSerializable(typeof(BackupInfo))]
 internal sealed partial class BackupJson : JsonSerializerContext;

@@ -1,6 +1,6 @@
 namespace Swarm.Cli.Backups;
 
-/// <summary>Says whose volume a backup has: `HOST--HOLDER--OWNER`. A host name alone does not, because it is not unique.</summary>
+/// <summary>Says whose volume a backup has: `HOST--HOLDER--OWNER[.DATA]`. A host name alone is not unique.</summary>
 /// <param name="Host">The host name of the node that had the data.</param>
 /// <param name="Holder">The start of the node's id, `service` for a volume that moves with its task, or `engine` outside a cluster.</param>
 /// <param name="Owner">The start of the cluster's id, or of the engine's outside a cluster.</param>
@@ -11,9 +11,17 @@ internal sealed record VolumeOrigin(string Host, string Holder, string Owner)
     private const string Engine = "engine";
     private const int NodeIdLength = 6;
     private const int OwnerLength = 12;
+    private const int DataLength = 6;
+
+    /// <summary>The start of the identity of a service's data, or empty. Backups of other data never count for --keep.</summary>
+    public string Data { get; private init; } = "";
+
+    public bool IsOfService => Holder == Service;
+
+    private string Suffix => Data.Length > 0 ? "." + Data : "";
 
     /// <summary>Is equal for all backups of one volume, wherever its data was.</summary>
-    public string Series => Holder == Service ? Holder + Separator + Owner : ToString();
+    public string Series => IsOfService ? Holder + Separator + Owner + Suffix : ToString();
 
     public static VolumeOrigin OfNode(string host, string nodeId, string clusterId) =>
         new(HostOf(host), Start(nodeId, NodeIdLength), Start(clusterId, OwnerLength));
@@ -22,14 +30,15 @@ internal sealed record VolumeOrigin(string Host, string Holder, string Owner)
 
     /// <summary>Returns <c>null</c> for the origin of a cluster's state, and for the bare host name in older backups.</summary>
     public static VolumeOrigin? TryParse(string text) =>
-        text.Split(Separator) is [_, .., var holder, { Length: OwnerLength } owner] parts
-            ? new VolumeOrigin(string.Join(Separator, parts[..^2]), holder, owner)
+        text.Split(Separator) is [_, .., var holder, var last] parts && last.Split('.', 2) is [{ Length: OwnerLength } owner, .. var data]
+            ? new VolumeOrigin(string.Join(Separator, parts[..^2]), holder, owner) { Data = string.Concat(data) }
             : null;
 
     /// <summary>Returns the origin of a volume of the same cluster that moves between nodes, and is now on this host.</summary>
-    public VolumeOrigin OfServiceOn(string host) => new(HostOf(host), Service, Owner);
+    public VolumeOrigin OfServiceOn(string host, string dataId = "") =>
+        new(HostOf(host), Service, Owner) { Data = Start(dataId, DataLength) };
 
-    public override string ToString() => string.Join(Separator, Host, Holder, Owner);
+    public override string ToString() => string.Join(Separator, Host, Holder, Owner) + Suffix;
 
     /// <summary>A hyphen at the end would run into the separator.</summary>
     private static string HostOf(string name) => BackupName.OriginOf(name).TrimEnd('-');

@@ -134,7 +134,7 @@ internal static class SwarmCommands
         var force = flags.Switch("force", 'f', "Leave although the node is a manager, ignoring warnings");
         return new Command("", "Leave the cluster", flags, ArgumentCount.None, async call =>
         {
-            await call.Session.Engine.LeaveSwarmAsync(force.Value, call.Cancellation);
+            await call.Session.Engine.LeaveSwarmAsync(force.Value, call.Session.Warn, call.Cancellation);
             await call.Session.Out.WriteLineAsync("Node left the swarm.");
             return 0;
         });

@@ -69,7 +69,7 @@ internal static class NodeCommands
         var flags = new FlagSet();
         var force = flags.Switch("force", 'f', "Remove the node although it is not down");
         return new Command("NODE [NODE...]", "Remove one or more nodes from the cluster", flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(name => call.Session.Engine.RemoveNodeAsync(name, force.Value, call.Cancellation))
+            call.ForEachAsync(name => call.Session.Engine.RemoveNodeAsync(name, force.Value, call.Session.Warn, call.Cancellation))
         );
     }
 

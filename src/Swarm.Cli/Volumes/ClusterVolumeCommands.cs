@@ -16,6 +16,11 @@ internal static class ClusterVolumeCommands
             { "Users", "USERS", volume => string.Join(",", volume.Users) },
             { "Note", "NOTE", volume => volume.Note },
             { "Mountpoint", "MOUNTPOINT", volume => volume.Mountpoint ?? "" },
+            { "Copy", "COPY", volume => volume.CopyID ?? "" },
+            { "Data", "DATA", volume => volume.DataID ?? "" },
+            { "Generation", "GENERATION", volume => $"{volume.Generation}" },
+            { "LastWrite", "LAST WRITE", volume => $"{volume.ModifiedAt:u}" },
+            { "Freeze", "FREEZE", volume => $"{volume.FreezeSeconds:0.00s}" },
             { "Labels", "LABELS", volume => Labels.Text(volume.Labels) },
         };
 
@@ -63,18 +68,22 @@ internal static class ClusterVolumeCommands
     public static Command Recover()
     {
         var flags = new FlagSet();
-        var empty = flags.Switch("empty", null, "Continue with an empty volume, because its node is lost");
+        var empty = flags.Switch("empty", null, "Continue with an empty volume, because its data is lost");
         var existing = flags.Switch("existing", null, "Continue with the copy on --node that has diverged or was set aside");
+        var standby = flags.Switch("standby", null, "Continue with the standby copy, and lose the writes since its last pass");
+        var copy = flags.Text("copy", null, "With --existing: the copy to use, if the node has several");
         var node = flags.Text("node", null, "Node that will have the volume");
         return new Command("VOLUME", "Give up the current data of a service's volume", flags, ArgumentCount.Exactly(1), async call =>
         {
             var (session, volume) = (call.Session, call.Arguments[0]);
-            var beginning = (empty.Value, existing.Value, node.Value) switch
+            var beginning = (empty.Value, existing.Value, standby.Value, node.Value, copy.Value) switch
             {
-                (true, false, _) => session.Engine.ResetVolumeAsync(volume, node.Value, call.Cancellation),
-                (false, true, not "") => session.Engine.AdoptVolumeCopyAsync(volume, node.Value, call.Cancellation),
+                (true, false, false, _, "") => session.Engine.ResetVolumeAsync(volume, node.Value, call.Cancellation),
+                (false, true, false, not "", _) => session.Engine.AdoptVolumeCopyAsync(volume, node.Value, copy.Value, call.Cancellation),
+                (false, false, true, "", "") => PromoteAsync(session, volume, call.Cancellation),
                 _ => throw new CommandException(
-                    $"use either --empty, or --existing with --node. For a backup, use `swarm restore LOCATION --volume {volume} --replace`"
+                    "use either --standby, --existing with --node, or --empty. "
+                        + $"For a backup, use `swarm restore LOCATION --volume {volume} --replace`"
                 ),
             };
             await VolumeSwitch.WaitAsync(session.Engine, await beginning, session.Out, session.Time, call.Cancellation);
@@ -82,19 +91,23 @@ internal static class ClusterVolumeCommands
         });
     }
 
-    public static Command Discard() =>
-        new(
+    public static Command Discard()
+    {
+        var flags = new FlagSet();
+        var force = flags.Switch("force", 'f', "Also delete a copy that may be the last with its data");
+        return new Command(
             "VOLUME NODE",
             "Delete a node's copies of a volume that have diverged or were set aside",
-            new FlagSet(),
+            flags,
             ArgumentCount.Exactly(2),
             async call =>
             {
-                await call.Session.Engine.DiscardVolumeCopiesAsync(call.Arguments[0], call.Arguments[1], call.Cancellation);
+                await call.Session.Engine.DiscardVolumeCopiesAsync(call.Arguments[0], call.Arguments[1], force.Value, call.Cancellation);
                 await call.Session.Out.WriteLineAsync(call.Arguments[0]);
                 return 0;
             }
         );
+    }
 
     public static Command Policy() =>
         new(
@@ -113,4 +126,18 @@ internal static class ClusterVolumeCommands
                 return 0;
             }
         );
+
+    private static async Task<ClusterVolumeChange> PromoteAsync(Session session, string volume, CancellationToken cancellation)
+    {
+        var before = await session.Engine.ClusterVolumeAsync(volume, cancellation);
+        var change = await session.Engine.PromoteVolumeStandbyAsync(volume, cancellation);
+        if (before.TakenAt is { } taken)
+        {
+            await session.Out.WriteLineAsync(
+                $"the standby of {before.Name} has every write from before {taken:u} ({Units.Age(taken, session.Time)})"
+            );
+        }
+
+        return change;
+    }
 }

@@ -6,7 +6,7 @@ public sealed record ClusterVolumeList(IReadOnlyList<ClusterVolume> Volumes, IRe
 
 /// <summary>A copy of a volume on a node.</summary>
 /// <param name="ID">Identifies the volume of a service, if this is its current copy. Otherwise empty.</param>
-/// <param name="State">current, moving, switching, away, diverged, aside or local.</param>
+/// <param name="State">current, moving, switching, away, missing, unclear, standby, candidate, diverged, aside or local.</param>
 /// <param name="Size">Bytes on disk, if they are known.</param>
 /// <param name="Users">The slots, as SERVICE.SLOT.</param>
 /// <param name="Note">The progress of a move, or what is wrong. Otherwise empty.</param>
@@ -24,7 +24,26 @@ public sealed record ClusterVolume(
     string Error,
     string? Mountpoint,
     Dictionary<string, string>? Labels
-);
+)
+{
+    /// <summary>Identifies the copy, if it belongs to the volume of a service.</summary>
+    public string? CopyID { get; init; }
+
+    /// <summary>Is the same in all copies and backups of the same data.</summary>
+    public string? DataID { get; init; }
+
+    /// <summary>Grows whenever another copy becomes the current one.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>When a file was last written, if the copy has been measured.</summary>
+    public DateTimeOffset? ModifiedAt { get; init; }
+
+    /// <summary>The standby of this volume, if it has a whole one, has every write from before this time.</summary>
+    public DateTimeOffset? TakenAt { get; init; }
+
+    /// <summary>For how long the last pass of that standby froze the containers, at most.</summary>
+    public double? FreezeSeconds { get; init; }
+}
 
 /// <summary>A move or a replacement that has begun. GET /swarm/volumes/{ID} shows how it goes on.</summary>
 /// <param name="NodeID">The node that will have the data.</param>

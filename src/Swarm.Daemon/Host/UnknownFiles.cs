@@ -1,4 +1,5 @@
 using Swarm.Engine.Containers;
+using Swarm.Engine.Volumes;
 using Swarm.Linux;
 using Swarm.Model;
 
@@ -7,7 +8,8 @@ namespace Swarm.Daemon;
 /// <summary>Reports what the daemon did not write, and so left alone, in the directories that it cleans up.</summary>
 internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEngine engine, ConditionBoard conditions, TimeProvider time)
 {
-    private const string Topic = "unknown files";
+    private const string Topic = "unknown files",
+        DamagedTopic = "damaged file";
 
     /// <summary>Maximum number of names in the message about one directory.</summary>
     private const int MaxNames = 3;
@@ -21,18 +23,51 @@ internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEn
             .SelectMany(place => Directory.GetFileSystemEntries(place.Folder).Select(path => (Path: path, place.IsOwn)))
             .Where(entry => Path.GetFileName(entry.Path) != "lost+found")
             .ToList();
+        var damaged = FindDamaged();
+        entries.RemoveAll(entry => damaged.Contains(entry.Path));
         while (true)
         {
             entries.RemoveAll(entry => entry.IsOwn(entry.Path) || !Path.Exists(entry.Path));
             var folders = entries.GroupBy(entry => Path.GetDirectoryName(entry.Path)!, entry => Path.GetFileName(entry.Path));
             conditions.Replace(Topic, folders.Select(Describe));
-            if (entries.Count == 0)
+            damaged.RemoveAll(path => !Path.Exists(path));
+            conditions.Replace(DamagedTopic, damaged.Take(MaxNames).Select(DescribeDamaged));
+            if (entries.Count + damaged.Count == 0)
             {
                 return;
             }
 
             await Task.Delay(Interval, time, cancellation);
         }
+    }
+
+    private static Condition DescribeDamaged(string path) =>
+        Condition.Warning(
+            DamagedTopic,
+            path,
+            $"the daemon cannot read the record {path}, and goes on without it",
+            "stop the daemon and put back a sound copy under the original name, or move it elsewhere if nothing is missing"
+        );
+
+    private static string[] KeptIn(string folder)
+    {
+        try
+        {
+            return Directory.GetFiles(folder, DamagedFile.Pattern, new EnumerationOptions { IgnoreInaccessible = true });
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return []; // a container has just been removed
+        }
+    }
+
+    private List<string> FindDamaged()
+    {
+        var owners = Directory.GetDirectories(dataRoot).Concat(FoldersIn("containers")).Concat(FoldersIn("rootfs")).Append(dataRoot);
+        var kept = owners.SelectMany(KeptIn);
+        return [.. kept, .. FoldersIn("volumes").Where(VolumeStore.IsDamaged).Select(folder => $"{folder}/volume.json")];
+
+        string[] FoldersIn(string name) => Directory.GetDirectories($"{dataRoot}/{name}");
     }
 
     private static Condition Describe(IGrouping<string, string> folder)
@@ -73,7 +108,11 @@ internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEn
         ];
 
     private bool IsVolume(string path) =>
-        engine.Volumes.Find(Path.GetFileName(path)) is not null || OwnNames.IsVolumeCopy(path) || OwnNames.IsUnfinishedVolume(path);
+        engine.Volumes.Find(Path.GetFileName(path)) is not null
+        || VolumeStore.IsDamaged(path)
+        || OwnNames.IsVolumeCopy(path)
+        || OwnNames.IsStandbyCommit(path)
+        || OwnNames.IsUnfinishedVolume(path);
 
     private static bool IsRootfs(string path) =>
         Path.GetFileName(path) is ".ground" or ".nothing"

@@ -81,22 +81,11 @@ internal sealed class TaskImages(ImageStore images, string directory)
 
     private void Change(Func<TaskImageRecord, TaskImageRecord> change) => ImmutableInterlocked.Update(ref _record, change);
 
-    private static TaskImageRecord Load(string directory)
-    {
-        try
-        {
-            var record = JsonSerializer.Deserialize(
-                File.ReadAllBytes(Path.Combine(directory, FileName)),
-                TaskImageJson.Default.TaskImageRecord
-            );
-            return record is { Needed.IsDefault: false, Pulled: not null } ? record : TaskImageRecord.Empty;
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or JsonException)
-        {
-            // The leader sends the needed images again, and those that do not count as pulled are never removed.
-            return TaskImageRecord.Empty;
-        }
-    }
+    /// <summary>Without the file, the leader sends the needed images again, and no image counts as pulled.</summary>
+    private static TaskImageRecord Load(string directory) =>
+        DamagedFile.ReadOrKeep(Path.Combine(directory, FileName), TaskImageJson.Default.TaskImageRecord, record =>
+            record is { Needed.IsDefault: false, Pulled: not null }
+        ) ?? TaskImageRecord.Empty;
 }
 
 /// <param name="Pulled">The tags that each image had after its pull, by its id.</param>

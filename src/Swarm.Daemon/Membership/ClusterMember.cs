@@ -254,6 +254,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Tls = _tls,
             Instance = Ids.New(NodeDaemon.Random),
             WorksAlone = true,
+            ListVolumes = _parts.Tasks.Volumes is { } volumes ? token => volumes.ListAsync(new(), token) : null,
             Conditions = _parts.Tasks.Conditions,
             Describe = network.Describe,
             Proxy = _parts.Tasks.Sites is { } host ? StartProxy(host) : null,
@@ -263,6 +264,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _agent.SessionFailed += _renewal.CheckClock;
         _agent.RefusedAsClone += _role.Refuse;
         _parts.Tasks.Upkeep?.Start(_loops, _agent, _writes.Conditions);
+        _parts.Tasks.Volumes?.Services.Start(_loops, _agent, Identity.NodeId, _parts.Tasks.Conditions);
         _loops.Run("agent", _agent.RunAsync);
         _loops.Run("own subnets", token => network.WatchAsync(_agent.RestartSession, token));
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);

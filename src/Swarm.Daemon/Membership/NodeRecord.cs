@@ -28,10 +28,13 @@ internal sealed record NodeRecord(
     internal static NodeRecord? Load(string directory)
     {
         var path = Path.Combine(directory, FileName);
-        return File.Exists(path)
-            ? JsonSerializer.Deserialize(File.ReadAllBytes(path), NodeRecordJson.Default.NodeRecord)
-                ?? throw new InvalidDataException($"{path} is empty")
-            : null;
+        var record = DamagedFile.Read(path, NodeRecordJson.Default.NodeRecord, static _ => true);
+        if (record is null && File.Exists(path))
+        {
+            throw new InvalidDataException($"{path} is damaged: put back a copy, or run `swarm leave --force` and join again");
+        }
+
+        return record;
     }
 
     internal void Save(string directory) =>

@@ -10,6 +10,21 @@ namespace Swarm.Daemon;
 /// <summary>Leaving the cluster, and cleaning up after a daemon that died while leaving.</summary>
 internal sealed partial class SwarmMembership
 {
+    public async Task<IReadOnlyList<string>> PrepareLeaveAsync(bool force, CancellationToken cancellation)
+    {
+        if (_member is null || tasks.Volumes?.Services is not { } data)
+        {
+            return [];
+        }
+
+        if (!force)
+        {
+            await data.WaitForMovesAsync(cancellation);
+        }
+
+        return data.LeaveWarnings();
+    }
+
     public async Task LeaveAsync(bool force, CancellationToken cancellation)
     {
         using var changeLock = await BeginChangeAsync(cancellation);
@@ -95,6 +110,7 @@ internal sealed partial class SwarmMembership
     {
         _keys = null;
         tasks.Upkeep?.Images.Clear();
+        tasks.Volumes?.Services.Leave();
         ClusterFiles.Delete(directory);
     }
 

@@ -109,14 +109,14 @@ internal sealed partial class SwarmMembership(
     /// <summary>Resumes membership in the cluster that this node was in before it stopped.</summary>
     internal async Task ResumeAsync(CancellationToken cancellation)
     {
-        if (NodeRecord.Load(directory) is not { } record)
-        {
-            await CleanUpAfterLeaveAsync(cancellation);
-            return;
-        }
-
         try
         {
+            if (NodeRecord.Load(directory) is not { } record)
+            {
+                await CleanUpAfterLeaveAsync(cancellation);
+                return;
+            }
+
             var nodeLock = NodeLock.LoadOrCreate(CertificatesFolder());
             if (nodeLock.IsLocked)
             {

@@ -29,6 +29,16 @@ internal sealed class ContainerExecutor(
 
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) => Task.FromResult(description);
 
+    /// <summary>A volume that an operator has removed may begin anew.</summary>
+    public string? MissingDataOf(SwarmTask task)
+    {
+        var removed = engine.Volumes.Ledger.Current.Removed;
+        var recorded = task.VolumeCopyIds.Select(id => removed.Contains(id) ? "" : id).ToList();
+        return task
+            .ExclusiveVolumes.Select((name, i) => engine.Volumes.AbsenceOf(name, recorded.ElementAtOrDefault(i) ?? ""))
+            .FirstOrDefault(reason => reason is not null);
+    }
+
     public async Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation)
     {
         try
@@ -68,6 +78,13 @@ internal sealed class ContainerExecutor(
             ?? throw new TaskFailedException($"container of task {task.Id} not found: it was removed after it had been prepared");
         try
         {
+            foreach (var name in task.ExclusiveVolumes)
+            {
+                engine.Volumes.RequireData(name);
+                engine.Volumes.Expect(name);
+                engine.Volumes.Ledger.Save();
+            }
+
             await engine.Lifecycle.StartAsync(container, cancellation);
             return StatusOf(container);
         }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
 using Swarm.Linux;
@@ -12,13 +11,16 @@ namespace Swarm.Daemon;
 
 /// <summary>Serves the requests of managers about this node's volumes, and sends offered volumes to other nodes.</summary>
 /// <param name="idMap">See <see cref="OfferedVolume.IdMap"/>.</param>
-internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, string idMap, TimeProvider time) : IVolumeHost
+internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, ServiceData services, string idMap, TimeProvider time)
+    : IVolumeHost
 {
     private static readonly (long Size, DateTimeOffset ModifiedAt) Unmeasured = (-1, default);
 
     private readonly VolumeOffers _offers = new(time);
 
     internal VolumePulls Pulls => pulls;
+
+    internal ServiceData Services => services;
 
     /// <summary>Runs work on files on a thread of its own, and turns its expected failures into those of a call.</summary>
     internal static Task RunBlockingAsync(Action work) =>
@@ -42,7 +44,9 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         return RunBlockingAsync(() =>
             new CopyList
             {
+                Missing = [.. engine.Volumes.Missing()],
                 Copies = [.. engine.Volumes.Copies().Where(IsWanted).Select(copy => Describe(copy, query.Measures, cancellation))],
+                Removed = engine.Volumes.Ledger.Current.Removed,
             }
         );
 
@@ -51,6 +55,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
 
     public async Task<OfferedVolume> OfferAsync(VolumeOffer offer, CancellationToken cancellation)
     {
+        await RunBlockingAsync(() => engine.Volumes.RequireData(offer.Name, offer.SourceCopyId));
         if (engine.Volumes.Find(offer.Name) is not { } volume)
         {
             return new OfferedVolume();
@@ -62,7 +67,11 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         }
 
         var uses = engine.Volumes.UsesOf(offer.Name);
-        EnsureIdle(offer.Name, exceptTasks: !offer.IsFinal);
+        if (!offer.IsForStandby)
+        {
+            EnsureIdle(offer.Name, exceptTasks: !offer.IsFinal);
+        }
+
         if (_offers.SizeOf(offer.CopyId) is not { } size)
         {
             size = await RunBlockingAsync(() => StoredCopy.Measure(engine.Volumes.DataPath(offer.Name), cancellation).Size);
@@ -75,25 +84,48 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             Size = size,
             Labels = Sorted(volume.Labels),
             IdMap = idMap,
+            CanFreeze = true,
         };
     }
 
     public Task SendAsync(string callerNodeId, VolumePull pull, Stream manifest, Stream changes, CancellationToken cancellation)
     {
-        var name = _offers.VolumeFor(callerNodeId, pull.CopyId);
-        return RunBlockingAsync(() => engine.Volumes.Send(name, manifest, changes, pull.IsFinal, cancellation));
+        var offers = pull.FrozenCopyIds.DefaultIfEmpty(pull.CopyId).Select(id => _offers.For(callerNodeId, id)).ToList();
+        return RunBlockingAsync(() =>
+        {
+            offers.ForEach(offer => engine.Volumes.RequireData(offer.Name, offer.SourceCopyId));
+            if (pull.FrozenCopyIds.IsEmpty)
+            {
+                engine.Volumes.Send(offers[0].Name, manifest, changes, pull.IsFinal, cancellation);
+            }
+            else
+            {
+                // The limit is the manager's, because the caller may be any worker.
+                engine.VolumeMoments.Send(
+                    offers.ConvertAll(offer => offer.Name),
+                    offers.Min(offer => offer.FreezeLimit),
+                    manifest,
+                    changes,
+                    cancellation
+                );
+            }
+        });
     }
 
     public Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
     {
-        if (pull.IdMap != idMap)
+        Check(pull, isMove: true);
+        return pulls.PullAsync(pull, cancellation);
+    }
+
+    public Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation)
+    {
+        foreach (var pull in pass.Pulls)
         {
-            throw new RpcFault(RpcStatus.FailedPrecondition, "the two nodes have different settings of userns-remap: use a backup instead");
+            Check(pull, isMove: pull.IsFinal);
         }
 
-        // A volume with the same name must make way after the switch, when the move can no longer fail.
-        EnsureIdle(pull.Name, exceptTasks: true);
-        return pulls.PullAsync(pull, cancellation);
+        return pulls.RefreshAsync(pass, cancellation);
     }
 
     public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) => pulls.ReplaceAsync(import.CopyId, () =>
@@ -110,35 +142,28 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             }
         });
 
-    public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation) =>
-        AnswerAsync(async () =>
-        {
-            if (!export.Pause)
-            {
-                await WriteAsync(export.Name, archive);
-                return;
-            }
-
-            await using var frozen = await engine.Freezer.FreezeVolumeAsync(export.Name, cancellation);
-            var writing = WriteAsync(export.Name, archive);
-            if (await Task.WhenAny(writing, engine.Freezer.ShuttingDown) != writing)
-            {
-                throw new RpcFault(RpcStatus.Unavailable, "the machine is shutting down");
-            }
-
-            await writing;
-        });
+    public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation)
+    {
+        var request = new ExportRequest(
+            [export.Name, .. export.Others],
+            export.Pause,
+            export.PauseLimit,
+            export.IsSparse,
+            ListsChanges: true
+        );
+        return RunBlockingAsync(() => engine.VolumeMoments.Export(request, archive, cancellation));
+    }
 
     public Task ChangeAsync(CopyChange change, CancellationToken cancellation) =>
         change.Action switch
         {
-            CopyAction.Install => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Install(change.CopyId, name => EnsureIdle(name))),
+            CopyAction.Install => pulls.ReplaceAsync(change.CopyId, () => Install(change)),
             CopyAction.SetAside => RunBlockingAsync(() => engine.Volumes.SetAside(change.CopyId, name => EnsureIdle(name))),
             CopyAction.Discard => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Discard(change.CopyId)),
             _ => throw new RpcFault(RpcStatus.InvalidArgument, $"this node does not know action {change.Action}"),
         };
 
-    private static async Task<T> RunBlockingAsync<T>(Func<T> work)
+    internal static async Task<T> RunBlockingAsync<T>(Func<T> work)
     {
         T result = default!;
         await RunBlockingAsync(() =>
@@ -172,14 +197,22 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
     private static ImmutableSortedDictionary<string, string> Sorted(Dictionary<string, string> labels) =>
         labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
 
-    private Task WriteAsync(string name, Stream archive) =>
-        RunBlockingAsync(() =>
+    private void Install(CopyChange change) =>
+        engine.Volumes.Install(change.CopyId, change.Data is { } data ? (data.Id, data.Generation) : null, name => EnsureIdle(name));
+
+    private void Check(VolumePull pull, bool isMove)
+    {
+        if (pull.IdMap != idMap)
         {
-            var (output, changed) = (new BufferedStream(archive, 64 << 10), new ChangedFiles());
-            engine.VolumeArchives.Write(name, output, changed);
-            changed.WriteTo(output);
-            output.Flush();
-        });
+            throw new RpcFault(RpcStatus.FailedPrecondition, "the two nodes have different settings of userns-remap: use a backup instead");
+        }
+
+        // A volume with the same name must make way after the switch, when the move can no longer fail.
+        if (isMove)
+        {
+            EnsureIdle(pull.Name, exceptTasks: true);
+        }
+    }
 
     /// <summary>A device is not looked into, because a file server may not answer.</summary>
     private VolumeCopy Describe(StoredCopy copy, bool measures, CancellationToken cancellation)
@@ -187,6 +220,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
         var (name, labels, isDevice) = (copy.Record?.Name ?? "", copy.Record?.Labels ?? [], copy.Record?.Options.Count > 0);
         var isReadable = !isDevice && StateOf(copy) != CopyState.Incoming;
         var (size, modifiedAt) = measures && isReadable ? TryMeasure(copy, cancellation) : Unmeasured;
+        var (dataId, generation) = copy.Record is { } record ? VolumeStore.DataOf(record) : ("", 0);
         return new VolumeCopy
         {
             Name = name,
@@ -199,6 +233,9 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, str
             ModifiedAt = modifiedAt,
             Labels = Sorted(labels),
             Path = copy.DataPath,
+            DataId = dataId,
+            Generation = generation,
+            TakenAt = copy.Record?.TakenAt,
         };
     }
 

@@ -19,7 +19,12 @@ internal sealed class VolumeOffers(TimeProvider time)
     /// <exception cref="RpcFault">The volume was used after a final offer.</exception>
     internal void Add(VolumeOffer offer, long size, long uses)
     {
-        if (_offers.TryGetValue(offer.CopyId, out var known) && known.Offer.IsFinal && (!offer.IsFinal || known.Uses != uses))
+        if (
+            !offer.IsForStandby
+            && _offers.TryGetValue(offer.CopyId, out var known)
+            && known.Offer.IsFinal
+            && (!offer.IsFinal || known.Uses != uses)
+        )
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, $"volume {offer.Name} was used after its tasks had stopped");
         }
@@ -31,15 +36,15 @@ internal sealed class VolumeOffers(TimeProvider time)
         }
     }
 
-    /// <summary>Returns the name of the volume that a node may read.</summary>
+    /// <summary>Returns the offer by which a node may read a volume.</summary>
     /// <exception cref="RpcFault">It may read none.</exception>
-    internal string VolumeFor(string nodeId, string copyId)
+    internal VolumeOffer For(string nodeId, string copyId)
     {
         if (!_offers.TryGetValue(copyId, out var known) || known.Offer.TargetNodeId != nodeId || time.GetElapsedTime(known.At) > Lifetime)
         {
             throw new RpcFault(RpcStatus.PermissionDenied, $"no manager has offered this volume to node {nodeId}");
         }
 
-        return known.Offer.Name;
+        return known.Offer;
     }
 }

@@ -1,3 +1,4 @@
+using Swarm.Engine;
 using Swarm.Engine.Images;
 using Swarm.Engine.Volumes;
 using Swarm.Rpc;
@@ -33,39 +34,50 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
             }
         }
 
+        return await ProgressAsync(job, pull.IsFinal, cancellation);
+    }
+
+    /// <inheritdoc cref="INodeVolumes.RefreshAsync"/>
+    internal Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation)
+    {
+        var first = pass.Pulls[0];
+        Job? job;
+        lock (_lock)
+        {
+            if (!_jobs.TryGetValue(first.CopyId, out job) || (job.BegunAt, job.IsFinal) != (pass.BegunAt, first.IsFinal))
+            {
+                job = Replace([.. pass.Pulls.Select(pull => pull.CopyId)], first.IsFinal, self =>
+                    NodeVolumes.AnswerAsync(() => RefreshAsync(pass, self))
+                );
+                job.BegunAt = pass.BegunAt;
+            }
+        }
+
+        return ProgressAsync(job, first.IsFinal, cancellation);
+    }
+
+    private async Task<PassProgress> ProgressAsync(Job job, bool isFinal, CancellationToken cancellation)
+    {
         await job.Run.WaitAsync(ReportInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         var hasEnded = job.Run.IsCompleted;
         if (hasEnded)
         {
-            await EndAsync(pull.CopyId, job);
+            await EndAsync(job);
         }
 
         // A pass that began while the tasks ran does not count as the final one.
         var (copied, transferred) = job.Copy?.Progress ?? default;
-        return new PassProgress
-        {
-            IsDone = hasEnded && (job.IsFinal || !pull.IsFinal),
-            Copied = copied,
-            Transferred = transferred,
-        };
+        return job.Result with { IsDone = hasEnded && (job.IsFinal || !isFinal), Copied = copied, Transferred = transferred };
     }
 
     /// <summary>Ends the job of a copy, and then does other work on it.</summary>
     internal Task ReplaceAsync(string copyId, Action work)
     {
-        Job job;
         lock (_lock)
         {
-            var previous = _jobs.GetValueOrDefault(copyId);
-            _jobs[copyId] = job = new Job(isFinal: false, async _ =>
-            {
-                await (previous?.StopAsync() ?? Task.CompletedTask);
-                await NodeVolumes.RunBlockingAsync(work);
-            });
+            return EndAsync(Replace([copyId], isFinal: false, _ => NodeVolumes.RunBlockingAsync(work)));
         }
-
-        return EndAsync(copyId, job);
     }
 
     /// <summary>Ends all passes, because the node leaves its cluster or stops.</summary>
@@ -82,17 +94,34 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
         }
     }
 
-    private async Task EndAsync(string copyId, Job job)
+    /// <summary>Begins a job that first ends those of its copies. The caller has the lock.</summary>
+    private Job Replace(List<string> copyIds, bool isFinal, Func<Job, Task> run)
+    {
+        var previous = copyIds.Select(_jobs.GetValueOrDefault).OfType<Job>().ToList();
+        var job = new Job(isFinal, async self =>
+        {
+            await Task.WhenAll(previous.Select(one => one.StopAsync()));
+            await run(self);
+        });
+        copyIds.ForEach(id => _jobs[id] = job);
+        return job;
+    }
+
+    private async Task EndAsync(Job job)
     {
         try
         {
             await job.Run;
         }
+        catch (OperationCanceledException e)
+        {
+            throw new RpcFault(RpcStatus.Unavailable, "the pass was interrupted", inner: e);
+        }
         finally
         {
             lock (_lock)
             {
-                if (_jobs.GetValueOrDefault(copyId) == job)
+                foreach (var (copyId, _) in _jobs.Where(pair => pair.Value == job).ToList())
                 {
                     _jobs.Remove(copyId);
                 }
@@ -100,9 +129,33 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
         }
     }
 
-    private async Task PassAsync(VolumePull pull, Job job)
+    private NodeVolumesClient SourceOf(VolumePull pull) =>
+        new(_channels ?? throw new RpcFault(RpcStatus.Unavailable, "this node is starting"), pull.SourceAddress, pull.SourceNodeId);
+
+    private async Task RefreshAsync(StandbyPass pass, Job job)
     {
-        var channels = _channels ?? throw new RpcFault(RpcStatus.Unavailable, "this node is starting");
+        var freeze = await new StandbyRefresh(volumes, SourceOf(pass.Pulls[0]), pass, time).RunAsync(job.Stopping);
+        job.Result = new PassProgress { Freeze = freeze };
+        try
+        {
+            foreach (var pull in pass.Pulls)
+            {
+                await PrepareTasksAsync(pull, job);
+            }
+        }
+        catch (EngineException e)
+        {
+            job.Result = job.Result with { Warning = $"its tasks could not start there: {e.Message}" };
+        }
+    }
+
+    private async Task PrepareTasksAsync(VolumePull pull, Job job)
+    {
+        if (pull.BindSources.FirstOrDefault(path => !Path.Exists(path)) is { } missing)
+        {
+            throw EngineException.BadRequest($"bind source path does not exist: {missing}");
+        }
+
         foreach (var image in pull.Images.Where(image => images.Find(image.Reference) is null))
         {
             await images.PullAsync(
@@ -112,7 +165,13 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
                 job.Stopping
             );
         }
+    }
 
+    private async Task PassAsync(VolumePull pull, Job job)
+    {
+        var source = SourceOf(pull);
+        await PrepareTasksAsync(pull, job);
+        await NodeVolumes.RunBlockingAsync(() => volumes.Reuse(pull.BaseCopyId, pull.CopyId, pull.Name, staysWhole: false));
         if ((job.Copy = volumes.OpenIncoming(pull.CopyId, pull.Name, pull.Labels)) is not { } copy)
         {
             return;
@@ -121,7 +180,6 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
         await NodeVolumes.RunBlockingAsync(() => copy.Prepare(pull.Size, pull.IsFinal, job.Stopping));
         await using (var manifest = copy.OpenManifest())
         {
-            var source = new NodeVolumesClient(channels, pull.SourceAddress, pull.SourceNodeId);
             await source.ReceiveAsync(
                 pull with
                 {
@@ -150,6 +208,11 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
         internal Task Run { get; }
 
         internal IncomingCopy? Copy { get; set; }
+
+        /// <summary>Tells the passes of a standby apart.</summary>
+        internal DateTimeOffset? BegunAt { get; set; }
+
+        internal PassProgress Result { get; set; } = new();
 
         internal CancellationToken Stopping => _stop.Token;
 

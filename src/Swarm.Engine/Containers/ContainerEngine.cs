@@ -118,6 +118,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var monitor = new RunMonitor(_store, _teardown, time, logger, _ended.Token);
         var delays = new RestartDelays(_index, time, _ended.Token);
         Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, VolumeUsers, _events, logger);
+        VolumeMoments = new VolumeMoments(Volumes, VolumeArchives, Freezer, time);
         var supervisor = new ContainerSupervisor(runs, monitor, resources, delays, Freezer.Volumes, states, _removal, _events, logger);
         Lifecycle = new ContainerLifecycle(supervisor, Freezer, states, _events, time, logger);
         var adoption = new RunAdoption(_store, _teardown, resources, Freezer, supervisor, states, _events, time, logger);
@@ -150,6 +151,8 @@ public sealed partial class ContainerEngine : IAsyncDisposable
     public ContainerUsage Usage { get; }
     public ExecEngine Execs { get; }
     public VolumeStore Volumes { get; }
+
+    internal VolumeMoments VolumeMoments { get; }
     public VolumeUsers VolumeUsers { get; }
     public VolumeArchives VolumeArchives { get; }
     public EventBus Events { get; }

@@ -146,6 +146,7 @@ internal sealed class ContainerStarter(
 
         Directory.CreateDirectory(bundle);
         File.WriteAllBytes(Path.Combine(bundle, ConfigName), JsonSerializer.SerializeToUtf8Bytes(spec, OciJson.Default.OciSpec));
+        store.SaveSpare(id);
         return bundle;
     }
 

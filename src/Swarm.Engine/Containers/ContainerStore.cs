@@ -15,6 +15,7 @@ namespace Swarm.Engine.Containers;
 public sealed class ContainerStore
 {
     private const string ConfigName = "config.json",
+        SpareName = "record.json",
         StateName = "state.json",
         ExitName = "exit",
         VolumesToo = "volumes-too";
@@ -45,7 +46,15 @@ public sealed class ContainerStore
     {
         // The shim falls back to its bundle if the disk is full.
         var file = new[] { ExitFile(id), Path.Combine(Bundle(id), ShimLoop.ExitName) }.FirstOrDefault(File.Exists);
-        return file is null ? null : ExitRecord.Parse(File.ReadAllBytes(file));
+        try
+        {
+            return file is null ? null : ExitRecord.Parse(File.ReadAllBytes(file));
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        {
+            DamagedFile.Keep(file!);
+            return null;
+        }
     }
 
     /// <summary>
@@ -106,7 +115,27 @@ public sealed class ContainerStore
         DurableFile.SyncDirectory(_root);
     }
 
-    public void Save(ContainerRecord record) => WriteRecord(Folder(record.Id), record);
+    public void Save(ContainerRecord record)
+    {
+        WriteRecord(Folder(record.Id), record);
+        SaveSpare(record.Id);
+    }
+
+    /// <summary>
+    /// Copies the record into the bundle, if there is one. Otherwise damage to it would hide a running container from the next daemon,
+    /// which would then start a second one on its volumes.
+    /// </summary>
+    public void SaveSpare(string id)
+    {
+        try
+        {
+            File.Copy(Path.Combine(Folder(id), ConfigName), Path.Combine(Bundle(id), SpareName), overwrite: true);
+        }
+        catch (IOException e) when (e is DirectoryNotFoundException or FileNotFoundException || LinuxError.IsNoSpace(e))
+        {
+            // The container does not run, or runs without this precaution.
+        }
+    }
 
     public void Save(string id, ContainerState state) =>
         DurableFile.Write(
@@ -167,17 +196,12 @@ public sealed class ContainerStore
         List<(ContainerRecord, ContainerState)> found = [];
         foreach (var folder in Directory.EnumerateDirectories(_root).Where(OwnNames.IsHash))
         {
-            if (ReadRecord(folder) is { } record)
+            var id = Path.GetFileName(folder);
+            if ((ReadRecord(folder) ?? RestoreRecord(id)) is { } record && record.Id == id)
             {
-                var state = Path.Combine(folder, StateName);
-                found.Add(
-                    (
-                        record,
-                        File.Exists(state)
-                            ? JsonSerializer.Deserialize(File.ReadAllBytes(state), RecordJson.Default.ContainerState)!
-                            : new ContainerState()
-                    )
-                );
+                // The adoption finds out again whether the container runs.
+                var state = DamagedFile.ReadOrKeep(Path.Combine(folder, StateName), RecordJson.Default.ContainerState, static _ => true);
+                found.Add((record, state ?? new ContainerState()));
             }
         }
 
@@ -190,9 +214,25 @@ public sealed class ContainerStore
             JsonSerializer.SerializeToUtf8Bytes(record, RecordJson.Default.ContainerRecord)
         );
 
-    private static ContainerRecord? ReadRecord(string folder)
+    private static ContainerRecord? ReadRecord(string folder, string name = ConfigName) =>
+        DamagedFile.Read(Path.Combine(folder, name), RecordJson.Default.ContainerRecord, record =>
+            record is { Name: not null, Config: not null, HostConfig: not null }
+        );
+
+    private ContainerRecord? RestoreRecord(string id)
     {
-        var file = Path.Combine(folder, ConfigName);
-        return File.Exists(file) ? JsonSerializer.Deserialize(File.ReadAllBytes(file), RecordJson.Default.ContainerRecord) : null;
+        var damaged = Path.Combine(Folder(id), ConfigName);
+        if (ReadRecord(Bundle(id), SpareName) is not { } spare)
+        {
+            return null;
+        }
+
+        if (File.Exists(damaged))
+        {
+            DamagedFile.Keep(damaged);
+        }
+
+        Save(spare);
+        return spare;
     }
 }

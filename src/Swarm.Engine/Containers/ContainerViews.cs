@@ -88,7 +88,7 @@ internal static class ContainerViews
             Ports = Ports(network, record),
             Labels = record.Config.Labels ?? [],
             State = StatusName(state.Status),
-            Status = Describe(state, container.Health, now),
+            Status = Describe(state, container.Health, now) + (container.IsFrozen ? " (frozen)" : ""),
             HostConfig = new HostConfigSummary(record.HostConfig.NetworkMode ?? "")
             {
                 Annotations = record.HostConfig.Annotations is { Count: > 0 } annotations ? annotations : null,

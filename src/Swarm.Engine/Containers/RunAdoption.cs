@@ -44,6 +44,7 @@ internal sealed partial class RunAdoption(
 
         var run = new ContainerRun(control!, ShimPid: 0);
         container.Run = run;
+        store.SaveSpare(container.Id);
         states.Save(
             container,
             container.State with

@@ -36,6 +36,13 @@ public sealed class VolumeUsers
             return;
         }
 
+        if (!force && _volumes.Ledger.Current.IsMember && IdsOf(name).Count == 0 && ServiceOf(name) is { } service)
+        {
+            throw EngineException.Conflict(
+                $"remove {name}: the volume has data of service {service}: remove the service first, or use --force"
+            );
+        }
+
         IReadOnlyList<string> users = [];
         if (!_volumes.TryRemove(name, () => (users = IdsOf(name)).Count == 0))
         {
@@ -54,12 +61,12 @@ public sealed class VolumeUsers
             ),
         };
 
-    /// <summary>Removes the selected volumes that no container uses. Returns their names and the bytes freed.</summary>
+    /// <summary>Removes the selected volumes that no container or service uses. Returns their names and the bytes freed.</summary>
     public (IReadOnlyList<string> Removed, long Freed) Prune(Func<VolumeRecord, bool> isSelected)
     {
         List<string> removed = [];
         long freed = 0;
-        foreach (var volume in _volumes.All.Where(v => isSelected(v) && !Of(v.Name).Any()))
+        foreach (var volume in _volumes.All.Where(v => isSelected(v) && !Of(v.Name).Any() && ServiceOf(v.Name) is null))
         {
             var size = Math.Max(0, Measure(volume).UsageData!.Size);
             if (_volumes.TryRemove(volume.Name, () => IdsOf(volume.Name).Count == 0))
@@ -93,6 +100,13 @@ public sealed class VolumeUsers
             _volumes.TryRemove(mount.Name, () => IdsOf(mount.Name).TrueForAll(id => id == record.Id));
         }
     }
+
+    /// <summary>Returns the service whose data a volume may have, whether it has a task now or not.</summary>
+    private string? ServiceOf(string name) =>
+        _volumes.Ledger.Current.Services?.GetValueOrDefault(name) is { } service
+        && (_volumes.Ledger.Current.Expected.ContainsKey(name) || VolumeStore.HasFiles(_volumes.DataPath(name)))
+            ? service
+            : null;
 
     private static bool Uses(ContainerRecord record, string volume) =>
         record.Mounts.Any(m => m.Kind == MountKind.Volume && m.Name == volume);

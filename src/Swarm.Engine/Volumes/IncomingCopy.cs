@@ -29,7 +29,7 @@ public sealed class IncomingCopy
 
     internal string DataPath { get; }
 
-    private string Folder => Path.GetDirectoryName(DataPath)!;
+    internal string Folder => Path.GetDirectoryName(DataPath)!;
 
     private string Manifest => Path.Combine(Folder, ManifestName);
 
@@ -91,14 +91,25 @@ public sealed class IncomingCopy
     /// <summary>Compares the copy with what the source has described in the last pass, and declares it whole.</summary>
     public void Finish(CancellationToken cancellation)
     {
-        using (var root = OpenRoot(DataPath))
-        using (var manifest = File.OpenRead(Manifest))
+        Verify(cancellation);
+        File.Delete(Manifest);
+        _markWhole();
+    }
+
+    /// <summary>Compares the copy with its manifest. If they differ, the next pass reads the files themselves.</summary>
+    internal void Verify(CancellationToken cancellation)
+    {
+        using var root = OpenRoot(DataPath);
+        using var manifest = File.OpenRead(Manifest);
+        try
         {
             TreeReceiver.Verify(root, manifest, cancellation);
         }
-
-        File.Delete(Manifest);
-        _markWhole();
+        catch (IOException)
+        {
+            File.Delete(Manifest);
+            throw;
+        }
     }
 
     /// <summary>Lets <paramref name="fill"/> write into the new directory, and declares the copy whole.</summary>
@@ -110,7 +121,7 @@ public sealed class IncomingCopy
         _markWhole();
     }
 
-    private DiskReserve NewReserve() => new(Path.GetDirectoryName(Folder)!, DiskSpace.Of, $"volume {Name}");
+    internal DiskReserve NewReserve() => new(Path.GetDirectoryName(Folder)!, DiskSpace.Of, $"volume {Name}");
 
     private void WriteManifest(Action<Stream> write)
     {

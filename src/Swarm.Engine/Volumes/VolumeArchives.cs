@@ -9,7 +9,12 @@ namespace Swarm.Engine.Volumes;
 public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, CopyUp copyUp, IdMap ids)
 {
     /// <summary>The size of a volume is limited only by its disk.</summary>
-    private static readonly TarLimits Limits = new() { Entries = long.MaxValue, TotalBytes = long.MaxValue };
+    private static readonly TarLimits Limits = new()
+    {
+        Entries = long.MaxValue,
+        TotalBytes = long.MaxValue,
+        AllowsSparse = true,
+    };
 
     /// <summary>Writes the content, and the owner and mode of the volume's own directory.</summary>
     /// <exception cref="EngineException">404: no such volume.</exception>
@@ -17,10 +22,14 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
 
     /// <inheritdoc cref="Write(string, Stream)"/>
     /// <param name="changed">Receives the files that changed while they were read.</param>
-    public void Write(string name, Stream output, ChangedFiles changed) => WithData(name, data =>
+    public void Write(string name, Stream output, ChangedFiles changed) => Write(name, output, changed, isSparse: false);
+
+    /// <param name="isSparse">Whether files with holes become sparse members, which not every reader knows.</param>
+    internal void Write(string name, Stream output, ChangedFiles changed, bool isSparse) => WithData(name, data =>
         {
+            volumes.RequireData(name);
             using var folder = OpenRoot(data);
-            TreeArchiver.WriteLive(folder, output, ids, changed.Add);
+            TreeArchiver.WriteLive(folder, output, ids, changed.Add, isSparse);
         });
 
     /// <summary>Fills an empty volume. It receives either the whole archive or nothing.</summary>

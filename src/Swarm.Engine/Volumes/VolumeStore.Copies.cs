@@ -12,7 +12,7 @@ public sealed record StoredCopy(string Id, VolumeRecord? Record, string DataPath
 {
     internal string Folder => Path.GetDirectoryName(DataPath)!;
 
-    public bool IsEmpty => !Directory.Exists(DataPath) || !Directory.EnumerateFileSystemEntries(DataPath).Any();
+    public bool IsEmpty => !VolumeStore.HasFiles(DataPath);
 
     /// <summary>Returns the bytes on disk, and when a file was last written. Blocking.</summary>
     public static (long Size, DateTimeOffset ModifiedAt) Measure(string dataPath, CancellationToken cancellation) =>
@@ -48,22 +48,39 @@ public sealed partial class VolumeStore
     {
         lock (_lock)
         {
+            var folders = Directory.Exists(_root) ? Directory.GetDirectories(_root) : [];
+            foreach (var name in folders.Select(folder => Path.GetFileName(folder)).Where(name => name[0] != '.' && Find(name) is null))
+            {
+                Reload(name);
+            }
+
             var live = All.Where(volume => !volume.Anonymous)
                 .Select(volume => new StoredCopy(CopyIdOf(volume), volume, DataPath(volume.Name), true, false));
-            return [.. live, .. Directory.EnumerateDirectories(_root).Where(OwnNames.IsVolumeCopy).Select(ReadCopy)];
+            return [.. live, .. folders.Where(folder => OwnNames.IsVolumeCopy(folder) && !IsDamaged(folder)).Select(ReadCopy)];
         }
     }
 
     /// <summary>Makes a whole copy the live one of its volume, and sets the previous one aside. Idempotent.</summary>
     /// <param name="ensureIdle">Throws if a container runs with the named volume. Called while the creation of volumes is blocked.</param>
     /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use, or unknown.</exception>
-    public void Install(string copyId, Action<string> ensureIdle)
+    public void Install(string copyId, Action<string> ensureIdle) => Install(copyId, data: null, ensureIdle);
+
+    /// <param name="data">The identity that the copy gets, unless it has a later one.</param>
+    internal void Install(string copyId, (string Id, long Generation)? data, Action<string> ensureIdle)
     {
+        Settle(copyId);
         lock (_lock)
         {
             if (FindCopy(copyId) is not { Record: { } record } copy)
             {
                 throw EngineException.NotFound($"the node has no whole copy {copyId}");
+            }
+
+            var (dataId, generation) = data?.Generation > DataOf(record).Generation ? data.Value : DataOf(record);
+            if (CopyIdOf(record) != copyId || DataOf(record) != (dataId, generation))
+            {
+                record = record with { CopyId = copyId, DataId = dataId, Generation = generation, TakenAt = null };
+                WriteRecord(copy.Folder, record);
             }
 
             if (!copy.IsLive)
@@ -75,12 +92,16 @@ public sealed partial class VolumeStore
 
                 RefuseUnknownData(record.Name);
                 DeleteFiles(Path.Combine(_root, record.Name));
+                File.Delete(Path.Combine(copy.Folder, IncomingCopy.ManifestName));
+                DurableFile.SyncDirectory(copy.Folder);
                 Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
-                _volumes = _volumes.Add(record.Name, record);
                 _events.Publish("volume", "create", record.Name, Driver);
             }
 
+            _volumes = _volumes.SetItem(record.Name, record);
             DurableFile.SyncDirectory(_root);
+            Ledger.Forget(record.Name);
+            Ledger.Save();
         }
     }
 
@@ -123,16 +144,7 @@ public sealed partial class VolumeStore
     /// <exception cref="EngineException">400: the id or the name is invalid. 409: unknown files have the name.</exception>
     public IncomingCopy? OpenIncoming(string copyId, string name, IReadOnlyDictionary<string, string> labels)
     {
-        if (
-            copyId.Length != CopyIdLength
-            || !copyId.All(char.IsAsciiHexDigitLower)
-            || name.Length > MaxNameLength
-            || !NamePattern().IsMatch(name)
-        )
-        {
-            throw EngineException.BadRequest($"\"{name}\" is not a valid name of a volume, or \"{copyId}\" is no id of a copy");
-        }
-
+        CheckCopy(copyId, name);
         if (FindCopy(copyId)?.Record is not null)
         {
             return null;
@@ -158,6 +170,45 @@ public sealed partial class VolumeStore
             CopyId = copyId,
         };
         return new IncomingCopy(name, Path.Combine(folder, DataName), () => WriteRecord(folder, record));
+    }
+
+    /// <summary>Lets a copy that does not exist yet begin with the files of one that was set aside.</summary>
+    /// <param name="staysWhole">Whether the new copy is a standby, which only whole passes change.</param>
+    internal void Reuse(string baseId, string copyId, string name, bool staysWhole)
+    {
+        CheckCopy(copyId, name);
+        if (baseId.Length == 0 || FindCopy(copyId) is not null)
+        {
+            return;
+        }
+
+        Settle(baseId);
+        lock (_lock)
+        {
+            if (FindCopy(baseId) is not { IsSetAside: true } old || old.Record!.Name != name)
+            {
+                return;
+            }
+
+            if (!staysWhole)
+            {
+                File.Delete(Path.Combine(old.Folder, RecordName));
+                DurableFile.SyncDirectory(old.Folder);
+            }
+
+            Directory.Move(old.Folder, Path.Combine(_root, (staysWhole ? AsidePrefix : IncomingPrefix) + copyId));
+            DurableFile.SyncDirectory(_root);
+        }
+    }
+
+    internal static bool IsId(string text) => text.Length == CopyIdLength && text.All(char.IsAsciiHexDigitLower);
+
+    private static void CheckCopy(string copyId, string name)
+    {
+        if (!IsId(copyId) || name.Length > MaxNameLength || !NamePattern().IsMatch(name))
+        {
+            throw EngineException.BadRequest($"\"{name}\" is not a valid name of a volume, or \"{copyId}\" is no id of a copy");
+        }
     }
 
     private static string CopyIdOf(VolumeRecord volume) =>
@@ -193,6 +244,8 @@ public sealed partial class VolumeStore
         }
 
         _volumes = _volumes.Remove(volume.Name);
+        Ledger.Forget(volume.Name);
+        Ledger.Save();
         _events.Publish("volume", "destroy", volume.Name, Driver);
     }
 

@@ -46,6 +46,7 @@ public sealed partial class VolumeStore
     public VolumeStore(EngineOptions options, TimeProvider time, EventBus events)
     {
         (_root, _owner, _time, _events) = (options.VolumesPath, options.Ids.Root, time, events);
+        Ledger = new VolumeLedger(options.DataRoot);
         Directory.CreateDirectory(_root);
         foreach (var folder in Directory.GetDirectories(_root).Where(folder => !OwnNames.IsVolumeCopy(folder)))
         {
@@ -53,9 +54,9 @@ public sealed partial class VolumeStore
             {
                 DeleteFiles(folder);
             }
-            else if (ReadRecord(folder) is { } record && record.Name == Path.GetFileName(folder))
+            else
             {
-                _volumes = _volumes.Add(record.Name, record);
+                Reload(Path.GetFileName(folder));
             }
         }
     }
@@ -131,7 +132,7 @@ public sealed partial class VolumeStore
     {
         lock (_lock)
         {
-            if (!_volumes.ContainsKey(name))
+            if (Find(name) is not { } volume)
             {
                 return true;
             }
@@ -145,12 +146,20 @@ public sealed partial class VolumeStore
             var folder = Path.Combine(_root, name);
             var rest = Directory.Exists(folder) ? BeginRemoval(folder) : null;
             _volumes = _volumes.Remove(name);
+
+            // An empty stand-in for missing data is not what the operator has given up.
+            if (!volume.Anonymous && (Ledger.Current.Expected.GetValueOrDefault(name)?.CopyId ?? CopyIdOf(volume)) == CopyIdOf(volume))
+            {
+                Ledger.NoteRemoval(name, CopyIdOf(volume));
+            }
+
             if (rest is not null)
             {
                 DurableFile.SyncDirectory(_root);
                 DeleteFiles(rest);
             }
 
+            Ledger.Save();
             _events.Publish("volume", "destroy", name, Driver);
             return true;
         }
@@ -206,13 +215,13 @@ public sealed partial class VolumeStore
 
     private static byte[] Encode(VolumeRecord record) => JsonSerializer.SerializeToUtf8Bytes(record, VolumeJson.Default.VolumeRecord);
 
-    private static VolumeRecord? ReadRecord(string folder)
-    {
-        var file = Path.Combine(folder, RecordName);
-        return File.Exists(file) ? JsonSerializer.Deserialize(File.ReadAllBytes(file), VolumeJson.Default.VolumeRecord) : null;
-    }
+    /// <summary>A directory whose record is damaged counts as an unknown one.</summary>
+    private static VolumeRecord? ReadRecord(string folder) =>
+        DamagedFile.Read(Path.Combine(folder, RecordName), VolumeJson.Default.VolumeRecord, record =>
+            record is { Name: not null, Options: not null }
+        );
 
-    private VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
+    internal VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
 
     /// <summary>A volume with driver options may still be mounted. The files of its device are not deleted.</summary>
     private static void DeleteFiles(string folder)

@@ -25,6 +25,9 @@ public sealed class ArchiveExtractor : IDisposable
     /// <summary>Path of the member being extracted.</summary>
     private byte[] _member = [];
 
+    /// <summary>Whether the archive describes its holes, so that other zeros must be written.</summary>
+    private bool _knowsHoles;
+
     private readonly byte[] _prefix;
 
     private ArchiveExtractor(SafeFileHandle root, byte[] prefix, ExtractOptions options)
@@ -74,6 +77,7 @@ public sealed class ArchiveExtractor : IDisposable
         while (reader.Next() is { } entry)
         {
             bytes += entry.Size;
+            _knowsHoles |= entry.AnnouncesHoles;
             var path = WithPrefix(ArchivePath.Clean(entry.Name, _options.Confine));
             if (path.Length == _prefix.Length)
             {
@@ -199,9 +203,41 @@ public sealed class ArchiveExtractor : IDisposable
 
         using (file ?? throw Failure("create", name, errno))
         {
-            WriteContent(reader, file, name);
+            if (entry.Sparse is { } map)
+            {
+                WriteRanges(reader, map, file, name);
+            }
+            else
+            {
+                WriteContent(reader, file, name);
+            }
+
             SetMetadata(file, entry, name);
             SetTime(file, entry.Modified, name);
+        }
+    }
+
+    private static bool IsHole(ReadOnlySpan<byte> chunk) => chunk.Length >= MinHoleSize && !chunk.ContainsAnyExcept((byte)0);
+
+    private void WriteRanges(TarReader reader, SparseMap map, SafeFileHandle file, byte[] name)
+    {
+        SetLength(file, map.Size, name);
+        ReadOnlySpan<byte> chunk = [];
+        foreach (var (start, end) in map.Ranges)
+        {
+            for (var offset = start; offset < end; )
+            {
+                chunk = chunk.IsEmpty ? reader.ReadContent() : chunk;
+                var piece = chunk[..(int)Math.Min(chunk.Length, end - offset)];
+                if (!IsHole(piece))
+                {
+                    _options.Writing?.Invoke(piece.Length);
+                    RandomAccess.Write(file, piece, offset);
+                }
+
+                offset += piece.Length;
+                chunk = chunk[piece.Length..];
+            }
         }
     }
 
@@ -210,7 +246,7 @@ public sealed class ArchiveExtractor : IDisposable
         long hole = 0;
         for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
         {
-            if (_options.Sparse && chunk.Length >= MinHoleSize && !chunk.ContainsAnyExcept((byte)0))
+            if (_options.Sparse && !_knowsHoles && IsHole(chunk))
             {
                 hole += chunk.Length;
                 continue;

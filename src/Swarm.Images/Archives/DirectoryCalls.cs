@@ -44,7 +44,7 @@ internal static unsafe partial class DirectoryCalls
     private const int AT_SYMLINK_NOFOLLOW = 0x100;
     private const int AT_REMOVEDIR = 0x200;
     private const int AT_EMPTY_PATH = 0x1000;
-    private const uint STATX_BASIC_STATS_AND_MNT_ID = 0x17FF;
+    private const uint STATX_BASIC_STATS_BTIME_AND_MNT_ID = 0x1FFF;
     private const long SYS_openat2 = 437;
     private const ulong RESOLVE_NO_MAGICLINKS = 0x02;
     private const ulong RESOLVE_IN_ROOT = 0x10;
@@ -152,7 +152,7 @@ internal static unsafe partial class DirectoryCalls
     public static bool TryStat(SafeFileHandle folder, ReadOnlySpan<byte> name, out Stat stat)
     {
         var buffer = stackalloc byte[PathMax];
-        if (statx(folder, Terminated(name, buffer), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS_AND_MNT_ID, out stat) == 0)
+        if (statx(folder, Terminated(name, buffer), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS_BTIME_AND_MNT_ID, out stat) == 0)
         {
             return true;
         }
@@ -163,7 +163,9 @@ internal static unsafe partial class DirectoryCalls
     public static Stat StatOf(SafeFileHandle file)
     {
         byte empty = 0;
-        return statx(file, &empty, AT_EMPTY_PATH, STATX_BASIC_STATS_AND_MNT_ID, out var stat) == 0 ? stat : throw Failure("stat", default);
+        return statx(file, &empty, AT_EMPTY_PATH, STATX_BASIC_STATS_BTIME_AND_MNT_ID, out var stat) == 0
+            ? stat
+            : throw Failure("stat", default);
     }
 
     /// <summary>Returns 0 or EEXIST.</summary>

@@ -44,6 +44,15 @@ internal static unsafe partial class FileCalls
         return position >= 0 ? position : throw Failure("seek", name);
     }
 
+    public static void MoveTo(SafeFileHandle file, long position, ReadOnlySpan<byte> name)
+    {
+        const int start = 0;
+        if (lseek(file, position, start) < 0)
+        {
+            throw Failure("seek", name);
+        }
+    }
+
     public static void SetLength(SafeFileHandle file, long length, ReadOnlySpan<byte> name) =>
         Check(ftruncate(file, length), "truncate", name);
 

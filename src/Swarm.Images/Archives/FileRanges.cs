@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Volumes.Transfer;
+namespace Swarm.Engine.Archives;
 
 /// <summary>The holes of files: lseek(2), fallocate(2). Names only appear in error messages.</summary>
 internal static partial class FileRanges
@@ -12,9 +12,16 @@ internal static partial class FileRanges
     private const int FALLOC_FL_KEEP_SIZE = 1,
         FALLOC_FL_PUNCH_HOLE = 2;
 
-    /// <summary>Returns the ranges below <paramref name="size"/> that are not holes.</summary>
+    /// <summary>Returns the ranges below <paramref name="size"/> that are not holes. Reserved space counts as data.</summary>
     internal static IEnumerable<(long Start, long End)> DataOf(SafeFileHandle file, long size, byte[] name)
     {
+        // Databases reserve their logs with fallocate(2), which lseek(2) reports as a hole.
+        if (size > 0 && (long)StatOf(file).Blocks * 512 >= size)
+        {
+            yield return (0, size);
+            yield break;
+        }
+
         for (var offset = 0L; offset < size && Seek(file, offset, SEEK_DATA, name) is { } start && start < size; )
         {
             offset = Math.Clamp(Seek(file, start, SEEK_HOLE, name) ?? size, start + 1, size);

@@ -7,7 +7,7 @@ namespace Swarm.Engine.Archives;
 /// Parses the records of a PAX extended header (POSIX.1-2017, pax, "pax Extended Header"): "LENGTH KEY=VALUE\n", with
 /// binary values.
 /// </summary>
-internal sealed class PaxRecords
+internal sealed class PaxRecords(bool allowsSparse = false)
 {
     private const string AttributePrefix = "SCHILY.xattr.";
 
@@ -17,6 +17,10 @@ internal sealed class PaxRecords
     public long? Uid { get; private set; }
     public long? Gid { get; private set; }
     public TarTime? Modified { get; private set; }
+    public long SparseSize { get; private set; }
+    public byte[]? SparseName { get; private set; }
+    public string? SparseRanges { get; private set; }
+    public bool AnnouncesHoles { get; private set; }
     public ImmutableArray<TarAttribute>.Builder Attributes { get; } = ImmutableArray.CreateBuilder<TarAttribute>();
 
     /// <summary>Returns the key of an extended attribute. A key ends at "=", which is escaped as GNU tar does.</summary>
@@ -69,6 +73,20 @@ internal sealed class PaxRecords
                 break;
             case "mtime":
                 Modified = Time(value);
+                break;
+            case "comment":
+                AnnouncesHoles = Ascii.Equals(value, SparseMap.Comment);
+                break;
+            case SparseMap.SizeKey when allowsSparse:
+                SparseSize = Number(key, value);
+                break;
+            case SparseMap.MapKey when allowsSparse:
+                SparseRanges = Encoding.ASCII.GetString(value);
+                break;
+            case SparseMap.CountKey when allowsSparse:
+                break;
+            case "GNU.sparse.name" when allowsSparse:
+                SparseName = Name(key, value);
                 break;
             case var _ when key.StartsWith(AttributePrefix, StringComparison.Ordinal):
                 Attributes.Add(new TarAttribute(AttributeName(key), value.ToArray()));

@@ -38,6 +38,12 @@ public sealed record TarEntry
     public uint DeviceMinor { get; init; }
     public ImmutableArray<TarAttribute> ExtendedAttributes { get; init; } = [];
 
+    /// <summary>Set if the content leaves out the holes of the file.</summary>
+    internal SparseMap? Sparse { get; init; }
+
+    /// <summary>Whether the header has <see cref="SparseMap.Comment"/>.</summary>
+    internal bool AnnouncesHoles { get; init; }
+
     /// <summary>The name as text, for messages and for names known to be ASCII.</summary>
     public string NameText => Encoding.UTF8.GetString(Name);
 

@@ -12,4 +12,7 @@ public sealed record TarLimits
 
     /// <summary>Maximum size in bytes of the content of the whole archive.</summary>
     public long TotalBytes { get; init; } = 256L << 30;
+
+    /// <summary>Whether the caller handles <see cref="TarEntry.Sparse"/>. Otherwise such members are refused.</summary>
+    internal bool AllowsSparse { get; init; }
 }

@@ -47,7 +47,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     {
         SkipContent();
         _extended = 0;
-        var extended = new PaxRecords();
+        var extended = new PaxRecords(_limits.AllowsSparse);
         byte[]? longName = null,
             longLink = null;
         while (true)
@@ -147,7 +147,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
 
     private TarEntry Begin(TarHeader header, PaxRecords extended, byte[]? longName, byte[]? longLink)
     {
-        var name = extended.Path ?? longName ?? header.Name;
+        var name = extended.SparseName ?? extended.Path ?? longName ?? header.Name;
         var type = header.EntryType(name);
         var size = extended.Size ?? header.Size;
         if (size < 0 || size > _limits.TotalBytes - _total)
@@ -178,6 +178,8 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
             DeviceMajor = header.DeviceMajor,
             DeviceMinor = header.DeviceMinor,
             ExtendedAttributes = extended.Attributes.ToImmutable(),
+            Sparse = extended.SparseRanges is { } ranges ? SparseMap.Parse(ranges, extended.SparseSize, size) : null,
+            AnnouncesHoles = extended.AnnouncesHoles,
         };
     }
 

@@ -139,6 +139,18 @@ public sealed class TarWriter(Stream output)
             Add("mtime", Encoding.ASCII.GetBytes(Time(entry.Modified)));
         }
 
+        if (entry.AnnouncesHoles)
+        {
+            Add("comment", Encoding.ASCII.GetBytes(SparseMap.Comment));
+        }
+
+        if (entry.Sparse is { } sparse)
+        {
+            AddNumber(SparseMap.SizeKey, sparse.Size, max: 0);
+            AddNumber(SparseMap.CountKey, sparse.Ranges.Count, max: 0);
+            Add(SparseMap.MapKey, sparse.Encode());
+        }
+
         foreach (var attribute in entry.ExtendedAttributes)
         {
             Add(PaxRecords.AttributeKey(attribute.Name), attribute.Value);

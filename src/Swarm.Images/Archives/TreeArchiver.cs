@@ -26,6 +26,7 @@ public sealed class TreeArchiver
     private readonly Func<byte[], bool, bool> _skips;
     private byte[] _rootPrefix = [];
     private bool _includeAcls;
+    private bool _skipsHoles;
     private bool _hasFuseMarks;
 
     /// <summary>Receives the members that change while they are read. Without it, one that shrinks or vanishes is an error.</summary>
@@ -111,12 +112,13 @@ public sealed class TreeArchiver
     /// Writes a directory that is in use. As in GNU tar, a file that shrinks is padded with zeros, and one that vanishes is left out.
     /// </summary>
     /// <param name="changed">Receives the path of each member that changed while it was read.</param>
-    internal static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed) =>
-        new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids) { _includeAcls = ids.IsNone, _changed = changed }.WriteRoot(
-            folder,
-            [(byte)'.'],
-            [(byte)'.']
-        );
+    internal static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed, bool skipsHoles = false) =>
+        new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids)
+        {
+            _includeAcls = ids.IsNone,
+            _changed = changed,
+            _skipsHoles = skipsHoles,
+        }.WriteRoot(folder, [(byte)'.'], [(byte)'.']);
 
     private void WriteRoot(SafeFileHandle folder, byte[] name, byte[] asName)
     {
@@ -190,6 +192,7 @@ public sealed class TreeArchiver
             Mode = stat.Mode & 0b111_111_111_111,
             DeviceMajor = stat.DeviceMajor,
             DeviceMinor = stat.DeviceMinor,
+            AnnouncesHoles = _skipsHoles && _writer.Members == 0,
 
             // Those of a regular file are read through its descriptor, which saves the resolution of a path.
             ExtendedAttributes = type == TarEntryType.File ? [] : AttributesAt(folder, name),
@@ -259,8 +262,29 @@ public sealed class TreeArchiver
             throw new IOException($"{entry.NameText} changed while being archived", ESTALE);
         }
 
-        var left = (long)stat.Size;
-        _writer.Write(entry with { Size = left, ExtendedAttributes = AttributesOf(file, name) });
+        var size = (long)stat.Size;
+        var sparse = _skipsHoles && (long)stat.Blocks * 512 < size ? SparseMap.Of(file, size, name) : null;
+        _writer.Write(entry with { Size = sparse?.ContentSize ?? size, Sparse = sparse, ExtendedAttributes = AttributesOf(file, name) });
+        var hasShrunk = false;
+        foreach (var (start, end) in sparse?.Ranges ?? [(0, size)])
+        {
+            if (sparse is not null)
+            {
+                MoveTo(file, start, name);
+            }
+
+            hasShrunk |= !WriteContent(file, name, entry, end - start);
+        }
+
+        if (_changed is not null && (hasShrunk || HasChanged(stat, StatOf(file))))
+        {
+            _changed(entry.Name);
+        }
+    }
+
+    /// <summary>Returns false if the file has shrunk, and the content was padded with zeros.</summary>
+    private bool WriteContent(SafeFileHandle file, byte[] name, TarEntry entry, long left)
+    {
         var hasShrunk = false;
         while (left > 0)
         {
@@ -281,10 +305,7 @@ public sealed class TreeArchiver
             left -= length;
         }
 
-        if (_changed is not null && (hasShrunk || HasChanged(stat, StatOf(file))))
-        {
-            _changed(entry.Name);
-        }
+        return !hasShrunk;
     }
 
     private static bool HasChanged(in Stat before, in Stat after) => before.Size != after.Size || !before.Modified.Equals(after.Modified);

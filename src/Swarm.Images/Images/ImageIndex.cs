@@ -9,17 +9,17 @@ namespace Swarm.Engine.Images;
 /// <summary>Reads and writes images.json, the index of images and names. Updates replace the whole file atomically.</summary>
 internal sealed class ImageIndex(string path)
 {
+    /// <summary>Whether a damaged index has been kept, which may name blobs and layers that this one does not.</summary>
+    internal bool WasDamaged => Directory.EnumerateFiles(Path.GetDirectoryName(path)!, DamagedFile.Pattern).Any();
+
     /// <param name="unreadable">Called for each image with missing or corrupt files. The result omits these images.</param>
-    /// <exception cref="InvalidDataException">The index itself is corrupt.</exception>
     internal ImageState Read(BlobStore blobs, Action<Exception, string> unreadable)
     {
-        if (!File.Exists(path))
+        if (DamagedFile.ReadOrKeep(path, ImageJson.Default.IndexFile, IsValid) is not { } file)
         {
             return ImageState.Empty;
         }
 
-        var file = JsonSerializer.Deserialize(File.ReadAllBytes(path), ImageJson.Default.IndexFile)
-            ?? throw new InvalidDataException($"{path} is empty");
         var images = ImmutableDictionary.CreateBuilder<Digest, StoredImage>();
         foreach (var entry in file.Images)
         {
@@ -70,6 +70,9 @@ internal sealed class ImageIndex(string path)
             IndexNames = indexNames.ToImmutable(),
         };
     }
+
+    private static bool IsValid(IndexFile file) =>
+        file is { Images: not null, References: not null } && file.References.Values.All(id => Digest.TryParse(id, out _));
 
     /// <summary>Returns the tags whose image also has a digest in the same repository, as after a pull or a push.</summary>
     private static IEnumerable<string> TagsWithDigest(SortedDictionary<string, string> references)

@@ -73,7 +73,11 @@ public sealed partial class ImageStore : IImageStore
             store.LowDiskSpace(root, disk.Free >> 20);
         }
 
-        store.RemoveUnreferenced();
+        if (!store._index.WasDamaged)
+        {
+            store.RemoveUnreferenced();
+        }
+
         layers.Unreadable.ForEach(store.LayerUnreadable);
         foreach (var image in store._state.Images.Values.Where(image => image.Chain.Any(id => layers.Find(id) is null)))
         {

@@ -54,7 +54,9 @@ public sealed class RootfsStore : IRootfsStore
         _containers = Directory
             .EnumerateDirectories(_root)
             .Where(folder => !Path.GetFileName(folder).Contains('.') && File.Exists(Path.Combine(folder, "lower.json")))
-            .ToImmutableDictionary(folder => Path.GetFileName(folder), OpenStored);
+            .Select(folder => (Id: Path.GetFileName(folder), Chain: OpenStored(folder)))
+            .Where(stored => stored.Chain is not null)
+            .ToImmutableDictionary(stored => stored.Id, stored => stored.Chain!.Value);
         _layers.Lease(_containers.Values.SelectMany(chain => chain));
     }
 
@@ -238,10 +240,16 @@ public sealed class RootfsStore : IRootfsStore
         _layers.Find(chainId)
         ?? throw new EngineException(500, $"layer {chainId} of container {containerId} is missing: pull or load its image again");
 
-    private static ImmutableArray<Digest> OpenStored(string folder)
+    private static ImmutableArray<Digest>? OpenStored(string folder)
     {
-        var content = JsonSerializer.Deserialize(File.ReadAllBytes(Path.Combine(folder, "lower.json")), LayerJson.Default.LowerFile)
-            ?? throw new InvalidDataException($"{folder}/lower.json is empty");
+        var content = DamagedFile.ReadOrKeep(Path.Combine(folder, "lower.json"), LayerJson.Default.LowerFile, file =>
+            file.Layers?.All(id => Digest.TryParse(id, out _)) == true
+        );
+        if (content is null)
+        {
+            return null;
+        }
+
         if (!content.HasExactRoot)
         {
             MaskedRoot.Repair(Path.Combine(folder, "upper"));

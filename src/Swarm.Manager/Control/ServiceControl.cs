@@ -51,6 +51,7 @@ public sealed class ServiceControl(
 
                 var resolved = ServiceNetworks.Resolve(view, spec, localNetwork);
                 References.Check(view, resolved, exceptService: null);
+                VolumeSharing.Check(view, resolved, current: null);
                 var service = new Service
                 {
                     Id = ids.NextId(),
@@ -90,6 +91,7 @@ public sealed class ServiceControl(
                 EnsureUpdatable(service.Spec, spec);
                 Commits.EnsureVersion(service.Meta.Version, version);
                 References.Check(view, spec, service.Id);
+                VolumeSharing.Check(view, spec, service);
                 var updated = RollbackNeeds.WithSpec(view, service, ScaleRule.WithReplicas(spec, service.Spec)) with
                 {
                     SpecVersion = version,

@@ -5,7 +5,14 @@ using Swarm.Store;
 namespace Swarm.Manager.Dispatch;
 
 /// <summary>Wakes the sessions of nodes affected by a commit.</summary>
-internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, NetworkTables tables, ProxyFeed proxy, ImageFeed images)
+internal sealed class ChangeNotifier(
+    IObjectStore store,
+    SessionTable sessions,
+    NetworkTables tables,
+    ProxyFeed proxy,
+    ImageFeed images,
+    VolumeFeed volumes
+)
 {
     private ImmutableDictionary<string, NetworkTable> _networks = ImmutableDictionary<string, NetworkTable>.Empty;
 
@@ -17,6 +24,7 @@ internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, 
             _networks = tables.Take().ByNetwork;
             proxy.Update(watch.Start);
             images.Update(watch.Start);
+            volumes.Update(watch.Start);
             NotifyAll();
             try
             {
@@ -24,11 +32,13 @@ internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, 
                 {
                     StoreView? forProxy = null;
                     StoreView? forImages = null;
+                    StoreView? forVolumes = null;
                     while (watch.Commits.TryRead(out var commit))
                     {
                         Notify(commit);
                         forProxy = forProxy is not null || proxy.IsAffectedBy(commit) ? commit.View : null;
                         forImages = commit.Changes.Any(change => change.Table == TableKind.Service) ? commit.View : forImages;
+                        forVolumes = commit.Changes.Any(change => change.Table != TableKind.Task) ? commit.View : forVolumes;
                     }
 
                     if (forProxy is not null && proxy.Update(forProxy))
@@ -37,6 +47,11 @@ internal sealed class ChangeNotifier(IObjectStore store, SessionTable sessions, 
                     }
 
                     if (forImages is not null && images.Update(forImages))
+                    {
+                        NotifyAll();
+                    }
+
+                    if (forVolumes is not null && volumes.Update(forVolumes))
                     {
                         NotifyAll();
                     }

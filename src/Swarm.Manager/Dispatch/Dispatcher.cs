@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Manager.Loops;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
+using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
 namespace Swarm.Manager.Dispatch;
@@ -58,6 +59,10 @@ public sealed class Dispatcher(
     /// <inheritdoc/>
     public Task DetachNetworkAsync(NodeIdentity caller, DetachNetworkRequest request, CancellationToken cancellation) =>
         Term().DetachNetworkAsync(caller, request, cancellation);
+
+    /// <inheritdoc cref="VolumeQuestions.AskAsync"/>
+    internal Task<CopyList?> ListVolumesAsync(string nodeId, CancellationToken cancellation) =>
+        _term?.ListVolumesAsync(nodeId, cancellation) ?? Task.FromResult<CopyList?>(null);
 
     /// <summary>Serves requests for one term of leadership.</summary>
     internal Task LeadAsync(LoopSupervisor supervisor, bool isColdStart, CancellationToken cancellation) =>

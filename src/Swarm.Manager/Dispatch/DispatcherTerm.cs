@@ -5,6 +5,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
+using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
 namespace Swarm.Manager.Dispatch;
@@ -28,6 +29,7 @@ internal sealed class DispatcherTerm
     private readonly DrainTracker _drains;
     private readonly ProxyFeed _proxy;
     private readonly ImageFeed _images;
+    private readonly VolumeFeed _volumes;
     private readonly CloneGuard _clones;
     private readonly ContainerAttachments _attachments;
     private readonly TimeProvider _time;
@@ -51,6 +53,7 @@ internal sealed class DispatcherTerm
         _drains = new DrainTracker(_sessions, time);
         _proxy = new ProxyFeed(store.View);
         _images = new ImageFeed(store.View);
+        _volumes = new VolumeFeed(store.View, time);
         _clones = new CloneGuard(supervisor.Conditions, time);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
@@ -61,7 +64,7 @@ internal sealed class DispatcherTerm
         Task[] loops =
         [
             _writer.RunAsync(_leading),
-            new ChangeNotifier(_store, _sessions, _tables, _proxy, _images).RunAsync(_leading),
+            new ChangeNotifier(_store, _sessions, _tables, _proxy, _images, _volumes).RunAsync(_leading),
             _runner.RunAsync(_liveness, _leading),
             _runner.RunAsync(new OrphanLoop(), _leading),
         ];
@@ -98,8 +101,12 @@ internal sealed class DispatcherTerm
             _sessions.Liveness.Set();
         }
 
-        return new HeartbeatResponse { Period = period };
+        return new HeartbeatResponse { Period = period, VolumeQuestion = session.Volumes.Exchange(request) };
     }
+
+    /// <summary>The question and the answer take a heartbeat each, and a third may be late.</summary>
+    internal Task<CopyList?>? ListVolumesAsync(string nodeId, CancellationToken cancellation) =>
+        _sessions.Find(nodeId)?.Volumes.AskAsync(3 * LivenessLoop.PeriodOf(_store.View), _time, cancellation);
 
     internal Task UpdateTaskStatusAsync(NodeIdentity caller, UpdateTaskStatusRequest request, CancellationToken cancellation)
     {
@@ -174,7 +181,7 @@ internal sealed class DispatcherTerm
                 session.Drains = true;
                 var snapshot = _tables.Take();
                 var node = snapshot.View.Nodes.Find(caller.NodeId) ?? throw NotAMember(caller);
-                var message = updates.Next(snapshot, node, _proxy.Current, _images.Current);
+                var message = updates.Next(snapshot, node, _proxy.Current, _images.Current, _volumes.Current);
                 session.Drains = assignments.Withheld.Count > 0;
                 if (message is not null)
                 {

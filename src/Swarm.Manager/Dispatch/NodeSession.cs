@@ -25,6 +25,8 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
     /// <summary>Raised when the store has changed in a way that may affect this node.</summary>
     internal WakeUp Changed { get; } = new();
 
+    internal VolumeQuestions Volumes { get; } = new();
+
     /// <summary>Cancelled when the session has been replaced or has timed out. The agent must register again.</summary>
     internal CancellationToken Ended => _ended.Token;
 

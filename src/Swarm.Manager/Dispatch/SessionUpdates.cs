@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Swarm.Manager.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
+using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
 namespace Swarm.Manager.Dispatch;
@@ -15,10 +16,17 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
     private string? _issuingRoot;
     private ProxyConfiguration? _proxy;
     private ImmutableArray<string> _images;
+    private ImmutableArray<UsedVolume> _volumes;
     private bool? _cleansUp;
 
     /// <summary>Returns the next message, or <c>null</c> if nothing has changed.</summary>
-    internal SessionMessage? Next(NetworkSnapshot snapshot, Node node, ProxyConfiguration proxy, ImmutableArray<string> images)
+    internal SessionMessage? Next(
+        NetworkSnapshot snapshot,
+        Node node,
+        ProxyConfiguration proxy,
+        ImmutableArray<string> images,
+        ImmutableArray<UsedVolume> volumes
+    )
     {
         var view = snapshot.View;
         var message = new SessionMessage
@@ -39,8 +47,9 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
             Proxy = ReferenceEquals(proxy, _proxy) ? null : proxy,
             CleansUp = view.Cluster?.CleansUp == _cleansUp ? null : view.Cluster?.CleansUp,
             NeededImages = images == _images ? null : images,
+            Volumes = volumes == _volumes ? null : volumes,
         };
-        (_proxy, _images, _cleansUp) = (proxy, images, view.Cluster?.CleansUp);
+        (_proxy, _images, _volumes, _cleansUp) = (proxy, images, volumes, view.Cluster?.CleansUp);
         (_node, _managers, _trustRoot, _issuingRoot) = (
             node,
             managers,
@@ -50,7 +59,7 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
         return
             message
                 is { Node: null, Managers.IsEmpty: true, TrustRoot: null, IssuingRoot: null, Assignments: null, Proxy: null }
-                    and { CleansUp: null, NeededImages: null }
+                    and { CleansUp: null, NeededImages: null, Volumes: null }
             ? null
             : message;
     }

@@ -38,6 +38,11 @@ public static class LabelFeatures
         new(spec => UpdateSettings.Of(spec)) { Lead = UpdateImagesAsync },
         new(spec => SiteLabels.Parse(spec)) { Lead = RenewCertificatesAsync },
         new(VolumeLabel.Check) { Warn = VolumeWarnings.Of, Lead = MoveVolumesAsync },
+        new(StandbySettings.Check)
+        {
+            Lead = term =>
+                term.RunAsync("standby copies", new StandbyKeeper(term.Store, term.Volumes, term.Conditions, term.Time).RunAsync),
+        },
     ];
 
     /// <summary>Returns the warnings for a valid spec that probably does not do what the user wants.</summary>
@@ -76,7 +81,7 @@ public static class LabelFeatures
 
     private static Task MoveVolumesAsync(LeaderTerm term)
     {
-        var (store, time, nodes) = (term.Store, term.Time, new VolumeNodes(term.Store, term.Volumes));
+        var (store, time, nodes) = (term.Store, term.Time, term.Volumes);
         return Task.WhenAll(
             term.RunAsync(new MovePlanningLoop()),
             term.RunAsync("volume locator", new VolumeLocator(store, nodes, time).RunAsync),

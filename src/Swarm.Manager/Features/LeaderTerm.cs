@@ -2,8 +2,8 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Updates;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
-using Swarm.Rpc.Volumes;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
@@ -21,7 +21,7 @@ internal sealed record LeaderTerm(IObjectStore Store, TimeProvider Time, Random 
 
     internal required ConditionBoard Conditions { get; init; }
 
-    internal required VolumeDialer? Volumes { get; init; }
+    internal required VolumeNodes Volumes { get; init; }
 
     internal required LeaderOutside? Outside { private get; init; }
 

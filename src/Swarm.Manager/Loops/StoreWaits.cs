@@ -1,3 +1,4 @@
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager.Loops;
@@ -60,6 +61,23 @@ internal static class StoreWaits
             catch (NoLeaderException)
             {
                 await Task.Delay(Pause, time, cancellation);
+            }
+        }
+    }
+
+    /// <summary>Writes records in one commit, and asks for them again after each conflict.</summary>
+    internal static async Task UpdateAllAsync(
+        this IObjectStore store,
+        Func<IEnumerable<IStoreObject>> decide,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        while (decide().ToList() is [_, ..] records)
+        {
+            if (await store.TryCommitAsync(records.Aggregate(new StoreTransaction(), (all, one) => all.Update(one)), time, cancellation))
+            {
+                return;
             }
         }
     }

@@ -34,7 +34,12 @@ internal sealed partial class SchedulingLoop
             }
             else if (batch.HasRoom(1 + volumes.Count))
             {
-                Assign(task with { ExclusiveVolumes = [.. volumes.Select(volume => volume.Name)] }, node, batch, now);
+                var bound = task with
+                {
+                    ExclusiveVolumes = [.. volumes.Select(volume => volume.Name)],
+                    VolumeCopyIds = [.. volumes.Select(volume => volume.Identity?.CopyId ?? "")],
+                };
+                Assign(bound, node, batch, now);
                 foreach (var volume in volumes)
                 {
                     batch.Transaction.Update(volume);

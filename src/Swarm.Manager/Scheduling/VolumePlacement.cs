@@ -80,7 +80,8 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
 
     private bool Binds(ServiceVolume volume)
     {
-        if (volume.PendingCopyId.Length > 0 || volume.Move?.Cause == VolumeMoveCause.Replacement)
+        var isUnclear = view.PhaseOf(volume) is VolumePhase.Unverified or VolumePhase.InDoubt;
+        if (isUnclear || volume is { PendingCopyId.Length: > 0 } or { Move.Cause: VolumeMoveCause.Replacement } or { Standby: not null })
         {
             return true;
         }
@@ -94,13 +95,14 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
 
     private string? Obstacle(ServiceVolume volume)
     {
-        if (VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is { } absence)
+        if (VolumeTexts.TroubleOf(_map, volume) is { } trouble)
         {
-            return $"waiting for volume {volume.Name}: its node {_map.NameOfNode(volume.NodeId)} {absence}; "
-                + VolumeTexts.Recovery(_map, volume);
+            return $"waiting for volume {volume.Name}: {trouble}; {VolumeTexts.Recovery(_map, volume)}";
         }
 
-        return null;
+        return view.PhaseOf(volume) == VolumePhase.Unverified
+            ? $"waiting for volume {volume.Name}: after a recovery, all active nodes that are not down must list their copies first"
+            : null;
     }
 
     private string Unsuitable(List<ServiceVolume> volumes, NodeInfo home)

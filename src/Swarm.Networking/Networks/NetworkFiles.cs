@@ -24,25 +24,14 @@ internal sealed class NetworkFiles
         DurableFile.SyncDirectory(_folder);
     }
 
-    /// <exception cref="InvalidDataException">
-    /// A file is damaged. The daemon must not start: it would give the network's addresses to others.
-    /// </exception>
+    /// <summary>Leaves out the files that are damaged, or have the record of another name.</summary>
     public IReadOnlyList<NetworkRecord> Load() =>
         [
             .. Directory
                 .GetFiles(_folder, "*" + Suffix)
                 .Order(StringComparer.Ordinal)
-                .Select(path =>
-                {
-                    try
-                    {
-                        return JsonSerializer.Deserialize(File.ReadAllBytes(path), NetworkJson.Default.NetworkRecord)!;
-                    }
-                    catch (JsonException error)
-                    {
-                        throw new InvalidDataException($"{path} is not a network's record: {error.Message}", error);
-                    }
-                }),
+                .Select(path => DamagedFile.ReadOrKeep(path, NetworkJson.Default.NetworkRecord, record => PathOf(record.Id) == path))
+                .OfType<NetworkRecord>(),
         ];
 
     private string PathOf(string id) => Path.Combine(_folder, id + Suffix);

@@ -22,6 +22,9 @@ public sealed class NodeVolumesClient(RpcChannels channels, string address, stri
     public Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, VolumeMethods.Pull, pull, RpcLimits.CommitTimeout, cancellation);
 
+    public Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation) =>
+        channels.CallNodeAsync(address, nodeId, VolumeMethods.Refresh, pass, RpcLimits.CommitTimeout, cancellation);
+
     public Task ChangeAsync(CopyChange change, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, VolumeMethods.Change, change, Timeout, cancellation);
 

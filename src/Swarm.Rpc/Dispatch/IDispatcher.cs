@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using MessagePack;
 using Swarm.Model;
+using Swarm.Rpc.Volumes;
 using Swarm.Security;
 using TaskStatus = Swarm.Model.TaskStatus;
 
@@ -137,6 +138,10 @@ public sealed record SessionMessage
     /// <summary>The images that services and their rollbacks need, if they have changed.</summary>
     [Key(9)]
     public ImmutableArray<string>? NeededImages { get; init; }
+
+    /// <summary>The volumes of all services, if they have changed.</summary>
+    [Key(10)]
+    public ImmutableArray<UsedVolume>? Volumes { get; init; }
 }
 
 [MessagePackObject]
@@ -209,6 +214,13 @@ public sealed record HeartbeatRequest
     /// <summary>All conditions of the node, if they have changed since the last report.</summary>
     [Key(2)]
     public ImmutableArray<Condition>? Conditions { get; init; }
+
+    /// <summary>The answer to <see cref="VolumeQuestion"/>.</summary>
+    [Key(3)]
+    public CopyList? Volumes { get; init; }
+
+    [Key(4)]
+    public long VolumeQuestion { get; init; }
 }
 
 /// <summary>A node's trusted roots and the issuer of its certificate, as in its description.</summary>
@@ -250,6 +262,10 @@ public sealed record HeartbeatResponse
     /// <summary>Time until the next heartbeat.</summary>
     [Key(0)]
     public TimeSpan Period { get; init; }
+
+    /// <summary>Unless it is 0, the leader cannot dial the node and waits for the list of its volumes.</summary>
+    [Key(1)]
+    public long VolumeQuestion { get; init; }
 }
 
 [MessagePackObject]

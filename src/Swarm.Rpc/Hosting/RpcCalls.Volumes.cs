@@ -25,6 +25,10 @@ internal sealed partial class RpcCalls
                 Unary(VolumeMethods.Pull, CallPolicy.Manager, (_, pull, _, token) => Volumes.PullAsync(pull, token))
             )
             .AddMethod(
+                VolumeMethods.Refresh,
+                Unary(VolumeMethods.Refresh, CallPolicy.Manager, (_, pass, _, token) => Volumes.RefreshAsync(pass, token))
+            )
+            .AddMethod(
                 VolumeMethods.Change,
                 Unary(VolumeMethods.Change, CallPolicy.Manager, (_, change, _, token) => ChangeCopyAsync(change, token))
             )

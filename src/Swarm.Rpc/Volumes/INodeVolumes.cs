@@ -20,6 +20,10 @@ public interface INodeVolumes
     /// </summary>
     Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation);
 
+    /// <summary>Like <see cref="PullAsync"/>, but a copy that is whole stays whole. Any other pass of these copies ends.</summary>
+    Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this node keeps no standby copies");
+
     /// <summary>Makes a whole incoming copy from a tar archive. An archive without bytes gives an empty copy.</summary>
     Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation);
 

@@ -51,6 +51,18 @@ public sealed record VolumeCopy
     /// <summary>The directory on the node.</summary>
     [Key(9)]
     public string Path { get; init; } = "";
+
+    /// <summary>Empty from an earlier version.</summary>
+    [Key(10)]
+    public string DataId { get; init; } = "";
+
+    /// <summary>0 if the copy was filled from a backup, and has not been made the current one by a manager.</summary>
+    [Key(11)]
+    public long Generation { get; init; }
+
+    /// <summary>The time of the last pass, if the copy is or was a standby.</summary>
+    [Key(12)]
+    public DateTimeOffset? TakenAt { get; init; }
 }
 
 [MessagePackObject]
@@ -70,6 +82,14 @@ public sealed record CopyList
 {
     [Key(0)]
     public ImmutableArray<VolumeCopy> Copies { get; init; } = [];
+
+    /// <summary>The names of the volumes that the node should have, but whose data is not there.</summary>
+    [Key(1)]
+    public ImmutableArray<string> Missing { get; init; } = [];
+
+    /// <summary>The copies that an operator has removed lately. <c>null</c> from an earlier version.</summary>
+    [Key(2)]
+    public ImmutableArray<string>? Removed { get; init; }
 }
 
 public enum CopyAction : byte
@@ -92,6 +112,10 @@ public sealed record CopyChange
 
     [Key(1)]
     public CopyAction Action { get; init; }
+
+    /// <summary>The identity that an installed copy gets.</summary>
+    [Key(2)]
+    public Model.VolumeData? Data { get; init; }
 }
 
 [MessagePackObject]

@@ -21,6 +21,18 @@ public sealed record VolumeOffer
     /// </summary>
     [Key(3)]
     public bool IsFinal { get; init; }
+
+    /// <summary>The copy that the node must have, if the managers know it.</summary>
+    [Key(4)]
+    public string SourceCopyId { get; init; } = "";
+
+    /// <summary>Whether the volume stays on this node, so that any container may go on using it.</summary>
+    [Key(5)]
+    public bool IsForStandby { get; init; }
+
+    /// <summary>The time for which the target may have the volume's containers frozen.</summary>
+    [Key(6)]
+    public TimeSpan FreezeLimit { get; init; }
 }
 
 [MessagePackObject]
@@ -43,6 +55,10 @@ public sealed record OfferedVolume
     /// </summary>
     [Key(3)]
     public string IdMap { get; init; } = "";
+
+    /// <summary>False from an earlier version, which cannot supply a standby.</summary>
+    [Key(4)]
+    public bool CanFreeze { get; init; }
 }
 
 [MessagePackObject]
@@ -79,6 +95,22 @@ public sealed record VolumePull
     /// <summary>The target loads these first, so that no task is stopped for a node that cannot start it at once.</summary>
     [Key(8)]
     public ImmutableArray<NeededImage> Images { get; init; } = [];
+
+    /// <summary>The paths that the target must have for the bind mounts of the tasks.</summary>
+    [Key(9)]
+    public ImmutableArray<string> BindSources { get; init; } = [];
+
+    /// <summary>An old copy on the target that becomes the new one, so that only the differences are sent.</summary>
+    [Key(10)]
+    public string BaseCopyId { get; init; } = "";
+
+    /// <summary>The identity of the source.</summary>
+    [Key(11)]
+    public Model.VolumeData? Data { get; init; }
+
+    /// <summary>Asks the source for these copies at one moment. Both streams then have a part for each.</summary>
+    [Key(12)]
+    public ImmutableArray<string> FrozenCopyIds { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -106,6 +138,14 @@ public sealed record PassProgress
     /// <summary>Bytes that the pass had to transfer.</summary>
     [Key(2)]
     public long Transferred { get; init; }
+
+    /// <summary>For how long the pass of a standby froze the containers, at most.</summary>
+    [Key(3)]
+    public TimeSpan Freeze { get; init; }
+
+    /// <summary>What would keep the tasks from starting on a standby that is whole.</summary>
+    [Key(4)]
+    public string Warning { get; init; } = "";
 }
 
 [MessagePackObject]
@@ -131,4 +171,28 @@ public sealed record VolumeExport
     /// <summary>Whether the volume's containers are frozen meanwhile.</summary>
     [Key(1)]
     public bool Pause { get; init; }
+
+    /// <summary>Further volumes of the same moment. The stream then has a part for each volume.</summary>
+    [Key(2)]
+    public ImmutableArray<string> Others { get; init; } = [];
+
+    [Key(3)]
+    public TimeSpan? PauseLimit { get; init; }
+
+    /// <summary>Whether files with holes become sparse members.</summary>
+    [Key(4)]
+    public bool IsSparse { get; init; }
+}
+
+/// <summary>Brings the standby copies of volumes that belong together to one moment, all or none.</summary>
+[MessagePackObject]
+public sealed record StandbyPass
+{
+    /// <summary>One for each volume. They have the same source.</summary>
+    [Key(0)]
+    public ImmutableArray<VolumePull> Pulls { get; init; } = [];
+
+    /// <summary>The leader's time, which also tells this pass from others.</summary>
+    [Key(1)]
+    public DateTimeOffset BegunAt { get; init; }
 }

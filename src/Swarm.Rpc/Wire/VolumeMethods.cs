@@ -12,6 +12,7 @@ internal static class VolumeMethods
     internal static readonly Method<CopyQuery, CopyList> List = RpcMethods.Unary<CopyQuery, CopyList>(Service, "List");
     internal static readonly Method<VolumeOffer, OfferedVolume> Offer = RpcMethods.Unary<VolumeOffer, OfferedVolume>(Service, "Offer");
     internal static readonly Method<VolumePull, PassProgress> Pull = RpcMethods.Unary<VolumePull, PassProgress>(Service, "Pull");
+    internal static readonly Method<StandbyPass, PassProgress> Refresh = RpcMethods.Unary<StandbyPass, PassProgress>(Service, "Refresh");
     internal static readonly Method<CopyChange, CopyChanged> Change = RpcMethods.Unary<CopyChange, CopyChanged>(Service, "Change");
     internal static readonly Method<OpaqueBytes, OpaqueBytes> Send = Bytes("Send");
     internal static readonly Method<OpaqueBytes, OpaqueBytes> Import = Bytes("Import");

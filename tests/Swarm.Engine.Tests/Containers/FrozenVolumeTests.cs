@@ -1,3 +1,4 @@
+using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 
@@ -76,5 +77,29 @@ public sealed class FrozenVolumeTests
         await using var frozen = await fixture.Engine.Freezer.FreezeVolumeAsync("data", default);
         await fixture.Engine.RemoveAsync(container, force: true, removeVolumes: false, default);
         Assert.Empty(fixture.Engine.Containers);
+    }
+
+    [RootFact]
+    public async Task Freeze_ends_at_its_deadline_although_the_receiver_hangs()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await fixture.RunAsync(Serve, WithVolume);
+        using var thawed = new ManualResetEventSlim();
+        List<bool> states = [];
+        fixture.Engine.VolumeMoments.Began += _ => states.Add(Freezer.IsFrozen(container.State.Pid));
+        fixture.Engine.VolumeMoments.Ended += (_, _) =>
+        {
+            states.Add(Freezer.IsFrozen(container.State.Pid));
+            thawed.Set();
+        };
+        using var receiver = new WriteOnlyStream(_ => thawed.Wait(EngineFixture.Deadline));
+        var request = new ExportRequest(["data"], Pause: true, TimeSpan.FromSeconds(1), IsSparse: false, ListsChanges: false);
+
+        var failure = await Assert.ThrowsAsync<EngineException>(() =>
+            Task.Run(() => fixture.Engine.VolumeMoments.Export(request, receiver, default))
+        );
+
+        Assert.EndsWith("for more than 1 s", failure.Message);
+        Assert.Equal([true, false], states);
     }
 }

@@ -10,7 +10,7 @@ using Swarm.Engine.Volumes.Transfer;
 namespace Swarm.Engine.Tests.Volumes;
 
 /// <summary>Copies the volume "data" from one store to another. GNU tar says whether both are equal.</summary>
-public sealed class VolumeTransferTests : IDisposable
+public sealed partial class VolumeTransferTests : IDisposable
 {
     private const string Name = "data",
         CopyId = "0123456789abcdef01234567";
@@ -39,6 +39,7 @@ public sealed class VolumeTransferTests : IDisposable
             mkdir -p a/b 'a b' a.b acl; echo x >a/b/f; ln a/b/f hard; ln -s /etc/passwd link; mkfifo pipe; mknod device c 1 3
             echo x >"$(printf 'line\n\377')"; : >empty; cp /bin/true tool; chown 70000:5 tool; chown -h 7:8 link; chmod 6755 tool
             truncate -s 1G sparse; echo x | dd of=sparse bs=1M seek=500 conv=notrunc; head -c 1M /dev/zero >zeros
+            fallocate -l 1M reserved
             touch -d '1969-01-01 00:00:00.123456789' a; chown 999 .; chmod 700 .
             """
         );
@@ -55,7 +56,10 @@ public sealed class VolumeTransferTests : IDisposable
 
         Finish();
 
-        Assert.Equal(Run(Original, "stat -c '%n %b' sparse zeros"), Run(_target.DataPath(Name), "stat -c '%n %b' sparse zeros"));
+        Assert.Equal(
+            Run(Original, "stat -c '%n %b' sparse zeros reserved"),
+            Run(_target.DataPath(Name), "stat -c '%n %b' sparse zeros reserved")
+        );
     }
 
     [Fact]

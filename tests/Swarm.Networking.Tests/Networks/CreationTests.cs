@@ -371,13 +371,12 @@ public sealed class CreationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Damaged_network_file_prevents_the_start()
+    public async Task Damaged_network_file_is_kept_and_does_not_prevent_the_start()
     {
         await _net.StopAsync();
         File.WriteAllText(Path.Combine(_net.Options.StateFolder, "x.json"), "{");
-        await Assert.ThrowsAsync<InvalidDataException>(_net.RestartAsync);
-        File.Delete(Path.Combine(_net.Options.StateFolder, "x.json"));
         await _net.RestartAsync();
+        Assert.Equal("{", File.ReadAllText(Assert.Single(Directory.GetFiles(_net.Options.StateFolder, "x.json.damaged-*"))));
     }
 
     private static System.Collections.Immutable.ImmutableSortedDictionary<string, string> Sorted(string name, string value) =>

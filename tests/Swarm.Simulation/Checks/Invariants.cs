@@ -49,6 +49,7 @@ public sealed class Invariants(SimulatedCluster world)
             {
                 Trace?.Invoke($"{world.Time.Elapsed} {Describe(change)}");
                 _violations.AddRange(_networks.OnChange(change));
+                Volumes.OnChange(commit.View, change);
                 if (change.Old is Node { Status.State: NodeState.Down } node)
                 {
                     _lastDown[node.Id] = world.Time.Elapsed;
@@ -165,6 +166,8 @@ public sealed class Invariants(SimulatedCluster world)
             SwarmTask task => $"{Convergence.Describe(task)} ({task.Spec.Container.Image}, version {task.SpecVersion})",
             Node node => $"{node.Id} is {node.Status.State} and {node.Spec.Availability}",
             Service service => $"{service.Spec.Annotations.Name} has version {service.SpecVersion}: {service.UpdateStatus?.Message}",
+            ServiceVolume volume =>
+                $"{volume.Id} is on {volume.NodeId}, {volume.Doubt}: {volume.Data} {volume.Move} {volume.Failure?.Message}",
             var other => $"{change.Table} {change.Object.Id} is {(other is null ? "deleted" : "written")}",
         };
 

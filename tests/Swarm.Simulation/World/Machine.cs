@@ -13,7 +13,7 @@ public sealed class Machine
     public Machine(SimulatedCluster world, string id)
     {
         _world = world;
-        Id = id;
+        Id = Hostname = id;
         Conditions = new ConditionBoard(world.Time);
         Link = new Link(world, id);
         Executor = new ScriptedExecutor(world, id);
@@ -22,6 +22,8 @@ public sealed class Machine
     }
 
     public string Id { get; }
+
+    public string Hostname { get; init; }
 
     public Link Link { get; }
 
@@ -56,7 +58,9 @@ public sealed class Machine
         )
         {
             Conditions = Conditions,
+            ListVolumes = Volumes.ListInSessionAsync,
         };
+        agent.Received += message => Volumes.Used = message.Volumes?.Select(volume => volume.Name).ToList() ?? Volumes.Used;
         _world.Track($"agent of {Id}", agent.RunAsync(_daemon.Token));
     }
 

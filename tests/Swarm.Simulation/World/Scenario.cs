@@ -28,4 +28,7 @@ public enum Scenario
 
     /// <summary>The workload of <see cref="MishapWorkload"/>.</summary>
     Mishaps,
+
+    /// <summary>The workload of <see cref="OperatorWorkload"/>.</summary>
+    Operators,
 }

@@ -56,11 +56,13 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         Task.FromResult(
             new NodeDescription
             {
-                Hostname = nodeId,
+                Hostname = Machine.Hostname,
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
                 Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },
             }
         );
+
+    public string? MissingDataOf(SwarmTask task) => task.ExclusiveVolumes.IsEmpty ? null : Machine.Volumes.MissingDataOf(task);
 
     public async Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation)
     {
@@ -87,6 +89,10 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         }
 
         _containers.TryAdd(task.Id, new Container(task));
+        foreach (var name in task.ExclusiveVolumes)
+        {
+            Machine.Volumes.Mount(name);
+        }
     }
 
     public async Task<ContainerStatus> StartAsync(SwarmTask task, CancellationToken cancellation)
@@ -192,6 +198,8 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     /// <summary>The tasks of all running containers.</summary>
     internal IEnumerable<SwarmTask> RunningTasks =>
         _containers.Values.Where(container => container.IsRunning).Select(container => container.Task);
+
+    private Machine Machine => world.Machines.Single(machine => machine.Id == nodeId);
 
     private bool IsHealthy(Container container) =>
         Images.NameOf(container.Task.Spec) switch

@@ -18,6 +18,8 @@ public sealed class ScriptedCopy(string id, string name)
     public bool IsDevice { get; set; }
 
     public long Orders { get; set; }
+
+    public (string Id, long Generation) Data { get; set; } = (id, 1);
 }
 
 /// <summary>A machine's volumes. A call over a stalled link takes effect when the link is healed, long after its caller gave up.</summary>
@@ -27,7 +29,20 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
 
     private readonly List<Action> _late = [];
 
+    /// <summary>The copies on a disk that is not mounted.</summary>
+    private readonly List<ScriptedCopy> _unmounted = [];
+
+    private readonly List<string> _removed = [];
+
     public List<ScriptedCopy> Copies { get; } = [];
+
+    public IEnumerable<ScriptedCopy> Stored => Copies.Concat(_unmounted);
+
+    /// <summary>The names of the volumes that the leader has said services have.</summary>
+    public List<string> Used { get; set; } = [];
+
+    /// <summary>Whether the node lists its volumes in its heartbeats.</summary>
+    public bool AnswersInSession { get; set; }
 
     public bool IsFull { get; set; }
 
@@ -49,6 +64,43 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
         return Live(name)!;
     }
 
+    /// <summary>Is `volume rm --force`.</summary>
+    public void Remove(string name)
+    {
+        _removed.Add(Live(name)!.Id);
+        Copies.Remove(Live(name)!);
+    }
+
+    public void Prune()
+    {
+        foreach (var name in Copies.Where(copy => copy.State == CopyState.Live).Select(copy => copy.Name).Except(Used).ToList())
+        {
+            Remove(name);
+        }
+    }
+
+    /// <summary>The mount point has no room, so that nothing is hidden when the disk returns.</summary>
+    public void Unmount()
+    {
+        _unmounted.AddRange(Copies);
+        Copies.Clear();
+    }
+
+    public void MountDisk()
+    {
+        Copies.AddRange(_unmounted);
+        _unmounted.Clear();
+    }
+
+    /// <summary>A real node also remembers its volumes by itself. This one relies on the managers alone.</summary>
+    public string? MissingDataOf(Model.SwarmTask task) =>
+        task.ExclusiveVolumes.Zip(task.VolumeCopyIds).Any(pair => Lacks(pair.First, pair.Second) && !_removed.Contains(pair.Second))
+            ? "the data is missing"
+            : null;
+
+    public Task<CopyList> ListInSessionAsync(CancellationToken cancellation) =>
+        AnswersInSession ? Task.FromResult(List(new CopyQuery())) : Task.FromException<CopyList>(new IOException("no answer"));
+
     public void DeliverLateCalls()
     {
         foreach (var call in _late)
@@ -60,33 +112,11 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
         _late.Clear();
     }
 
-    public Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation) =>
-        CallAsync(
-            () =>
-                new CopyList
-                {
-                    Copies =
-                    [
-                        .. Copies
-                            .Where(copy => query.Names.IsEmpty || query.Names.Contains(copy.Name) || copy.State == CopyState.Incoming)
-                            .Select(copy => new VolumeCopy
-                            {
-                                Id = copy.Id,
-                                Name = copy.Name,
-                                State = copy.State,
-                                IsEmpty = copy.Orders == 0,
-                                IsUnbound = copy.IsDevice,
-                                Size = query.Measures ? copy.Orders : -1,
-                                ModifiedAt = DateTimeOffset.UnixEpoch.AddSeconds(copy.Orders),
-                            }),
-                    ],
-                },
-            cancellation
-        );
+    public Task<CopyList> ListAsync(CopyQuery query, CancellationToken cancellation) => CallAsync(() => List(query), cancellation);
 
     /// <summary>A real node refuses for every running container. This one leaves those that the managers know to them.</summary>
     public Task<OfferedVolume> OfferAsync(VolumeOffer offer, CancellationToken cancellation) =>
-        CallAsync(() => Offer(offer.Name), cancellation);
+        CallAsync(() => Offer(offer.Name, offer.SourceCopyId), cancellation);
 
     public async Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation)
     {
@@ -94,6 +124,9 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
         await Task.Delay(TimeSpan.FromMilliseconds(world.Random.Next(50, 1000)), world.Time, cancellation);
         return progress;
     }
+
+    public Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation) =>
+        CallAsync(() => Refresh(pass), cancellation);
 
     public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) =>
         CallAsync(() => Fill(import.CopyId, import.Name, archive.Length, isWhole: true), cancellation);
@@ -103,31 +136,104 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
 
     public Task ChangeAsync(CopyChange change, CancellationToken cancellation) => CallAsync(() => Change(change), cancellation);
 
-    private OfferedVolume Offer(string name)
+    private bool Lacks(string name, string copyId) => copyId.Length > 0 && Live(name)?.Id != copyId;
+
+    private CopyList List(CopyQuery query) =>
+        new()
+        {
+            Removed = [.. _removed],
+            Copies =
+            [
+                .. Copies
+                    .Where(copy => query.Names.IsEmpty || query.Names.Contains(copy.Name) || copy.State == CopyState.Incoming)
+                    .Select(copy => new VolumeCopy
+                    {
+                        Id = copy.Id,
+                        DataId = copy.Data.Id,
+                        Generation = copy.Data.Generation,
+                        Name = copy.Name,
+                        State = copy.State,
+                        IsEmpty = copy.Orders == 0,
+                        IsUnbound = copy.IsDevice,
+                        Size = query.Measures ? copy.Orders : -1,
+                        ModifiedAt = DateTimeOffset.UnixEpoch.AddSeconds(copy.Orders),
+                    }),
+            ],
+        };
+
+    private OfferedVolume Offer(string name, string copyId)
     {
+        if (Lacks(name, copyId))
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, "the data is missing");
+        }
+
         if (machine.Executor.RunningTasks.Any(task => NamedVolume.IsMountedBy(task, name) && world.Store.View.Tasks.Find(task.Id) is null))
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, "a container uses the volume");
         }
 
-        return new OfferedVolume { Exists = Live(name) is not null, Size = Live(name)?.Orders ?? 0 };
+        return new OfferedVolume
+        {
+            Exists = Live(name) is not null,
+            Size = Live(name)?.Orders ?? 0,
+            CanFreeze = true,
+        };
     }
 
-    private PassProgress Pull(VolumePull pull)
+    private ScriptedCopy SourceOf(VolumePull pull)
     {
         var source = world.Machines.Single(one => one.Id == pull.SourceNodeId).Volumes;
-        if (!source.IsReachable || source.Live(pull.Name) is not { } original)
+        if (!source.IsReachable || source.Live(pull.Name) is not { } original || source.Lacks(pull.Name, pull.Data?.CopyId ?? ""))
         {
             throw new RpcFault(RpcStatus.Unavailable, "the source did not respond");
         }
 
+        if (!Copies.Exists(copy => copy.Id == pull.CopyId))
+        {
+            Copies.RemoveAll(copy => copy.Id == pull.BaseCopyId && copy.State == CopyState.SetAside);
+        }
+
+        return original;
+    }
+
+    private PassProgress Refresh(StandbyPass pass)
+    {
+        var originals = pass.Pulls.Select(SourceOf).ToList();
+        var isTaken = pass.Pulls.Any(pull =>
+            Copies.Exists(copy => copy.Id == pull.CopyId && (copy.State == CopyState.Live || copy.Data.Generation > pull.Data!.Generation))
+        );
+        if (IsFull || _unmounted.Count > 0 || isTaken)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, isTaken ? "the standby is in use" : "no space left on device");
+        }
+
+        foreach (var (pull, original) in pass.Pulls.Zip(originals))
+        {
+            Copies.RemoveAll(copy => copy.Id == pull.CopyId);
+            Copies.Add(
+                new ScriptedCopy(pull.CopyId, pull.Name)
+                {
+                    State = CopyState.SetAside,
+                    Orders = original.Orders,
+                    Data = (pull.Data!.Id, pull.Data.Generation),
+                }
+            );
+        }
+
+        return new PassProgress { IsDone = true };
+    }
+
+    private PassProgress Pull(VolumePull pull)
+    {
+        var original = SourceOf(pull);
         var isDone = world.Random.Next(2) == 0;
         return Fill(pull.CopyId, pull.Name, isDone ? original.Orders : -1, pull.IsFinal && isDone) with { IsDone = isDone };
     }
 
     private PassProgress Fill(string id, string name, long orders, bool isWhole)
     {
-        if (IsFull)
+        if (IsFull || _unmounted.Count > 0)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, "no space left on device");
         }
@@ -165,6 +271,11 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
             case (CopyAction.Discard, { State: not CopyState.Live }):
                 Copies.Remove(copy);
                 break;
+        }
+
+        if (change.Data?.Generation > copy?.Data.Generation)
+        {
+            copy.Data = (change.Data.Id, change.Data.Generation);
         }
 
         return new CopyChanged();

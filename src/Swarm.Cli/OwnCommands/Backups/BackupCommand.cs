@@ -1,10 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Cli.Output;
 using Swarm.Commands.Text;
-using Swarm.Engine.Archives;
+using Swarm.Engine;
 using Command = System.CommandLine.Command;
 
 namespace Swarm.Commands.Backups;
@@ -15,6 +14,12 @@ internal sealed class BackupCommand(Cli cli)
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };
     private readonly Option<bool> _pause = new("--pause") { Description = "Freeze the containers of a volume while it is read" };
+    private readonly Option<bool> _all = new("--all") { Description = "Save the state and all volumes of services. Implies --pause" };
+    private readonly Option<string?> _pauseLimit = new("--pause-limit")
+    {
+        Description = "Thaw the containers and fail after this time (default 1h)",
+        HelpName = "duration",
+    };
     private readonly Option<string[]> _volumes = new("--volume")
     {
         Description = "Back up this volume instead of the cluster's state. A manager finds it on any node (repeatable)",
@@ -32,8 +37,10 @@ internal sealed class BackupCommand(Cli cli)
         var command = new Command("backup", "Save the state of the cluster, or volumes, as encrypted files")
         {
             one._arguments.Location,
+            one._all,
             one._volumes,
             one._pause,
+            one._pauseLimit,
             one._keep,
             one._list,
             one._arguments.PassphraseFile,
@@ -43,16 +50,9 @@ internal sealed class BackupCommand(Cli cli)
 
     private async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var (volumes, keep) = ((parsed.GetValue(_volumes) ?? []).Distinct().ToList(), parsed.GetValue(_keep));
         var (opened, file) = _arguments.Open(parsed);
         using var location = opened;
-        var mistake =
-            keep < 1 ? "--keep must be at least 1"
-            : parsed.GetValue(_pause) && volumes.Count == 0 ? "--pause needs --volume"
-            : file is not null && (keep is not null || volumes.Count > 1 || parsed.GetValue(_list))
-                ? "--keep, --list and several volumes need a folder, a bucket or a registry: end the name of a new folder with /"
-            : null;
-        if (mistake is not null)
+        if (MistakeIn(parsed, isFile: file is not null) is { } mistake)
         {
             throw new CommandException(mistake, Cli.UsageError);
         }
@@ -64,29 +64,131 @@ internal sealed class BackupCommand(Cli cli)
         }
 
         using var client = cli.Connect(parsed);
-        var sources = volumes.Count == 0 ? [await StateAsync(client, cancellation)] : new List<Source>();
-        foreach (var volume in volumes)
+        var (isAll, pause) = (parsed.GetValue(_all), parsed.GetValue(_all) || parsed.GetValue(_pause));
+        var sources = await SourcesAsync(new VolumeSources(client, cli.Error), parsed, cancellation);
+        string? cluster = null;
+        if (isAll || sources.Count == 0)
         {
-            sources.Add(await VolumeAsync(client, volume, parsed.GetValue(_pause), cancellation));
+            cluster = Units.ShortId((await client.JsonAsync(HttpMethod.Get, "/swarm", cancellation)).GetProperty("ID").GetString()!);
         }
 
         var passphrase = await _arguments.PassphraseAsync(parsed, isNew: true, cancellation);
         await location.CheckAsync(cancellation);
-        foreach (var source in sources)
+        var target = new Target(location, file, parsed.GetValue(_keep));
+        var backup = new GroupBackup(client, location, passphrase, cli.Error) { Pause = pause, PauseLimit = PauseLimitOf(parsed) };
+        var saved = sources.ToDictionary(source => source, _ => "");
+        foreach (var group in UserGroups.Of(sources, source => pause ? source.Users.Select(user => $"{user}@{source.NodeId}") : []))
         {
-            var name = new BackupName(source.Volume, cli.Time.GetUtcNow(), BackupName.OriginOf(source.Origin));
-            var info = new BackupInfo(name.Time, source.Volume, source.Labels, name.Origin);
+            try
+            {
+                await SaveAsync(group, backup, target, saved, cancellation);
+            }
+            catch (Exception e) when (isAll && e is IOException or EngineClientException)
+            {
+                // One lost node must not cost the night's backups of all others.
+                await cli.Error.WriteLineAsync($"ERROR: {e.Message}");
+            }
+        }
+
+        if (cluster is not null)
+        {
+            var name = new BackupName(null, cli.Time.GetUtcNow(), cluster);
+            var info = new BackupInfo(name.Time, Origin: cluster)
+            {
+                Volumes = isAll ? saved.ToDictionary(pair => pair.Key.Id, pair => pair.Value) : null,
+            };
+            var state = await client.SaveStateAsync(cancellation);
             var size = await location.StoreAsync(
-                file ?? $"{name}",
-                output => BackupFile.WriteAsync(output, passphrase, info, source.WriteAsync),
+                target.FileOf(name),
+                output => BackupFile.WriteAsync(output, passphrase, info, plain => plain.WriteAsync(state, cancellation).AsTask()),
                 cancellation
             );
-            await cli.Out.WriteLineAsync($"Saved {file ?? $"{name}"} ({HumanSize.Format(size)})");
-            foreach (var old in keep is { } count ? name.Surplus(await location.ListAsync(cancellation), count) : [])
-            {
-                await location.DeleteAsync($"{old}", cancellation);
-                await cli.Out.WriteLineAsync($"Deleted {old}");
-            }
+
+            // The older states may be the last that have all their volumes.
+            await ConcludeAsync(name, size, saved.ContainsValue("") ? target with { Keep = null } : target, cancellation);
+        }
+
+        if (saved.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Name).ToList() is [_, ..] failed)
+        {
+            throw new CommandException($"the backups of these volumes have failed: {string.Join(", ", failed)}");
+        }
+    }
+
+    private string? MistakeIn(ParseResult parsed, bool isFile)
+    {
+        var (volumes, keep, isAll) = (parsed.GetValue(_volumes)?.Distinct().Count() ?? 0, parsed.GetValue(_keep), parsed.GetValue(_all));
+        var (pause, hasLimit) = (parsed.GetValue(_pause), parsed.GetValue(_pauseLimit) is not null);
+        return volumes switch
+        {
+            _ when keep < 1 => "--keep must be at least 1",
+            > 0 when isAll => "--all and --volume exclude each other",
+            0 when pause && !isAll => "--pause needs --volume",
+            _ when hasLimit && !pause && !isAll => "--pause-limit needs --pause or --all",
+            _ when hasLimit && PauseLimitOf(parsed) is null => "--pause-limit must be a duration of at least 1s, such as 90s or 5m",
+            _ when isFile && (keep is not null || volumes > 1 || isAll || parsed.GetValue(_list)) =>
+                "--keep, --list and several volumes need a folder, a bucket or a registry: end the name of a new folder with /",
+            _ => null,
+        };
+    }
+
+    private TimeSpan? PauseLimitOf(ParseResult parsed) =>
+        GoDuration.ParseOrNull(parsed.GetValue(_pauseLimit) ?? "") / 1_000_000_000 is > 0 and var seconds
+            ? TimeSpan.FromSeconds(seconds)
+            : null;
+
+    private async Task<List<VolumeSource>> SourcesAsync(VolumeSources finder, ParseResult parsed, CancellationToken cancellation)
+    {
+        if (parsed.GetValue(_all))
+        {
+            return await finder.AllAsync(cancellation);
+        }
+
+        List<VolumeSource> sources = [];
+        foreach (var volume in parsed.GetValue(_volumes) ?? [])
+        {
+            sources.Add(await finder.FindAsync(volume, cancellation));
+        }
+
+        await finder.WarnOfMissingAsync(parsed.GetValue(_pause) ? sources : [], cancellation);
+        return [.. sources.DistinctBy(source => (source.Name, source.NodeId))];
+    }
+
+    /// <param name="saved">Receives the name of each volume's backup.</param>
+    private async Task SaveAsync(
+        List<VolumeSource> group,
+        GroupBackup backup,
+        Target target,
+        Dictionary<VolumeSource, string> saved,
+        CancellationToken cancellation
+    )
+    {
+        if (group.Find(source => source.Obstacle is not null) is { } unreadable)
+        {
+            throw new IOException(unreadable.Obstacle);
+        }
+
+        var now = cli.Time.GetUtcNow();
+        var names = group.ConvertAll(source => new BackupName(source.Name, now, $"{source.Origin}"));
+        var sizes = await backup.SaveAsync(group, names.ConvertAll(target.FileOf), now, cancellation);
+        foreach (var (source, name, size) in group.Zip(names, sizes))
+        {
+            await ConcludeAsync(name, size, target, cancellation);
+            saved[source] = $"{name}";
+        }
+    }
+
+    private async Task ConcludeAsync(BackupName name, long size, Target target, CancellationToken cancellation)
+    {
+        await cli.Out.WriteLineAsync($"Saved {target.FileOf(name)} ({HumanSize.Format(size)})");
+        if (target.Keep is not { } count)
+        {
+            return;
+        }
+
+        foreach (var old in name.Surplus(await target.Location.ListAsync(cancellation), count))
+        {
+            await target.Location.DeleteAsync($"{old}", cancellation);
+            await cli.Out.WriteLineAsync($"Deleted {old}");
         }
     }
 
@@ -101,94 +203,9 @@ internal sealed class BackupCommand(Cli cli)
         table.Write(cli.Out);
     }
 
-    private static async Task<Source> StateAsync(EngineClient client, CancellationToken cancellation)
+    /// <param name="File">Set if the user has named a single file.</param>
+    private sealed record Target(BackupLocation Location, string? File, int? Keep)
     {
-        var cluster = await client.JsonAsync(HttpMethod.Get, "/swarm", cancellation);
-        return new Source(null, Units.ShortId(cluster.GetProperty("ID").GetString()!), null, async output =>
-            await output.WriteAsync(await client.SaveStateAsync(cancellation), cancellation)
-        );
+        public string FileOf(BackupName name) => File ?? $"{name}";
     }
-
-    private async Task<Source> VolumeAsync(EngineClient client, string reference, bool pause, CancellationToken cancellation)
-    {
-        var own = await VolumeOrigins.OfNodeAsync(client, cancellation);
-        var found = await VolumeOrigins.FindAsync(client, reference, cli.Error, cancellation);
-        if (found.Count == 0)
-        {
-            return await LocalVolumeAsync(client, reference, own, pause, cancellation);
-        }
-
-        var self = (await client.InfoAsync(cancellation)).Swarm?.NodeID;
-        var volume = found.Find(one => one.NodeID == self || found.Count == 1)
-            ?? throw new CommandException(
-                $"several nodes have such a volume: write {string.Join(" or ", found.Select(one => $"{one.Name}@{one.Node}"))}"
-            );
-        if (volume.State is "away" or "switching")
-        {
-            throw new CommandException($"volume {volume.Name} on node {volume.Node} cannot be read now ({volume.Note})");
-        }
-
-        // Backups that --keep counts together must be of the same data.
-        var followsService = volume.ID.Length > 0 && found.Count == 1 && reference == volume.Name;
-        var origin = followsService ? own.OfServiceOn(volume.Node) : VolumeOrigin.OfNode(volume.Node, volume.NodeID, own.Owner);
-        if (volume.NodeID == self)
-        {
-            return await LocalVolumeAsync(client, volume.Name, origin, pause, cancellation);
-        }
-
-        var path = $"/swarm/volumes/{Uri.EscapeDataString(volume.Name)}/export?node={volume.NodeID}&pause={(pause ? 1 : 0)}";
-        return new Source(volume.Name, $"{origin}", volume.Labels, output => ExportAsync(client, volume.Name, path, output, cancellation));
-    }
-
-    private async Task<Source> LocalVolumeAsync(
-        EngineClient client,
-        string name,
-        VolumeOrigin origin,
-        bool pause,
-        CancellationToken cancellation
-    )
-    {
-        var path = "/volumes/" + Uri.EscapeDataString(name);
-        var volume = await client.JsonAsync(HttpMethod.Get, path, cancellation);
-        if (!volume.TryGetProperty("Name", out var found) || found.GetString() != name)
-        {
-            throw new CommandException($"invalid volume name \"{name}\"", Cli.UsageError);
-        }
-
-        var labels = volume.GetProperty("Labels") is { ValueKind: JsonValueKind.Object } all
-            ? all.EnumerateObject().ToDictionary(label => label.Name, label => label.Value.GetString() ?? "")
-            : null;
-        return new Source(name, $"{origin}", labels, output =>
-            ExportAsync(client, name, $"{path}/export?changes=1&pause={(pause ? 1 : 0)}", output, cancellation)
-        );
-    }
-
-    private async Task ExportAsync(EngineClient client, string name, string path, Stream output, CancellationToken cancellation)
-    {
-        using var response = await client.RequestAsync(HttpMethod.Post, path, cancellation);
-        await using var archive = await response.Content.ReadAsStreamAsync(cancellation);
-        try
-        {
-            Warn(name, await ChangedFiles.SplitAsync(archive, output, cancellation));
-        }
-        catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
-        {
-            throw new IOException($"the engine stopped sending volume {name}, see its log", e);
-        }
-    }
-
-    private void Warn(string volume, ChangedFiles changed)
-    {
-        foreach (var file in changed.Names)
-        {
-            cli.Error.WriteLine($"WARNING: volume {volume}: {file} changed while it was read");
-        }
-
-        if (changed.Count > changed.Names.Count)
-        {
-            cli.Error.WriteLine($"WARNING: volume {volume}: {changed.Count - changed.Names.Count} more files changed while they were read");
-        }
-    }
-
-    private sealed record Source(string? Volume, string Origin, Dictionary<string, string>? Labels, Func<Stream, Task> WriteAsync);
 }

@@ -1,11 +1,6 @@
 using System.CommandLine;
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
-using Swarm.Cli.Volumes;
-using Swarm.Engine.Containers;
-using Swarm.Engine.Volumes;
 using Command = System.CommandLine.Command;
 
 namespace Swarm.Commands.Backups;
@@ -13,16 +8,17 @@ namespace Swarm.Commands.Backups;
 /// <summary>`swarm restore LOCATION`.</summary>
 internal sealed class RestoreCommand(Cli cli)
 {
-    /// <summary>Size of a tar archive without members.</summary>
-    private const int EmptyArchiveSize = 1024;
-
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _verify = new("--verify") { Description = "Only check that the backup is complete and can be decrypted" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only show what a restore of the cluster's state would do" };
     private readonly Option<string?> _as = new("--as") { Description = "Give the restored volume another name", HelpName = "name" };
-    private readonly Option<string?> _volume = new("--volume")
+    private readonly Option<bool> _all = new("--all")
     {
-        Description = "Restore this volume to the engine's node instead of the cluster's state",
+        Description = "Restore the state and the volumes that `swarm backup --all` has saved",
+    };
+    private readonly Option<string[]> _volumes = new("--volume")
+    {
+        Description = "Restore this volume to the engine's node instead of the cluster's state (repeatable)",
         HelpName = "name",
     };
     private readonly Option<bool> _replace = new("--replace")
@@ -51,7 +47,8 @@ internal sealed class RestoreCommand(Cli cli)
         var command = new Command("restore", "Restore the state of a cluster into a new one, or a volume, from a backup")
         {
             one._arguments.Location,
-            one._volume,
+            one._all,
+            one._volumes,
             one._as,
             one._replace,
             one._node,
@@ -66,80 +63,120 @@ internal sealed class RestoreCommand(Cli cli)
 
     private async Task RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        if (parsed.GetValue(_node) is not null && !parsed.GetValue(_replace))
-        {
-            throw new CommandException("--node needs --replace", Cli.UsageError);
-        }
-
+        var volumes = (parsed.GetValue(_volumes) ?? []).Distinct().ToList();
+        var isVolumeMeant = volumes.Count > 0 || parsed.GetValue(_as) is not null || parsed.GetValue(_replace);
         var (opened, single) = _arguments.Open(parsed);
         using var location = opened;
-        var volume = parsed.GetValue(_volume);
-        var name = single ?? await ChooseAsync(location, parsed, cancellation);
-        await using var file = await location.OpenAsync(name, cancellation);
-        var passphrase = await _arguments.PassphraseAsync(parsed, isNew: false, cancellation);
-        var (info, stream) = await BackupFile.OpenAsync(file, passphrase, cancellation);
-        await using var content = stream;
-        var description = $"{name} has {(info.Volume is null ? "the state of a cluster" : $"volume {info.Volume}")} from {info.Created:u}";
-        var isVolumeMeant = volume is not null || parsed.GetValue(_as) is not null || parsed.GetValue(_replace);
-        if (isVolumeMeant && (info.Volume is null || (volume ?? info.Volume) != info.Volume))
+        var mistake = volumes.Count switch
         {
-            throw new CommandException($"{description}, not {(volume is null ? "a volume" : $"volume {volume}")}");
+            _ when parsed.GetValue(_node) is not null && !parsed.GetValue(_replace) => "--node needs --replace",
+            _ when parsed.GetValue(_all) && isVolumeMeant => "--all excludes --volume, --as and --replace",
+            > 1 when parsed.GetValue(_as) is not null => "--as needs a single --volume",
+            _ => null,
+        };
+        if (mistake is not null)
+        {
+            throw new CommandException(mistake, Cli.UsageError);
         }
 
-        await cli.Out.WriteLineAsync(description);
-        if (parsed.GetValue(_verify) || (parsed.GetValue(_dryRun) && info.Volume is not null))
+        using var backups = new OpenBackups(location, new(() => _arguments.PassphraseAsync(parsed, isNew: false, cancellation)));
+        List<OpenBackup> chosen = [];
+        foreach (var volume in volumes.DefaultIfEmpty())
         {
-            return;
+            // The first backup of a freeze decides on the others.
+            var name = CompanionsOf(chosen).FirstOrDefault(other => other.Volume == volume)?.ToString() ?? single;
+            var backup = await backups.OpenAsync(name ?? await ChooseAsync(location, volume, parsed, cancellation), cancellation);
+            if (isVolumeMeant && (backup.Info.Volume is null || (volume ?? backup.Info.Volume) != backup.Info.Volume))
+            {
+                throw new CommandException($"{backup.Description}, not {(volume is null ? "a volume" : $"volume {volume}")}");
+            }
+
+            await cli.Out.WriteLineAsync(backup.Description);
+            chosen.Add(backup);
         }
 
+        if (parsed.GetValue(_all))
+        {
+            await AllAsync(chosen[0], backups, parsed, cancellation);
+        }
+        else if (!parsed.GetValue(_verify))
+        {
+            await RestoreAsync(chosen, parsed, cancellation);
+        }
+    }
+
+    private static IEnumerable<BackupName> CompanionsOf(List<OpenBackup> backups) =>
+        backups.SelectMany(backup => backup.Info.Companions ?? []).Distinct().Select(BackupName.TryParse).OfType<BackupName>();
+
+    private async Task RestoreAsync(List<OpenBackup> chosen, ParseResult parsed, CancellationToken cancellation)
+    {
         using var client = cli.Connect(parsed);
-        if (info.Volume is null)
+        if (chosen is [{ Info.Volume: null } state])
         {
-            await StateAsync(client, content, parsed.GetValue(_dryRun), cancellation);
+            await StateAsync(client, state.Content, parsed.GetValue(_dryRun), cancellation);
             return;
         }
 
-        // A new cluster restores the volumes of a lost one, so this is no error.
-        var own = await VolumeOrigins.OfNodeAsync(client, cancellation);
-        if (VolumeOrigin.TryParse(info.Origin ?? "") is not { } source)
-        {
-            await cli.Error.WriteLineAsync("WARNING: the backup is from an older version, and does not say which cluster made it");
-        }
-        else if (source.Owner != own.Owner)
+        foreach (var other in CompanionsOf(chosen).Where(other => !chosen.Exists(backup => backup.Name == $"{other}")))
         {
             await cli.Error.WriteLineAsync(
-                $"WARNING: the backup is from another cluster or engine: {source.Owner}, and this is {own.Owner}"
+                $"WARNING: {other} is of the same task and moment. To restore both together, add --volume {other.Volume}"
             );
         }
 
-        var target = parsed.GetValue(_as) ?? info.Volume;
+        if (parsed.GetValue(_dryRun))
+        {
+            return;
+        }
+
+        var restore = new VolumeRestore(cli, client);
+        var targets = chosen.ConvertAll(backup => (parsed.GetValue(_as) ?? backup.Info.Volume!, backup));
+        foreach (var backup in chosen.DistinctBy(backup => VolumeOrigin.TryParse(backup.Info.Origin ?? "")?.Owner))
+        {
+            await restore.WarnIfForeignAsync(backup.Info, cancellation);
+        }
+
         if (parsed.GetValue(_replace))
         {
-            await client.ClusterVolumeAsync(target, cancellation);
-            var change = await client.ReplaceVolumeAsync(target, parsed.GetValue(_node) ?? "", content, cancellation);
-            await VolumeSwitch.WaitAsync(client, change, cli.Out, cli.Time, cancellation);
+            await restore.ReplaceAsync(targets, parsed.GetValue(_node) ?? "", cancellation);
             return;
         }
 
-        await VolumeAsync(client, target, info, content, cancellation);
-        await WarnIfUnusedAsync(client, target, cancellation);
-    }
-
-    private async Task WarnIfUnusedAsync(EngineClient client, string name, CancellationToken cancellation)
-    {
-        var self = (await client.InfoAsync(cancellation)).Swarm?.NodeID;
-        if (await VolumeOrigins.FindAsync(client, name, cli.Error, cancellation) is [{ ID.Length: > 0 } current] && current.NodeID != self)
+        foreach (var (name, backup) in targets)
         {
-            await cli.Error.WriteLineAsync(
-                $"WARNING: services do not use this copy, but the one on node {current.Node}. "
-                    + $"`swarm volume recover {name} --existing --node {self}` switches them to it"
-            );
+            await restore.FillAsync(name, backup.Info, backup.Content, cancellation);
         }
     }
 
-    private async Task<string> ChooseAsync(BackupLocation location, ParseResult parsed, CancellationToken cancellation)
+    private async Task AllAsync(OpenBackup state, OpenBackups backups, ParseResult parsed, CancellationToken cancellation)
     {
-        var (name, volume, origin) = (parsed.GetValue(_name), parsed.GetValue(_volume), parsed.GetValue(_origin));
+        var saved = state.Info.Volumes ?? throw new CommandException($"{state.Name} was not made with --all: choose another with --name");
+        if (!parsed.GetValue(_verify))
+        {
+            using var client = cli.Connect(parsed);
+            await StateAsync(client, state.Content, parsed.GetValue(_dryRun), cancellation);
+            if (!parsed.GetValue(_dryRun))
+            {
+                await new VolumeRestore(cli, client).RestoreMissingAsync(saved, backups, cancellation);
+                return;
+            }
+        }
+
+        foreach (var name in saved.Values.Where(name => name.Length > 0))
+        {
+            await cli.Out.WriteLineAsync((await backups.OpenAsync(name, cancellation)).Description);
+            backups.Dispose();
+        }
+
+        if (saved.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Split('~')[0]).ToList() is [_, ..] failed)
+        {
+            throw new CommandException($"the backups of these volumes had failed: {string.Join(", ", failed)}");
+        }
+    }
+
+    private async Task<string> ChooseAsync(BackupLocation location, string? volume, ParseResult parsed, CancellationToken cancellation)
+    {
+        var (name, origin) = (parsed.GetValue(_name), parsed.GetValue(_origin));
         var all = (await location.ListAsync(cancellation)).Where(one => name is null ? one.Volume == volume : $"{one}" == name).ToList();
         var found = name is null ? BackupChoice.Candidates(all, origin, owner: null) : all;
 
@@ -175,20 +212,5 @@ internal sealed class RestoreCommand(Cli cli)
         {
             await cli.Error.WriteLineAsync($"WARNING: {warning}");
         }
-    }
-
-    private async Task VolumeAsync(EngineClient client, string name, BackupInfo info, Stream content, CancellationToken cancellation)
-    {
-        var request = new VolumeCreateRequest { Name = name, Labels = info.Labels };
-        var create = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, EngineJson.Default.VolumeCreateRequest));
-        create.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        var volume = await client.JsonAsync(HttpMethod.Post, "/volumes/create", cancellation, create);
-        name = volume.GetProperty("Name").GetString()!;
-
-        // A refusal in the middle of a large request would reach this client only as a broken connection.
-        var path = $"/volumes/{Uri.EscapeDataString(name)}/import";
-        await client.BytesAsync(HttpMethod.Post, path, cancellation, new ByteArrayContent(new byte[EmptyArchiveSize]));
-        await client.BytesAsync(HttpMethod.Post, path, cancellation, new StreamContent(content));
-        await cli.Out.WriteLineAsync($"Restored volume {name}");
     }
 }

@@ -44,7 +44,8 @@ internal static class VolumeOrigins
         {
             var all = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
             var named = all.Where(one =>
-                    one.State != "aside" && new[] { "", "@" + one.Node, "@" + one.NodeID }.Any(at => one.Name + at == reference)
+                    one.State is not ("aside" or "standby")
+                    && new[] { "", "@" + one.Node, "@" + one.NodeID }.Any(at => one.Name + at == reference)
                 )
                 .ToList();
             return named.FindAll(one => one.ID.Length > 0 || named.TrueForAll(other => other.ID.Length == 0));

@@ -40,7 +40,9 @@ internal static class TreeWalk
         void Add(SafeFileHandle folder, byte[] name, byte[] at, in Stat stat)
         {
             size += stat.Kind == S_IFDIR ? 0 : (long)stat.Blocks * 512 / Math.Max(1, stat.Links);
-            modified = Math.Max(modified, stat.Modified.Seconds);
+
+            // A restore gives the top directory the present time.
+            modified = at.Length > 0 ? Math.Max(modified, stat.Modified.Seconds) : 0;
         }
     }
 

@@ -11,7 +11,7 @@ internal static class VolumeConditions
     internal static IEnumerable<Condition> Of(StoreView view)
     {
         var map = new VolumeMap(view);
-        var used = view.Volumes.Where(volume => volume is { IsUnbound: false, NodeId.Length: > 0 } && map.UsersOf(volume).Any()).ToList();
+        var used = view.Volumes.Where(volume => volume.HasData() && map.UsersOf(volume).Any()).ToList();
         if (used.Count > 0 && view is { Cluster.WaitsForVolumes: false, Nodes.Count: > 1 })
         {
             yield return Condition.Warning(
@@ -31,11 +31,34 @@ internal static class VolumeConditions
         {
             yield return condition;
         }
+
+        foreach (
+            var left in view
+                .Volumes.Where(volume => view.PhaseOf(volume) == VolumePhase.Ready && IsDrained(map, volume))
+                .ExceptBy(used.Select(volume => volume.Name), volume => volume.Name)
+        )
+        {
+            yield return Drained(
+                map,
+                left,
+                $"no task owns it, so it does not move by itself; `swarm volume move {left.Name} NODE` moves it"
+            );
+        }
     }
 
     private static Condition? Of(VolumeMap map, ServiceVolume volume)
     {
         var (name, node) = (volume.Name, map.NameOfNode(volume.NodeId));
+        if (volume.Doubt != VolumeDoubt.None)
+        {
+            return Condition.Failure(
+                Topic,
+                name,
+                $"no task can start with volume {name}: {VolumeTexts.TroubleOf(map, volume)}",
+                VolumeTexts.Recovery(map, volume)
+            );
+        }
+
         if (VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is { } absence)
         {
             return Condition.Failure(
@@ -56,31 +79,40 @@ internal static class VolumeConditions
             );
         }
 
-        if (map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain)
+        if (IsDrained(map, volume))
         {
             var remedy = volume.Move is null
                 ? $"keep the node; `swarm volume move {name} NODE` says why another cannot take it"
                 : "keep the node until the move is done; `swarm volume ls --cluster` shows its progress";
-            return Condition.Warning(Topic, name, $"node {node} is drained, but still has the data of volume {name}", remedy);
+            return Drained(map, volume, remedy);
         }
 
-        var diverged = volume
-            .Others.Where(other => other.SetAsideAt is null)
-            .Select(other => map.NameOfNode(other.NodeId))
-            .Order()
-            .ToList();
+        var diverged = volume.Others.Where(other => other.HasDiverged).ToList();
         if (diverged.Count == 0)
         {
             return null;
         }
 
+        var holder = map.NameOfNode(diverged[0].NodeId);
         return Condition.Warning(
             Topic,
             name,
             $"volume {name} has diverged copies: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
-                + $"and there is another on {string.Join(", ", diverged)}",
-            $"delete the other with `swarm volume discard {name} {diverged[0]}`, or use it with "
-                + $"`swarm volume recover {name} --existing --node {diverged[0]}`"
+                + $"and there is another on {VolumeTexts.Candidates(map, diverged)}",
+            $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {holder} "
+                + $"--copy {VolumeTexts.ShortId(diverged[0])}` switches "
+                + $"to the other and keeps both. If so, `swarm volume discard --force {name} {holder}` deletes the other"
         );
     }
+
+    private static bool IsDrained(VolumeMap map, ServiceVolume volume) =>
+        map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain;
+
+    private static Condition Drained(VolumeMap map, ServiceVolume volume, string remedy) =>
+        Condition.Warning(
+            Topic,
+            volume.Name,
+            $"node {map.NameOfNode(volume.NodeId)} is drained, but still has the data of volume {volume.Name}",
+            remedy
+        );
 }

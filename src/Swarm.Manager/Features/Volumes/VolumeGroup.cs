@@ -6,7 +6,7 @@ namespace Swarm.Manager.Volumes;
 /// <param name="Users">A prototype of each slot's task.</param>
 internal sealed record VolumeGroup(IReadOnlyList<ServiceVolume> Volumes, IReadOnlyList<SwarmTask> Users)
 {
-    internal bool IsMoving => Volumes.Any(volume => volume.Move is not null || volume.PendingCopyId.Length > 0);
+    internal bool IsMoving => Volumes.Any(volume => volume.IsSwitching());
 
     /// <summary>The nodes that have data of the group.</summary>
     internal IEnumerable<string> NodeIds => Volumes.Select(volume => volume.NodeId).Where(id => id.Length > 0).Distinct();

@@ -14,6 +14,22 @@ internal sealed record NodeCopies(string NodeId, ImmutableArray<VolumeCopy> Copi
     /// <summary>Whether the call failed, and may succeed when it is repeated.</summary>
     internal bool MayAnswerLater { get; init; }
 
+    /// <inheritdoc cref="CopyList.Missing"/>
+    internal ImmutableArray<string> Missing { get; init; } = [];
+
+    /// <inheritdoc cref="CopyList.Removed"/>
+    internal ImmutableArray<string>? Removed { get; init; }
+
+    internal static NodeCopies Of(string nodeId, CopyList list) =>
+        new(nodeId, list.Copies, null) { Missing = list.Missing, Removed = list.Removed };
+
+    /// <summary>Returns whether the node has not answered and is worth waiting for. Draining it is how an operator ends the wait.</summary>
+    internal bool IsAwaited(StoreView view) =>
+        MayAnswerLater
+        && view.Nodes.Find(NodeId) is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: not NodeAvailability.Drain };
+
+    internal IEnumerable<VolumeCopy> Whole(string name) => Copies.Where(copy => copy.State != CopyState.Incoming && copy.Name == name);
+
     internal VolumeCopy? Live(string name) => Copies.FirstOrDefault(copy => copy.State == CopyState.Live && copy.Name == name);
 }
 
@@ -21,6 +37,9 @@ internal sealed record NodeCopies(string NodeId, ImmutableArray<VolumeCopy> Copi
 /// <param name="dial"><c>null</c> for a manager without connections to nodes, which then knows only what it has placed.</param>
 internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
 {
+    /// <summary>Lists the volumes of a node that cannot be dialled. Only the leader has this way.</summary>
+    internal Func<string, CancellationToken, Task<CopyList?>>? AskSession { get; init; }
+
     /// <exception cref="RpcFault">The node was removed.</exception>
     internal string AddressOf(string nodeId) =>
         TaskExecs.AddressOf(store.View.Nodes.Find(nodeId) ?? throw new RpcFault(RpcStatus.NotFound, $"node {nodeId} was removed"));
@@ -46,11 +65,17 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
 
         try
         {
-            return new NodeCopies(nodeId, (await Of(nodeId).ListAsync(query, cancellation)).Copies, null);
+            return NodeCopies.Of(nodeId, await Of(nodeId).ListAsync(query, cancellation));
         }
         catch (RpcFault fault)
         {
-            return new NodeCopies(nodeId, [], fault.Message) { MayAnswerLater = dial is not null && !fault.IsUnknownCall };
+            var mayAnswer = dial is not null && !fault.IsUnknownCall;
+            if (mayAnswer && AskSession is not null && await AskSession(nodeId, cancellation) is { } list)
+            {
+                return NodeCopies.Of(nodeId, list);
+            }
+
+            return new NodeCopies(nodeId, [], fault.Message) { MayAnswerLater = mayAnswer };
         }
     }
 }

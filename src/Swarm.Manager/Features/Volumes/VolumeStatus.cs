@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Volumes;
 
 /// <summary>A copy of a volume on a node, as users see it (docs/guide/data.md).</summary>
-/// <param name="State">current, moving, switching, away, diverged, aside or local.</param>
+/// <param name="State">current, moving, switching, away, missing, unclear, standby, candidate, diverged, aside or local.</param>
 /// <param name="Size">Bytes on disk, or <c>null</c> if they are not known.</param>
 /// <param name="Users">The slots, as SERVICE.SLOT.</param>
 /// <param name="Note">The progress of a move, or what is wrong. Otherwise empty.</param>
@@ -34,6 +34,35 @@ public sealed record VolumeStatus(
     /// <summary>The labels, if the node was asked.</summary>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
+    internal string CopyId { get; init; } = "";
+
+    internal string DataId { get; init; } = "";
+
+    internal long Generation { get; init; }
+
+    internal DateTimeOffset? ModifiedAt { get; init; }
+
+    /// <summary>Set for a standby, and for the current copy of its volume.</summary>
+    internal VolumeStandby? Standby { get; init; }
+
+    /// <summary>Returns the note, which for a standby begins with its age.</summary>
+    internal string NoteAt(DateTimeOffset now)
+    {
+        if (Standby is null || Id.Length > 0)
+        {
+            return Note;
+        }
+
+        var age = (long?)(now - Standby.TakenAt)?.TotalSeconds switch
+        {
+            null => "not whole yet",
+            < 180 and var seconds => $"{Math.Max(0, seconds)} s old",
+            < 3 * 3600 and var seconds => $"{seconds / 60} min old",
+            var seconds => $"{seconds / 3600} h old",
+        };
+        return Note.Length > 0 ? $"{age}; {Note}" : age;
+    }
+
     /// <summary>Returns what the store knows, without asking the nodes.</summary>
     public static IReadOnlyList<VolumeStatus> Of(StoreView view) => Of(new VolumeMap(view), []);
 
@@ -43,25 +72,37 @@ public sealed record VolumeStatus(
             .SelectMany(node => node.Copies.Where(copy => copy.State != CopyState.Incoming).Select(copy => (node.NodeId, Copy: copy)))
             .ToList();
         List<VolumeStatus> all = [];
-        foreach (var volume in map.View.Volumes.Where(volume => volume is { IsUnbound: false, NodeId.Length: > 0 }))
+        foreach (var volume in map.View.Volumes.Where(volume => volume.HasData()))
         {
-            Add(Of(map, volume), copy => copy.State == CopyState.Live && copy.Name == volume.Name);
+            Add(Of(map, volume), copy =>
+                copy.State == CopyState.Live && copy.Name == volume.Name && (volume.Doubt == VolumeDoubt.None || copy.IsEmpty)
+            );
+            if (volume.Standby is { } standby)
+            {
+                var status = new VolumeStatus(
+                    volume.Name,
+                    standby.NodeId,
+                    map.NameOfNode(standby.NodeId),
+                    "standby",
+                    null,
+                    [],
+                    standby.Error
+                );
+                Add(status with { Standby = standby, CopyId = standby.CopyId, DataId = volume.Data?.Id ?? "" }, copy =>
+                    copy.Id == standby.CopyId
+                );
+            }
         }
 
-        foreach (
-            var (name, other) in map
-                .View.Volumes.SelectMany(volume => volume.Others.Select(other => (volume.Name, other)))
-                .DistinctBy(pair => pair.other.CopyId)
-        )
+        var others = map.View.Volumes.SelectMany(volume => volume.Others.Select(other => (volume, other)));
+        foreach (var (volume, other) in others.DistinctBy(pair => (pair.other.NodeId, pair.other.CopyId)))
         {
-            if (other.SetAsideAt is { } since)
+            if (
+                other.SetAsideAt is not null
+                || !map.Named(volume.Name).Any(one => one.NodeId == other.NodeId && one.Doubt == VolumeDoubt.None)
+            )
             {
-                var note = other.HasDiverged ? "had diverged; kept until you discard it" : $"deleted after {since + Retention:u}";
-                Add(Other(map, name, other.NodeId, "aside", note), copy => copy.Id == other.CopyId);
-            }
-            else if (!map.Named(name).Any(volume => volume.NodeId == other.NodeId))
-            {
-                Add(Other(map, name, other.NodeId, "diverged", "not the current data"), copy => copy.Id == other.CopyId);
+                Add(Of(map, volume, other), copy => copy.Id == other.CopyId);
             }
         }
 
@@ -84,12 +125,16 @@ public sealed record VolumeStatus(
     internal static VolumeStatus Of(VolumeMap map, ServiceVolume volume)
     {
         var error = volume.Failure is { } failure ? VolumeTexts.Failed(map, volume, failure) : "";
-        var absence = VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId));
-        var (state, note) = volume switch
+        var (state, note) = map.View.PhaseOf(volume) switch
         {
-            { Move: { } move } => ("moving", $"to {map.NameOfNode(move.TargetNodeId)}: {StepOf(volume, move)}"),
-            _ when absence is not null => ("away", $"its node {absence}"),
-            { PendingCopyId.Length: > 0 } => ("switching", $"to {map.NameOfNode(volume.NodeId)}: switching"),
+            VolumePhase.Copying or VolumePhase.Stopping => (
+                "moving",
+                $"to {map.NameOfNode(volume.Move!.TargetNodeId)}: {StepOf(volume, volume.Move)}"
+            ),
+            VolumePhase.Unverified => ("unclear", "not compared with the nodes since the recovery"),
+            VolumePhase.InDoubt => (volume.Doubt == VolumeDoubt.Missing ? "missing" : "unclear", VolumeTexts.TroubleOf(map, volume)!),
+            VolumePhase.Away => ("away", $"its node {VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId))}"),
+            VolumePhase.Installing => ("switching", $"to {map.NameOfNode(volume.NodeId)}: switching"),
             _ => ("current", error),
         };
         return new VolumeStatus(
@@ -104,6 +149,31 @@ public sealed record VolumeStatus(
         {
             Id = volume.Id,
             Error = error,
+            Standby = volume.Standby,
+            CopyId = volume.Identity?.CopyId ?? "",
+            DataId = volume.Identity?.Id ?? "",
+            Generation = volume.Identity?.Generation ?? 0,
+        };
+    }
+
+    private static VolumeStatus Of(VolumeMap map, ServiceVolume volume, OtherVolumeCopy other)
+    {
+        var facts = $"copy {VolumeTexts.ShortId(other)}" + (other.ModifiedAt is { } written ? $", last written {written:u}" : "");
+        var (state, note) = other switch
+        {
+            _ when volume.Doubt != VolumeDoubt.None => (other.SetAsideAt is null ? "candidate" : "aside", facts),
+            { SetAsideAt: null } => ("diverged", $"not the current data; {facts}"),
+            { HasDiverged: true } => ("aside", $"kept until you discard it; {facts}"),
+            _ when VolumeTexts.TroubleOf(map, volume) is not null => ("aside", facts),
+            _ => ("aside", $"deleted after {other.SetAsideAt + Retention:u}"),
+        };
+        return Other(map, volume.Name, other.NodeId, state, note) with
+        {
+            Size = other.ModifiedAt is null ? null : other.Size,
+            CopyId = other.CopyId,
+            DataId = other.DataId,
+            Generation = other.Generation,
+            ModifiedAt = other.ModifiedAt,
         };
     }
 
@@ -144,5 +214,6 @@ public sealed record VolumeStatus(
             Path = copy?.Path,
             Labels = copy?.Labels,
             Size = copy?.Size >= 0 ? copy.Size : Size,
+            ModifiedAt = copy?.Size >= 0 ? copy.ModifiedAt : ModifiedAt,
         };
 }

@@ -7,6 +7,9 @@ internal static class VolumeTexts
 {
     private const string SearchPrefix = "looking for volume ";
 
+    /// <summary>`volume ls --cluster` shows all copies.</summary>
+    private const int MaxCandidates = 3;
+
     /// <summary>Returns how a node is out of reach, such as "is down", or <c>null</c> if it is not.</summary>
     internal static string? AbsenceOf(Node? node) =>
         node?.Status.State switch
@@ -17,15 +20,60 @@ internal static class VolumeTexts
             _ => null,
         };
 
-    /// <summary>Another copy may be as good as the lost one, for example on the same machine after it has joined again.</summary>
+    /// <summary>Returns why no task can start on the data, or <c>null</c> if nothing is wrong with it.</summary>
+    internal static string? TroubleOf(VolumeMap map, ServiceVolume volume)
+    {
+        var node = map.NameOfNode(volume.NodeId);
+        return volume switch
+        {
+            { Doubt: VolumeDoubt.Ambiguous } => "several copies could be its data",
+            { Doubt: VolumeDoubt.Outdated } => $"there is a later copy than the one that is recorded on node {node}",
+            { Doubt: not VolumeDoubt.None, NodeId: "" } => "its data has not been found on any node",
+            { NodeId: "" } => null,
+            _ when AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is { } absence => $"its node {node} {absence}",
+            { Doubt: not VolumeDoubt.None } => $"its data is missing on node {node}",
+            _ => null,
+        };
+    }
+
+    /// <summary>Says how to go on. What keeps the most data comes first.</summary>
     internal static string Recovery(VolumeMap map, ServiceVolume volume)
     {
-        var newest = volume.Others.OrderByDescending(other => other.SetAsideAt ?? DateTimeOffset.MaxValue).Select(other => other.NodeId);
-        var holder = volume.OutdatedNodeIds.Concat(newest).FirstOrDefault(id => AbsenceOf(map.View.Nodes.Find(id)) is null);
-        var existing = holder is null ? "" : $" or `--existing --node {map.NameOfNode(holder)}`, which has another copy";
-        return $"bring the node back, or give up its data with `swarm restore LOCATION --volume {volume.Name} --replace`, "
-            + $"or `swarm volume recover {volume.Name}` with `--empty`{existing}";
+        var recover = $"`swarm volume recover {volume.Name}";
+        List<string> ways = [];
+        if (volume is { NodeId.Length: > 0, Doubt: not VolumeDoubt.Outdated })
+        {
+            ways.Add(AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is null ? "mount the disk that has it" : "bring the node back");
+        }
+
+        if (volume is { Doubt: not VolumeDoubt.Outdated, Standby.TakenAt: { } taken })
+        {
+            ways.Add($"continue from the standby of {taken:u} with {recover} --standby`");
+        }
+
+        if (!volume.Others.IsEmpty)
+        {
+            ways.Add($"choose a copy with {recover} --existing --node NODE`: {Candidates(map, volume.Others)}");
+        }
+
+        if (volume.Doubt is VolumeDoubt.None or VolumeDoubt.Missing)
+        {
+            ways.Add($"give up its data with `swarm restore LOCATION --volume {volume.Name} --replace` or {recover} --empty`");
+        }
+
+        return string.Join(", or ", ways);
     }
+
+    internal static string ShortId(OtherVolumeCopy copy) => string.Concat(copy.CopyId.Take(6));
+
+    internal static string Candidates(VolumeMap map, IEnumerable<OtherVolumeCopy> copies) =>
+        string.Join(
+            ", ",
+            copies
+                .OrderBy(copy => (copy.SetAsideAt is not null, -copy.Generation))
+                .Take(MaxCandidates)
+                .Select(copy => map.NameOfNode(copy.NodeId) + Measures(copy))
+        );
 
     internal static string Searching(VolumeMap map, string name, NodeCopies silent)
     {
@@ -43,4 +91,13 @@ internal static class VolumeTexts
 
     internal static string Failed(VolumeMap map, ServiceVolume volume, VolumeMoveFailure failure) =>
         $"volume {volume.Name} did not move to node {map.NameOfNode(failure.TargetNodeIds[^1])}: {failure.Message}";
+
+    /// <summary>Shortens a text of a node for the store.</summary>
+    internal static string Printable(string text) => TerminalText.Printable(string.Concat(text.EnumerateRunes().Take(Condition.MaxText)));
+
+    private static string Measures(OtherVolumeCopy copy)
+    {
+        var size = copy.Size < 10_000_000 ? $"{copy.Size / 1000} kB" : $"{copy.Size / 1_000_000} MB";
+        return copy.ModifiedAt is { } written ? $" ({size}, last written {written:u})" : "";
+    }
 }

@@ -1,4 +1,5 @@
 using Swarm.Manager.Requests;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -41,6 +42,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                 Secrets = [.. view.Secrets],
                 Configs = [.. view.Configs],
                 Services = [.. services],
+                Volumes = [.. view.Volumes.Where(volume => volume.HasData() && new VolumeMap(view).UsersOf(volume).Any())],
                 Completions = [.. services.Where(service => service.Job is not null).SelectMany(job => CompletionsOf(view, job))],
             }
         );
@@ -77,6 +79,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow())), 1, cancellation);
         await CreateAsync(backup.Secrets, 1, cancellation);
         await CreateAsync(backup.Configs, 1, cancellation);
+        await CreateAsync(backup.Volumes.Select(volume => RestoredRecords.Volume(volume, view.Cluster!)), SmallRecords, cancellation);
         await CreateAsync(backup.Services.Select(service => RestoredRecords.Service(service, time.GetUtcNow())), 1, cancellation);
         await CreateAsync(backup.Completions.Select(RestoredRecords.Completion), SmallRecords, cancellation);
         return report;
@@ -98,7 +101,10 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             throw new ControlException(400, invalid, e);
         }
 
-        if (backup?.Cluster is null || RecordsOf(backup).Concat(backup.Nodes).Concat(backup.Completions).Any(one => one?.Id is null or ""))
+        if (
+            backup?.Cluster is null
+            || RecordsOf(backup).Concat(backup.Nodes).Concat(backup.Completions).Concat(backup.Volumes).Any(one => one?.Id is null or "")
+        )
         {
             throw new ControlException(400, invalid);
         }
@@ -146,6 +152,12 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         if (backup.Cluster!.Registry is { IsEnabled: true })
         {
             yield return "the cluster's registry has its settings and users, but no images: push them again";
+        }
+
+        if (!backup.Volumes.IsEmpty)
+        {
+            yield return "tasks wait until the data of these volumes is found or restored: "
+                + string.Join(", ", backup.Volumes.Select(volume => volume.Name));
         }
 
         var completed = backup.Completions.CountBy(task => task.ServiceId).ToDictionary();

@@ -59,6 +59,19 @@ internal static class RestoredRecords
             Cron = saved.Cron is { } cron ? cron with { Schedule = "", Runs = [.. cron.Runs.Select(Ended)] } : null,
         };
 
+    /// <summary>The data is missing until a node shows it, or an operator restores it.</summary>
+    internal static ServiceVolume Volume(ServiceVolume saved, Cluster present) =>
+        new()
+        {
+            Id = saved.Id,
+            Name = saved.Name,
+            Users = saved.Users,
+            Size = saved.Size,
+            Data = saved.Identity is { } data ? data with { NodeId = "" } : null,
+            Doubt = VolumeDoubt.Missing,
+            Recoveries = present.Recoveries,
+        };
+
     /// <summary>The version matches no spec, because the task may be older than the service's.</summary>
     internal static SwarmTask Completion(SwarmTask saved) => saved with { SpecVersion = -1, Networks = [] };
 

@@ -9,7 +9,7 @@ internal static class StopReasons
     internal const string Rollback = "replaced by a rollback";
     internal const string Rebalance = "moved by a rebalance";
     internal const string Excluded = "an update excluded its node";
-    internal const string VolumeMove = "its volume is moving or being replaced";
+    internal const string VolumeMove = "its volume is moving, missing or being replaced";
     internal const string NodeRemoved = "its node was removed";
     internal const string ScaledDown = "the service was scaled down";
     internal const string ServiceRemoved = "the service was removed";

@@ -29,7 +29,7 @@ internal static class Examples
         "swarm autoupdate check shop",
         "swarm autoupdate token shop",
         "swarm backup cluster.backup",
-        "swarm backup s3://bucket/prod --keep 14",
+        "swarm backup s3://bucket/prod --all --keep 14",
         "swarm backup s3://bucket/prod --volume shop_db --pause",
         "swarm restore cluster.backup --dry-run",
         "swarm restore s3://bucket/prod --volume shop_db",

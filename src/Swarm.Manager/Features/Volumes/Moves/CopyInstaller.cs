@@ -22,11 +22,11 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
             while (true)
             {
                 using var watch = store.Watch();
-                var unsettled = watch.Start.Volumes.Where(IsUnsettled).ToList();
+                var unsettled = watch.Start.Volumes.Where(volume => IsUnsettled(watch.Start, volume)).ToList();
                 var problems = await Task.WhenAll(unsettled.Select(volume => SettleAsync(volume, leading)));
                 conditions.Replace(Topic, problems.OfType<Condition>());
                 await watch.WaitForAsync(
-                    commit => commit.Changes.Any(change => change.New is ServiceVolume volume && IsUnsettled(volume)),
+                    commit => commit.Changes.Any(change => change.New is ServiceVolume volume && IsUnsettled(commit.View, volume)),
                     unsettled.Count > 0 ? RetryDelay : Timeout.InfiniteTimeSpan,
                     time,
                     leading
@@ -39,7 +39,9 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
         }
     }
 
-    private static bool IsUnsettled(ServiceVolume volume) => volume.PendingCopyId.Length > 0 || !volume.OutdatedNodeIds.IsEmpty;
+    private static bool IsUnsettled(StoreView view, ServiceVolume volume) =>
+        (volume.PendingCopyId.Length > 0 || !volume.OutdatedNodeIds.IsEmpty)
+        && view.PhaseOf(volume) is not (VolumePhase.Unverified or VolumePhase.InDoubt);
 
     private async Task<Condition?> SettleAsync(ServiceVolume volume, CancellationToken cancellation)
     {
@@ -77,7 +79,13 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
             return;
         }
 
-        await nodes.ChangeAsync(volume.NodeId, volume.PendingCopyId, CopyAction.Install, cancellation);
+        var change = new CopyChange
+        {
+            CopyId = volume.PendingCopyId,
+            Action = CopyAction.Install,
+            Data = volume.Identity,
+        };
+        await nodes.Of(volume.NodeId).ChangeAsync(change, cancellation);
         await store.TryCommitAsync(new StoreTransaction().Update(volume with { PendingCopyId = "" }), time, cancellation);
     }
 

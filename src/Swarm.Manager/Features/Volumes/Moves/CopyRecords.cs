@@ -24,12 +24,12 @@ internal static class CopyRecords
     {
         var map = new VolumeMap(before);
         var isComplete = true;
-        foreach (var volume in before.Volumes.Where(volume => volume is { Move: null, PendingCopyId: "" }))
+        foreach (var volume in before.Volumes)
         {
             var updated = Updated(map, volume, survey, time.GetUtcNow());
             var transaction = new StoreTransaction();
             if (
-                updated is { NodeId: "", IsUnbound: false, Users: [], OutdatedNodeIds: [] }
+                updated is { NodeId: "", IsUnbound: false, Doubt: VolumeDoubt.None, Users: [], OutdatedNodeIds: [] }
                 && !updated.Others.Any(other => other.SetAsideAt is not null)
             )
             {
@@ -48,20 +48,34 @@ internal static class CopyRecords
 
     private static ServiceVolume Updated(VolumeMap map, ServiceVolume volume, NodeCopies[] survey, DateTimeOffset now)
     {
-        var home = Array.Find(survey, node => node.NodeId == volume.NodeId);
-        var current = home?.Live(volume.Name);
-        var isGone = volume switch
+        var review = new DataReview(map, survey);
+        if (map.View.PhaseOf(volume) == VolumePhase.Unverified)
         {
-            { IsUnbound: true } => survey.All(node => node.Error is null && node.Live(volume.Name)?.IsUnbound != true),
-            { NodeId: "" } => !map.UsersOf(volume).Any(),
-            _ => home is { Error: null } && current is null && !map.MountersOf(volume.Name, volume.NodeId).Any(),
-        };
+            if (review.IsIncomplete)
+            {
+                return volume;
+            }
+
+            volume = review.AfterRecovery(volume);
+        }
+
+        if (volume.IsSwitching())
+        {
+            return volume;
+        }
+
+        volume = volume.IsUnbound ? volume : review.Of(volume);
+        var isGone = volume.IsUnbound
+            ? survey.All(node => node.Error is null && node.Live(volume.Name)?.IsUnbound != true)
+            : !volume.HasData() && !map.UsersOf(volume).Any();
         if (isGone)
         {
-            // An operator has removed the volume. The next task that claims it is located again.
             volume = volume with { NodeId = "", Users = [], IsUnbound = false, Size = 0, Failure = null };
         }
-        else if (current is not null)
+        else if (
+            volume.Doubt == VolumeDoubt.None
+            && Array.Find(survey, node => node.NodeId == volume.NodeId)?.Live(volume.Name) is { } current
+        )
         {
             var isResized = current.Size >= 0 && Math.Abs(current.Size - volume.Size) > volume.Size / SizeTolerance;
             volume = volume with { IsUnbound = volume.IsUnbound || current.IsUnbound, Size = isResized ? current.Size : volume.Size };
@@ -72,10 +86,27 @@ internal static class CopyRecords
             map.View.Services.FindByName(user.ServiceName) is not null
             && !map.UsersOf(volume).Any(task => task.ServiceName == user.ServiceName)
         );
-        return volume with { Users = users, Others = [.. survey.SelectMany(node => OthersOn(node, volume, now)).Take(MaxOthers)] };
+        var others = survey.SelectMany(node => OthersOn(node, volume, map, review, now)).Take(MaxOthers);
+        return volume with { Users = users, Others = [.. others], Standby = Confirmed(volume.Standby, survey) };
     }
 
-    private static IEnumerable<OtherVolumeCopy> OthersOn(NodeCopies node, ServiceVolume volume, DateTimeOffset now)
+    /// <summary>A standby that its node no longer has must not be promised.</summary>
+    private static VolumeStandby? Confirmed(VolumeStandby? standby, NodeCopies[] survey)
+    {
+        var node = Array.Find(survey, node => node.NodeId == standby?.NodeId && node.Error is null);
+        var isLost =
+            standby?.TakenAt is not null
+            && node?.Copies.Any(copy => copy.Id == standby.CopyId && copy.State == CopyState.SetAside) == false;
+        return isLost ? null : standby;
+    }
+
+    private static IEnumerable<OtherVolumeCopy> OthersOn(
+        NodeCopies node,
+        ServiceVolume volume,
+        VolumeMap map,
+        DataReview review,
+        DateTimeOffset now
+    )
     {
         var known = volume.Others.Where(other => other.NodeId == node.NodeId).ToList();
         if (node.Error is not null)
@@ -83,12 +114,9 @@ internal static class CopyRecords
             return known;
         }
 
-        var mayDiverge =
-            !volume.IsUnbound && volume.NodeId.Length > 0 && volume.NodeId != node.NodeId && !volume.OutdatedNodeIds.Contains(node.NodeId);
-        return from copy in node.Copies
-            where copy.Name == volume.Name
+        return from copy in node.Whole(volume.Name)
             let isAside = copy.State == CopyState.SetAside
-            where isAside || (mayDiverge && copy is { State: CopyState.Live, IsEmpty: false, IsUnbound: false })
+            where isAside ? IsOwnOldCopy(copy) : IsRival(copy)
             let before = known.Find(other => other.CopyId == copy.Id)
             orderby copy.Id
             select new OtherVolumeCopy
@@ -96,7 +124,23 @@ internal static class CopyRecords
                 NodeId = node.NodeId,
                 CopyId = copy.Id,
                 SetAsideAt = isAside ? before?.SetAsideAt ?? now : null,
-                HasDiverged = !isAside || before?.HasDiverged == true,
+                HasDiverged = !isAside || (before?.HasDiverged ?? (!copy.IsEmpty && !volume.ReplacedCopyIds.Contains(copy.Id))),
+                DataId = copy.DataId,
+                Generation = copy.Generation,
+                Size = copy.Size >= 0 ? copy.Size : before?.Size ?? 0,
+                ModifiedAt = copy.Size >= 0 ? copy.ModifiedAt : before?.ModifiedAt,
             };
+
+        bool IsOwnOldCopy(VolumeCopy copy) =>
+            copy.Id != volume.Standby?.CopyId
+            && !map.Named(volume.Name)
+                .Any(other => other.Id != volume.Id && (other.Standby?.CopyId == copy.Id || other.ReplacedCopyIds.Contains(copy.Id)));
+
+        bool IsRival(VolumeCopy copy) =>
+            volume.HasData()
+            && copy is { IsEmpty: false, IsUnbound: false }
+            && !map.HasNamesake(volume, node.NodeId)
+            && !review.MayHaveRejoined(volume, node.NodeId, copy)
+            && (volume.Doubt != VolumeDoubt.None || (volume.NodeId != node.NodeId && !volume.OutdatedNodeIds.Contains(node.NodeId)));
     }
 }

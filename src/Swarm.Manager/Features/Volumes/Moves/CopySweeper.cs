@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
@@ -7,25 +8,43 @@ using Swarm.Store;
 namespace Swarm.Manager.Volumes.Moves;
 
 /// <summary>
-/// Records the sizes and the other copies of volumes, and deletes the copies of abandoned moves and those that have expired.
+/// Compares the records of volumes with the nodes, and deletes the copies of abandoned moves and those that have expired.
 /// </summary>
 internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, ConditionBoard conditions, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The interval while tasks wait for data, which may appear at any moment.</summary>
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Measuring takes at most this part of the time, however many files there are.</summary>
     private const int PausePerMeasurement = 100;
 
     internal async Task RunAsync(CancellationToken leading)
     {
+        try
+        {
+            await SweepAsync(leading);
+        }
+        finally
+        {
+            conditions.Replace(DataRisks.DeviceTopic, []);
+        }
+    }
+
+    private async Task SweepAsync(CancellationToken leading)
+    {
         var (measured, pause) = (time.GetTimestamp(), Interval);
+        List<string> shown = [];
         while (true)
         {
             using var watch = store.Watch();
             var view = watch.Start;
             if (view.Volumes.Count > 0)
             {
-                var (started, measures) = (time.GetTimestamp(), time.GetElapsedTime(measured) >= pause);
+                // Operators choose between copies by their sizes, so those of a new candidate are needed at once.
+                var candidates = CandidatesIn(view);
+                var (started, measures) = (time.GetTimestamp(), time.GetElapsedTime(measured) >= pause || candidates.Except(shown).Any());
                 var survey = await nodes.SurveyAsync(
                     new CopyQuery { Names = [.. view.Volumes.Select(volume => volume.Name)], Measures = measures },
                     leading
@@ -36,19 +55,38 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
                 }
 
                 var isRecorded = await CopyRecords.UpdateAsync(store, view, survey, time, leading);
-                if (await DiscardAsync(survey, leading) || !isRecorded)
+                shown = isRecorded ? candidates : shown;
+                conditions.Replace(DataRisks.DeviceTopic, DataRisks.OfDevices(new VolumeMap(view), survey));
+                if (await DiscardAsync(survey, leading) || !isRecorded || CandidatesIn(store.View).Except(shown).Any())
                 {
                     continue;
                 }
             }
 
-            await watch.WaitForAsync(
-                commit => commit.Changes.Any(IsRelevant),
-                view.Volumes.Count > 0 ? Interval : Timeout.InfiniteTimeSpan,
-                time,
-                leading
-            );
+            await watch.WaitForAsync(commit => commit.Changes.Any(IsRelevant), PauseAfter(new VolumeMap(store.View)), time, leading);
         }
+    }
+
+    private static List<string> CandidatesIn(StoreView view) =>
+        [
+            .. from volume in view.Volumes
+            from other in volume.Others
+            where other.HasDiverged || view.PhaseOf(volume) is VolumePhase.InDoubt or VolumePhase.Away
+            select other.CopyId,
+        ];
+
+    private static TimeSpan PauseAfter(VolumeMap map)
+    {
+        if (
+            map.View.Volumes.Any(volume =>
+                map.View.PhaseOf(volume) is VolumePhase.Unverified or VolumePhase.InDoubt && map.UsersOf(volume).Any()
+            )
+        )
+        {
+            return SearchInterval;
+        }
+
+        return map.View.Volumes.Count > 0 ? Interval : Timeout.InfiniteTimeSpan;
     }
 
     private static bool IsRelevant(StoreChange change) =>
@@ -57,8 +95,19 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
             (null, ServiceVolume) => true,
             (ServiceVolume old, ServiceVolume now) => (old.Move is not null && now.Move is null)
                 || now.OutdatedNodeIds.Length < old.OutdatedNodeIds.Length
-                || old.PendingCopyId != now.PendingCopyId,
-            (Node old, Node now) => now.Status.State == NodeState.Ready && old.Status.State != NodeState.Ready,
+                || old.PendingCopyId != now.PendingCopyId
+                || old.Doubt != now.Doubt
+                || old.NodeId != now.NodeId
+                || old.Standby?.CopyId != now.Standby?.CopyId,
+            (Cluster old, Cluster now) => old.Recoveries != now.Recoveries,
+            (_, Service service) => NamedVolume.MayBeIn(service.Spec.Task),
+            (Node, null) => true,
+
+            // The node has created a volume, or does not find one.
+            (SwarmTask old, SwarmTask { ExclusiveVolumes.IsEmpty: false } now) => (
+                old.Status.State < TaskState.Ready && now.Status.State >= TaskState.Ready
+            ) || (now.Status.State == TaskState.Preparing && old.Status.Error != now.Status.Error),
+            (Node old, Node now) => now.Status.State != old.Status.State && now.Status.State != NodeState.Suspect,
             _ => false,
         };
 
@@ -93,7 +142,7 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
 
     private bool IsGarbage(StoreView view, VolumeCopy copy, NodeCopies[] survey)
     {
-        if (copy.State == CopyState.Live || view.Volumes.Any(volume => volume.PendingCopyId == copy.Id || volume.Move?.CopyId == copy.Id))
+        if (copy.State == CopyState.Live || view.Volumes.Any(volume => volume.IsSwitchingTo(copy.Id) || volume.Standby?.CopyId == copy.Id))
         {
             return false;
         }
@@ -103,7 +152,15 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
             || view.Volumes.Any(volume =>
                 volume.Others.Any(other =>
                     other.CopyId == copy.Id && !other.HasDiverged && other.SetAsideAt + VolumeStatus.Retention <= time.GetUtcNow()
-                ) && (volume.NodeId.Length == 0 || survey.Any(node => node.NodeId == volume.NodeId && node.Live(volume.Name) is not null))
+                ) && (view.PhaseOf(volume) == VolumePhase.New || (view.PhaseOf(volume) == VolumePhase.Ready && IsSeen(volume)))
+            );
+
+        bool IsSeen(ServiceVolume volume) =>
+            survey.Any(node =>
+                node.NodeId == volume.NodeId
+                && node.Live(volume.Name) is { } live
+                && live.Id == volume.Identity?.CopyId
+                && !node.Missing.Contains(volume.Name)
             );
     }
 }

@@ -11,7 +11,7 @@ internal static class MoveGate
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
     internal static bool Stops(ServicePass pass, SwarmTask task) =>
-        task.Status.State >= TaskState.Assigned && pass.Volumes.SwitchingOn(task.NodeId, task) is not null;
+        task.Status.State >= TaskState.Assigned && (pass.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(pass, task));
 
     /// <summary>Returns whether the policy `failover` has given a silent task's volume to its successor on another node.</summary>
     internal static bool HasFailedOver(SwarmTask holder, SwarmTask? successor) =>
@@ -50,4 +50,8 @@ internal static class MoveGate
 
         return $"waiting for volume {first.Name} to move";
     }
+
+    /// <summary>A task that has not started goes back to the scheduler, which names the candidates. One that runs is kept.</summary>
+    private static bool WaitsInDoubt(ServicePass pass, SwarmTask task) =>
+        task.Status.State <= TaskState.Ready && pass.Volumes.Of(task).Any(volume => volume.Doubt != VolumeDoubt.None);
 }

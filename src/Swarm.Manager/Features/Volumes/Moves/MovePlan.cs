@@ -36,17 +36,24 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             _ => true,
         };
 
-    internal bool IsInReach(VolumeGroup group) => group.NodeIds.All(id => VolumeTexts.AbsenceOf(map.View.Nodes.Find(id)) is null);
+    internal bool IsInReach(VolumeGroup group) => group.Volumes.All(volume => VolumeTexts.TroubleOf(map, volume) is null);
 
     /// <summary>
-    /// Returns the best node for a group: one that has not failed as its target, has some of its data, and no rival copy.
+    /// Returns the best node for a group: one that has not failed as its target, has some of its data, no rival copy, and its standby.
     /// </summary>
     internal Node? TargetOf(VolumeGroup group)
     {
         var failed = group.Volumes.SelectMany(volume => volume.Failure?.TargetNodeIds ?? []).ToList();
         var best = Nodes
             .Values.Where(node => RefusalOf(group, node.Id) is null)
-            .GroupBy(node => (failed.LastIndexOf(node.Id), -SizeOn(node.Id), group.Volumes.Any(volume => Displaces(volume, node.Id))))
+            .GroupBy(node =>
+                (
+                    failed.LastIndexOf(node.Id),
+                    -SizeOn(node.Id),
+                    group.Volumes.Any(volume => Displaces(volume, node.Id)),
+                    !HasStandby(node.Id)
+                )
+            )
             .MinBy(equals => equals.Key);
         if (best is null || group.Users is not [var user, ..])
         {
@@ -57,7 +64,10 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             .Best
             ?.Node;
 
-        long SizeOn(string id) => group.Volumes.Where(volume => volume.NodeId == id).Sum(volume => volume.Size + 1);
+        long SizeOn(string id) =>
+            group.Volumes.Where(volume => volume.NodeId == id && volume.Doubt == VolumeDoubt.None).Sum(volume => volume.Size + 1);
+
+        bool HasStandby(string id) => group.Volumes.Any(volume => volume.Standby?.NodeId == id);
 
         bool Displaces(ServiceVolume volume, string id) =>
             map.MountersOf(volume.Name, id).Any() || volume.Others.Any(other => other.NodeId == id && other.SetAsideAt is null);
@@ -109,7 +119,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         && group.Users.All(user => MayStay(user, node));
 
     /// <summary>All nodes are suspect for a moment after an election, which must not make a drain stop its tasks at once.</summary>
-    private static bool TakesVolumes(Node node) =>
+    internal static bool TakesVolumes(Node node) =>
         node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Active };
 
     private SwarmTask AsAssigned(SwarmTask user) =>

@@ -34,6 +34,11 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             return;
         }
 
+        // A standby on the target becomes the new copy, and stays whole until then.
+        var usesStandby =
+            move.Cause != VolumeMoveCause.Replacement
+            && VolumesOf(store.View)
+                .TrueForAll(volume => volume.Standby is { TakenAt: not null, Error: "" } standby && standby.NodeId == move.TargetNodeId);
         try
         {
             if (move.Cause == VolumeMoveCause.Replacement)
@@ -42,7 +47,8 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             }
             else if (!move.IsStopping)
             {
-                await CopyWhileRunningAsync(cancellation);
+                await ReviewAsync(cancellation);
+                await (usesStandby ? RefreshAsync(isFinal: false, cancellation) : CopyWhileRunningAsync(cancellation));
                 await WaitUntilAsync(AreOtherReplicasUp, ReplicaPatience, cancellation);
                 await UpdateAsync(MoveSteps.Stop, cancellation);
             }
@@ -50,40 +56,54 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             await WaitUntilAsync(HaveTasksStopped, Timeout.InfiniteTimeSpan, cancellation);
             if (move.Cause != VolumeMoveCause.Replacement)
             {
-                await CopyRestAsync(cancellation);
+                await CopyRestAsync(usesStandby, cancellation);
             }
 
-            await UpdateAsync(MoveSteps.Switch, cancellation);
+            await UpdateAsync(volume => MoveSteps.Switch(volume, CopyIdOf(volume, usesStandby)), cancellation);
         }
         catch (RpcFault fault)
         {
-            await UpdateAsync(volume => MoveSteps.Fail(volume, fault.Message, time.GetUtcNow()), cancellation);
+            await UpdateAsync(volume => Fail(volume, fault.Message), cancellation);
+        }
+
+        ServiceVolume Fail(ServiceVolume volume, string reason) =>
+            MoveSteps.Fail(usesStandby ? StandbyRun.Failed(volume, reason) : volume, reason, time.GetUtcNow());
+    }
+
+    private static string CopyIdOf(ServiceVolume volume, bool usesStandby) => usesStandby ? volume.Standby!.CopyId : volume.Move!.CopyId;
+
+    /// <summary>Learns the identity of a volume that is so new, or was created again so recently, that no survey has seen it.</summary>
+    private async Task ReviewAsync(CancellationToken cancellation)
+    {
+        foreach (var volume in VolumesOf(store.View).Where(volume => volume.Standby is null))
+        {
+            var home = await nodes.AskAsync(volume.NodeId, new CopyQuery { Names = [volume.Name] }, cancellation);
+            var reviewed = new DataReview(new VolumeMap(store.View), [home]).Of(volume);
+            if (reviewed.Identity is { } data && data.CopyId != volume.Identity?.CopyId)
+            {
+                await store.TryCommitAsync(new StoreTransaction().Update(reviewed), time, cancellation);
+            }
+        }
+    }
+
+    private async Task RefreshAsync(bool isFinal, CancellationToken cancellation)
+    {
+        var result = await new StandbyRun(store, nodes, VolumesOf(store.View), time).PassAsync(isFinal, cancellation);
+        if (result.Warning.Length > 0)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, result.Warning);
         }
     }
 
     /// <summary>Changes the volumes that still have this move.</summary>
-    private async Task UpdateAsync(Func<ServiceVolume, ServiceVolume> change, CancellationToken cancellation)
-    {
-        while (VolumesOf(store.View) is [_, ..] volumes)
-        {
-            if (
-                await store.TryCommitAsync(
-                    volumes.Aggregate(new StoreTransaction(), (all, one) => all.Update(change(one))),
-                    time,
-                    cancellation
-                )
-            )
-            {
-                return;
-            }
-        }
-    }
+    private Task UpdateAsync(Func<ServiceVolume, ServiceVolume> change, CancellationToken cancellation) =>
+        store.UpdateAllAsync(() => VolumesOf(store.View).Select(change), time, cancellation);
 
     private List<ServiceVolume> VolumesOf(StoreView view) => [.. view.Volumes.Where(volume => volume.Move?.Id == moveId)];
 
     private async Task WaitForReplacementAsync(CancellationToken cancellation)
     {
-        while (VolumesOf(store.View) is [{ Move.IsStopping: false } seen])
+        while (VolumesOf(store.View) is [{ Move.IsStopping: false } seen, ..])
         {
             if (!await WaitUntilAsync(view => view.Volumes.Find(seen.Id)?.Meta != seen.Meta, ReplacementLease, cancellation))
             {
@@ -105,36 +125,44 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         }
     }
 
-    private async Task CopyRestAsync(CancellationToken cancellation)
+    private async Task CopyRestAsync(bool usesStandby, CancellationToken cancellation)
     {
-        foreach (var volume in VolumesOf(store.View))
+        if (usesStandby)
+        {
+            await ConfirmAsync(usesStandby, cancellation);
+            await RefreshAsync(isFinal: true, cancellation);
+        }
+
+        foreach (var volume in usesStandby ? [] : VolumesOf(store.View))
         {
             await PassAsync(volume, isFinal: true, cancellation);
         }
 
-        // The sources confirm that nothing has used their volumes since the first of these offers.
+        await ConfirmAsync(usesStandby, cancellation);
+    }
+
+    /// <summary>The sources confirm that nothing has used their volumes since the first final offer.</summary>
+    private async Task ConfirmAsync(bool usesStandby, CancellationToken cancellation)
+    {
         foreach (var volume in VolumesOf(store.View))
         {
-            await OfferAsync(volume, isFinal: true, cancellation);
+            await OfferAsync(
+                volume,
+                Pulls.OfferOf(volume, volume.Move!.TargetNodeId, CopyIdOf(volume, usesStandby), isFinal: true),
+                cancellation
+            );
         }
     }
 
-    private Task<OfferedVolume> OfferAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
+    private Task<OfferedVolume> OfferAsync(ServiceVolume volume, VolumeOffer offer, CancellationToken cancellation)
     {
         // A node that went down may still start a task that it was never told to stop.
         var map = new VolumeMap(store.View);
-        if (isFinal && map.MountersOf(volume.Name, volume.NodeId).FirstOrDefault() is { } task)
+        if (offer.IsFinal && map.MountersOf(volume.Name, volume.NodeId).FirstOrDefault() is { } task)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, $"node {map.NameOfNode(volume.NodeId)} has not stopped task {task.Name}");
         }
 
-        var offer = new VolumeOffer
-        {
-            Name = volume.Name,
-            CopyId = volume.Move!.CopyId,
-            TargetNodeId = volume.Move.TargetNodeId,
-            IsFinal = isFinal,
-        };
         return nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
     }
 
@@ -208,8 +236,8 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     private async Task<(long Size, PassProgress Progress)> PullAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
     {
         var (map, move) = (new VolumeMap(store.View), volume.Move!);
-        var mounters = map.MountersOf(volume.Name, volume.NodeId).ToList();
-        var offered = await OfferAsync(volume, isFinal, cancellation);
+        var offer = Pulls.OfferOf(volume, move.TargetNodeId, move.CopyId, isFinal);
+        var offered = await OfferAsync(volume, offer, cancellation);
         if (!offered.Exists)
         {
             if (isFinal)
@@ -220,23 +248,7 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             return (0, new PassProgress { IsDone = true });
         }
 
-        var pull = new VolumePull
-        {
-            Name = volume.Name,
-            CopyId = move.CopyId,
-            SourceNodeId = volume.NodeId,
-            SourceAddress = nodes.AddressOf(volume.NodeId),
-            Size = offered.Size,
-            Labels = offered.Labels,
-            IsFinal = isFinal,
-            IdMap = offered.IdMap,
-            Images =
-            [
-                .. from user in map.UsersOf(volume)
-                where mounters.Exists(task => task.ServiceId == user.ServiceId && task.Status.State == TaskState.Running)
-                select new NeededImage { Reference = user.Spec.Container.Image, RegistryAuth = user.Spec.Container.RegistryAuth },
-            ],
-        };
+        var pull = Pulls.Of(map, volume, offer, offered, nodes.AddressOf(volume.NodeId));
         return (offered.Size, await nodes.Of(move.TargetNodeId).PullAsync(pull, cancellation));
     }
 

@@ -8,6 +8,7 @@ namespace Swarm.Manager.Volumes.Moves;
 internal static class MoveSteps
 {
     private const int RememberedFailures = 8;
+    private const int RememberedCopies = 16;
 
     /// <summary>Returns the volumes that are not on the target yet, with a common move.</summary>
     internal static List<ServiceVolume> Begin(VolumeGroup group, string targetId, VolumeMoveCause cause)
@@ -34,18 +35,53 @@ internal static class MoveSteps
 
     internal static ServiceVolume Stop(ServiceVolume volume) => volume with { Move = volume.Move! with { IsStopping = true } };
 
-    /// <summary>Makes the new copy the current one.</summary>
-    internal static ServiceVolume Switch(ServiceVolume volume) =>
-        volume with
+    /// <summary>Makes a whole copy on the target the current one, as the next generation.</summary>
+    internal static ServiceVolume Switch(ServiceVolume volume, string copyId)
+    {
+        var move = volume.Move!;
+        var isReplacement = move.Cause == VolumeMoveCause.Replacement;
+        var dataId = isReplacement ? move.DataId : volume.Identity?.Id;
+        var next = isReplacement ? KeepOthers(volume) : WithReplaced(volume, volume.Identity?.CopyId);
+        next = next.Standby?.NodeId == move.TargetNodeId ? EndStandby(next) : next;
+        return next with
         {
-            NodeId = volume.Move!.TargetNodeId,
-            PendingCopyId = volume.Move.CopyId,
-            OutdatedNodeIds = [.. volume.OutdatedNodeIds.Append(volume.NodeId).Except(["", volume.Move.TargetNodeId])],
-            Others = [.. volume.Others.Where(other => other.CopyId != volume.Move.CopyId)],
+            NodeId = move.TargetNodeId,
+            PendingCopyId = copyId,
+            OutdatedNodeIds = [.. volume.OutdatedNodeIds.Append(volume.NodeId).Except(["", move.TargetNodeId])],
+            Others = next.Others.RemoveAll(other => other.CopyId == copyId && other.NodeId == move.TargetNodeId),
+            ReplacedCopyIds = next.ReplacedCopyIds.Remove(copyId),
+            Data = new VolumeData
+            {
+                Id = string.IsNullOrEmpty(dataId) ? copyId : dataId,
+                Generation = volume.Others.Select(other => other.Generation).Append(volume.Data?.Generation ?? 1).Max() + 1,
+                CopyId = copyId,
+                NodeId = move.TargetNodeId,
+            },
+            Doubt = VolumeDoubt.None,
             FirstTaskId = "",
             Move = null,
             Failure = null,
         };
+    }
+
+    /// <summary>When a volume gets other data, its old copies and its standby may be the last of the former data.</summary>
+    internal static ServiceVolume KeepOthers(ServiceVolume volume)
+    {
+        if (volume.Data is null || !volume.HasData())
+        {
+            return volume;
+        }
+
+        return volume with
+        {
+            Standby = null,
+            ReplacedCopyIds = [],
+            Others = [.. volume.Others.Select(other => other with { HasDiverged = true })],
+        };
+    }
+
+    /// <summary>Lets the standby expire like the old copy of a move.</summary>
+    internal static ServiceVolume EndStandby(ServiceVolume volume) => WithReplaced(volume, volume.Standby?.CopyId) with { Standby = null };
 
     /// <summary>Ends a move, and leaves the data where it is.</summary>
     internal static ServiceVolume Fail(ServiceVolume volume, string reason, DateTimeOffset now) =>
@@ -54,14 +90,17 @@ internal static class MoveSteps
             Move = null,
             Failure = new VolumeMoveFailure
             {
-                Message = TerminalText.Printable(string.Concat(reason.EnumerateRunes().Take(Condition.MaxText))),
+                Message = VolumeTexts.Printable(reason),
                 At = now,
                 TargetNodeIds = [.. (volume.Failure?.TargetNodeIds ?? []).Append(volume.Move!.TargetNodeId).TakeLast(RememberedFailures)],
             },
         };
 
+    private static ServiceVolume WithReplaced(ServiceVolume volume, string? copyId) =>
+        copyId is null ? volume : volume with { ReplacedCopyIds = [.. volume.ReplacedCopyIds.Union([copyId]).TakeLast(RememberedCopies)] };
+
     /// <summary>Only one commit can replace a version of a record, so an id that is derived from it is unique.</summary>
-    private static string NewId(ServiceVolume volume) =>
+    internal static string NewId(ServiceVolume volume) =>
         Convert.ToHexStringLower(
             SHA256.HashData(Encoding.UTF8.GetBytes($"{volume.Id} {volume.Meta.Version} {volume.Meta.UpdatedAt.UtcTicks}")),
             0,

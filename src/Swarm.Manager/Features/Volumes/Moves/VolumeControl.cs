@@ -8,7 +8,7 @@ namespace Swarm.Manager.Volumes.Moves;
 
 /// <summary>Implements users' requests about the volumes of services. All throw <see cref="ControlException"/>.</summary>
 /// <remarks>A volume is named by its name, or by NAME@NODE if services have separate volumes with that name.</remarks>
-public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimeProvider time)
+public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial, TimeProvider time)
 {
     private readonly VolumeNodes _nodes = new(store, dial);
 
@@ -47,7 +47,7 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             view =>
             {
                 var map = new VolumeMap(view);
-                var (found, target) = (Find(map, volume), view.Node(node));
+                var (found, target) = (Find(map, volume), NodeOf(view, node));
                 ids = (found.Id, target.Id);
                 return Move(map, found, target.Id, time.GetUtcNow());
             },
@@ -65,14 +65,11 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             return [];
         }
 
-        foreach (var member in group.Volumes.Where(member => member.NodeId.Length > 0))
+        foreach (var member in group.Volumes)
         {
-            if (VolumeTexts.AbsenceOf(map.View.Nodes.Find(member.NodeId)) is { } absence)
+            if (VolumeTexts.TroubleOf(map, member) is { } trouble)
             {
-                throw Conflict(
-                    $"volume {member.Name} cannot be read, because node {map.NameOfNode(member.NodeId)} {absence}: "
-                        + VolumeTexts.Recovery(map, member)
-                );
+                throw Conflict($"volume {member.Name} cannot be read, because {trouble}: {VolumeTexts.Recovery(map, member)}");
             }
 
             if (member.PendingCopyId.Length > 0 || member.Move?.Cause == VolumeMoveCause.Replacement)
@@ -91,81 +88,74 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
         return [.. leaving.Concat(staying).Select(member => member with { Failure = null })];
     }
 
-    /// <summary>Gives a volume the content of an archive on a node, and has its former data set aside.</summary>
-    /// <param name="node">Empty to let the manager choose.</param>
-    /// <param name="archive">A tar archive, or <c>null</c> for an empty volume, which is refused while the data is in reach.</param>
-    public async Task<(string VolumeId, string NodeId)> ReplaceAsync(
-        string volume,
-        string node,
-        Stream? archive,
-        CancellationToken cancellation
-    )
-    {
-        var begun = await BeginReplacementAsync(volume, node, copyId: null, mustBeAway: archive is null, cancellation);
-        var (move, import) = (begun.Move!, MoveRun.ImportOf(new VolumeMap(store.View), begun));
-        try
-        {
-            var importing = AskAsync(move.TargetNodeId, target => target.ImportAsync(import, archive ?? Stream.Null, cancellation));
-            while (await Task.WhenAny(importing, Task.Delay(MoveRun.ReplacementLease / 6, time, CancellationToken.None)) != importing)
-            {
-                // A renewal that fails is made up for by the next.
-                if (store.View.Volumes.Find(begun.Id) is { } current && current.Move?.Id == move.Id)
-                {
-                    await store.CommitAsync(new StoreTransaction().Update(current), CancellationToken.None);
-                }
-            }
-
-            await importing;
-        }
-        catch (Exception e) when (e is ControlException or IOException or OperationCanceledException)
-        {
-            await CommitAsync(view => Moving(view).Select(one => one with { Move = null }), CancellationToken.None);
-            throw;
-        }
-
-        await CommitAsync(
-            view =>
-                [
-                    MoveSteps.Stop(
-                        Moving(view).FirstOrDefault()
-                            ?? throw Conflict($"the replacement of volume {begun.Name} was interrupted: try again")
-                    ),
-                ],
-            cancellation
-        );
-        return (begun.Id, move.TargetNodeId);
-
-        IEnumerable<ServiceVolume> Moving(StoreView view) => view.Volumes.Where(one => one.Move?.Id == move.Id);
-    }
-
-    /// <summary>Makes a copy that a node has the current one: its diverged copy, or else the newest that it has set aside.</summary>
-    public async Task<(string VolumeId, string NodeId)> AdoptAsync(string volume, string node, CancellationToken cancellation)
-    {
-        var map = new VolumeMap(await store.ReadAsync(cancellation));
-        var (found, nodeId) = (Find(map, volume), map.View.Node(node).Id);
-        var others = await OthersAsync(found.Name, nodeId, cancellation);
-        var copy = others.MaxBy(one => (!one.IsEmpty, one.State == CopyState.Live, one.ModifiedAt))!;
-        await BeginReplacementAsync(found.Id, nodeId, copy.Id, mustBeAway: false, cancellation);
-        return (found.Id, nodeId);
-    }
-
     /// <summary>Deletes the copies of a volume on a node, except for a current one.</summary>
-    public async Task DiscardAsync(string name, string node, CancellationToken cancellation)
+    public Task DiscardAsync(string name, string node, CancellationToken cancellation) =>
+        DiscardAsync(name, node, force: false, cancellation);
+
+    /// <param name="force">Whether copies are deleted that may be the last with their data.</param>
+    internal async Task DiscardAsync(string name, string node, bool force, CancellationToken cancellation)
     {
-        var map = new VolumeMap(await store.ReadAsync(cancellation));
-        var nodeId = map.View.Node(node).Id;
-        foreach (var copy in await OthersAsync(name, nodeId, cancellation))
+        var (map, nodeId, copies) = await OthersAsync(name, node, cancellation);
+
+        // A standby would only be made again.
+        copies.RemoveAll(copy => map.Named(name).Any(volume => volume.Standby?.CopyId == copy.Id));
+        if (copies.Count == 0)
+        {
+            throw Conflict($"node {node} has only the standby of volume {name}: remove the label swarm.volume.standby first");
+        }
+
+        var precious = copies.Find(copy => !copy.IsEmpty && !map.Named(name).Any(volume => IsReplaced(volume, copy)));
+        if (!force && precious is not null && map.Named(name).SelectMany(map.UsersOf).FirstOrDefault() is { } user)
+        {
+            throw Conflict(
+                $"the copy of volume {name} on node {node} may have data of service {user.ServiceName} that exists nowhere else. "
+                    + $"It was last written {precious.ModifiedAt:u}, and is in {precious.Path}. Use --force to delete it"
+            );
+        }
+
+        foreach (var copy in copies)
         {
             await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.SetAside }, cancellation));
             await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.Discard }, cancellation));
         }
 
         await ListAsync(measures: false, cancellation);
+
+        bool IsReplaced(ServiceVolume volume, VolumeCopy copy) =>
+            map.View.PhaseOf(volume) == VolumePhase.Ready
+            && (!volume.Others.FirstOrDefault(other => other.CopyId == copy.Id)?.HasDiverged ?? volume.ReplacedCopyIds.Contains(copy.Id));
     }
 
     /// <summary>Writes the volume of a node as a tar archive.</summary>
     public Task ExportAsync(string name, string node, bool pause, Stream archive, CancellationToken cancellation) =>
-        AskAsync(store.View.Node(node).Id, one => one.ExportAsync(new VolumeExport { Name = name, Pause = pause }, archive, cancellation));
+        ExportAsync([name], node, (pause, null, false), archive, cancellation);
+
+    /// <summary>Writes volumes of a node as they are at one moment. See <see cref="VolumeExport"/>.</summary>
+    internal Task ExportAsync(
+        IReadOnlyList<string> names,
+        string node,
+        (bool Pause, TimeSpan? PauseLimit, bool IsSparse) how,
+        Stream archive,
+        CancellationToken cancellation
+    )
+    {
+        var export = new VolumeExport
+        {
+            Name = names[0],
+            Others = [.. names.Skip(1)],
+            Pause = how.Pause,
+            PauseLimit = how.PauseLimit,
+            IsSparse = how.IsSparse,
+        };
+        return AskAsync(NodeOf(store.View, node).Id, one => one.ExportAsync(export, archive, cancellation));
+    }
+
+    /// <summary>A machine that has left and joined again has two records with one host name.</summary>
+    private static Node NodeOf(StoreView view, string reference)
+    {
+        var present = view.Nodes.Where(node => node.Description.Hostname == reference && VolumeTexts.AbsenceOf(node) is null).ToList();
+        return present is [var only] ? only : view.Node(reference);
+    }
 
     private static ServiceVolume Find(VolumeMap map, string reference)
     {
@@ -175,14 +165,19 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
         }
 
         var parts = reference.Split('@', 2);
-        var found = map.Named(parts[0]).Where(volume => !volume.IsUnbound && volume.NodeId.Length > 0).ToList();
+        var found = map.Named(parts[0]).Where(volume => volume.HasData()).ToList();
+        if (parts.Length == 1 && found.FindAll(volume => map.UsersOf(volume).Any()) is [var used])
+        {
+            return used;
+        }
+
         return found.FindAll(volume => parts.Length == 1 || parts[1] == volume.NodeId || parts[1] == map.NameOfNode(volume.NodeId)) switch
         {
             [var volume] => volume,
             [] => throw ControlException.NotFound($"no task has a volume {reference} to itself: see `swarm volume ls --cluster`"),
             _ => throw Conflict(
                 "services have separate volumes with this name: write "
-                    + string.Join(" or ", found.Select(one => $"{one.Name}@{map.NameOfNode(one.NodeId)}"))
+                    + string.Join(" or ", found.Select(one => one.NodeId.Length > 0 ? $"{one.Name}@{map.NameOfNode(one.NodeId)}" : one.Id))
             ),
         };
     }
@@ -200,68 +195,15 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
         }
     }
 
-    /// <param name="copyId">A whole copy on the node, or <c>null</c> if one is about to be made.</param>
-    private async Task<ServiceVolume> BeginReplacementAsync(
-        string reference,
+    /// <summary>Returns a node's whole copies of a volume that are not current. There is at least one.</summary>
+    private async Task<(VolumeMap Map, string NodeId, List<VolumeCopy> Copies)> OthersAsync(
+        string name,
         string node,
-        string? copyId,
-        bool mustBeAway,
         CancellationToken cancellation
     )
     {
-        ServiceVolume begun = new();
-        await CommitAsync(
-            view =>
-            {
-                var map = new VolumeMap(view);
-                var volume = Find(map, reference);
-                if (volume.Move is { IsStopping: true })
-                {
-                    throw Switching(volume);
-                }
-
-                if (mustBeAway && VolumeTexts.AbsenceOf(view.Nodes.Find(volume.NodeId)) is null)
-                {
-                    throw Conflict(
-                        $"the data of volume {volume.Name} is not lost: node {map.NameOfNode(volume.NodeId)} has it, and is not down"
-                    );
-                }
-
-                var group = VolumeGroup.Of(map, volume);
-                var target = node.Length > 0 ? view.Node(node) : new MovePlan(map, time.GetUtcNow()).TargetOf(group);
-                if (target is null)
-                {
-                    throw Conflict(
-                        $"no node can take the tasks of volume {volume.Name}: check their constraints, or name a node to learn why"
-                    );
-                }
-
-                // A copy that exists is taken where it is, and moves on if its tasks cannot run there.
-                if (copyId is null)
-                {
-                    EnsureSuits(map, group, target.Id, time.GetUtcNow());
-                }
-                else if (map.HasNamesake(volume, target.Id))
-                {
-                    throw Conflict($"other services have a volume called {volume.Name} on node {node}");
-                }
-
-                var move = MoveSteps.New(volume, target.Id, VolumeMoveCause.Replacement);
-                begun = volume with
-                {
-                    Move = move with { CopyId = copyId ?? move.CopyId, IsStopping = copyId is not null },
-                    Failure = null,
-                };
-                return [begun];
-            },
-            cancellation
-        );
-        return begun;
-    }
-
-    /// <summary>Returns a node's whole copies of a volume that are not current. There is at least one.</summary>
-    private async Task<List<VolumeCopy>> OthersAsync(string name, string nodeId, CancellationToken cancellation)
-    {
+        var nodeId = NodeOf(await store.ReadAsync(cancellation), node).Id;
+        await ListAsync(measures: false, cancellation);
         var answer = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [name], Measures = true }, cancellation);
         var map = new VolumeMap(await store.ReadAsync(cancellation));
         if (answer.Error is not null)
@@ -269,14 +211,13 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             throw new ControlException(503, $"node {map.NameOfNode(nodeId)} did not list its volumes: {answer.Error}");
         }
 
-        // A live copy is only known to be surplus if the cluster has a current one elsewhere.
-        var homes = map.Named(name).Select(volume => volume.NodeId).Where(id => id.Length > 0).ToList();
+        // A live copy of which the cluster has no record belongs to the node.
+        var records = map.Named(name).Where(volume => volume.HasData()).ToList();
+        var mayBeLive = records.Count > 0 && !records.Exists(volume => volume.NodeId == nodeId && volume.Doubt == VolumeDoubt.None);
         var others = answer
-            .Copies.Where(copy =>
-                copy.State == CopyState.SetAside
-                || (copy is { State: CopyState.Live, IsUnbound: false } && homes.Count > 0 && !homes.Contains(nodeId))
-            )
-            .Where(copy => !map.Named(name).Any(volume => volume.PendingCopyId == copy.Id || volume.Move?.CopyId == copy.Id))
+            .Whole(name)
+            .Where(copy => copy.State == CopyState.SetAside || (mayBeLive && !copy.IsUnbound))
+            .Where(copy => !records.Exists(volume => volume.IsSwitchingTo(copy.Id)))
             .ToList();
         if (others.Count == 0)
         {
@@ -285,7 +226,7 @@ public sealed class VolumeControl(IObjectStore store, VolumeDialer? dial, TimePr
             );
         }
 
-        return others;
+        return (map, nodeId, others);
     }
 
     private async Task AskAsync(string nodeId, Func<INodeVolumes, Task> call)

@@ -106,15 +106,6 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         }
     }
 
-    /// <summary>Returns a node that has not answered and is worth waiting for. Draining it is how an operator ends the wait.</summary>
-    private static NodeCopies? Awaited(VolumeMap map, NodeCopies[] survey) =>
-        survey
-            .Where(answer => answer.MayAnswerLater && IsInService(map.View.Nodes.Find(answer.NodeId)))
-            .MinBy(answer => answer.NodeId, StringComparer.Ordinal);
-
-    private static bool IsInService(Node? node) =>
-        node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: not NodeAvailability.Drain };
-
     /// <summary>Records the claim, or returns the node that must answer before the task may start with an empty volume.</summary>
     private static NodeCopies? Locate(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, StoreTransaction transaction)
     {
@@ -124,35 +115,48 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             .ToList();
         var used = UsedNode(map, task, name, survey, found);
         var joined = used is null ? Shareable(map, task, known) : known.Find(volume => volume.NodeId == used || volume.IsUnbound);
+        if (used is not null && joined is null && known.Find(volume => WouldBeEmptied(map, volume, task, used, found)) is { } kept)
+        {
+            joined = kept with { OutdatedNodeIds = kept.OutdatedNodeIds.Add(used) };
+        }
+
         if (used is not null)
         {
             // A record that no other service has follows this one. Its former copy then counts as diverged.
             joined ??= known
                 .Where(volume =>
-                    volume.NodeId.Length == 0
+                    !volume.HasData()
                     || (volume.PendingCopyId.Length == 0 && volume.Users.All(user => user.ServiceName == task.ServiceName))
                 )
-                .Select(volume => volume with { NodeId = "", Move = null, FirstTaskId = "" })
+                .Select(volume =>
+                    MoveSteps.KeepOthers(volume) with
+                    {
+                        NodeId = "",
+                        Move = null,
+                        FirstTaskId = "",
+                        Doubt = VolumeDoubt.None,
+                    }
+                )
                 .FirstOrDefault();
         }
 
         // Two managers that create a record at once choose the same id, so that one of them fails.
         var id = Enumerable.Range(1, known.Count + 1).Select(number => $"{name}~{number}").First(one => map.View.Volumes.Find(one) is null);
-        var volume = joined ?? new ServiceVolume { Id = id, Name = name };
-        if (volume.NodeId.Length == 0)
-        {
-            var nodeId = used ?? Newest(map, task, name, found.Where(node => !map.HasNamesake(volume, node.NodeId))) ?? "";
-            var copy = found.Find(node => node.NodeId == nodeId)?.Live(name);
-            volume = volume with
+        var volume = joined
+            ?? new ServiceVolume
             {
-                NodeId = nodeId,
-                Size = Math.Max(0, copy?.Size ?? 0),
-                IsUnbound = copy?.IsUnbound ?? found.Exists(node => node.Live(name)!.IsUnbound),
+                Id = id,
+                Name = name,
+                Recoveries = map.View.Cluster?.Recoveries ?? 0,
             };
+        if (volume is { NodeId: "", Doubt: VolumeDoubt.None })
+        {
+            var holders = used is null ? Holders(map, task, volume, found) : [used];
+            volume = WithHolder(map, volume, holders, survey);
         }
 
-        var waits = map.View.Cluster?.WaitsForVolumes == true;
-        if (waits && volume is { NodeId: "", IsUnbound: false } && Awaited(map, survey) is { } silent)
+        var silent = survey.Where(node => node.IsAwaited(map.View)).MinBy(node => node.NodeId, StringComparer.Ordinal);
+        if (silent is not null && map.View.Cluster?.WaitsForVolumes == true && map.View.PhaseOf(volume) == VolumePhase.New)
         {
             return silent;
         }
@@ -200,16 +204,59 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         known.Find(volume => volume.IsUnbound || Suits(task, map.View.Nodes.Find(volume.NodeId)))
         ?? known.Find(volume => map.View.Nodes.Any(node => VolumeGroup.Of(map, volume).Users.Append(task).All(user => Suits(user, node))));
 
-    /// <summary>Returns the node with the newest data that the task may take. Data of other containers is not taken from them.</summary>
-    private static string? Newest(VolumeMap map, SwarmTask task, string name, IEnumerable<NodeCopies> candidates) =>
-        (
-            from node in candidates
-            let copy = node.Live(name)!
-            let suits = Suits(task, map.View.Nodes.Find(node.NodeId))
-            where !copy.IsEmpty && (suits || !copy.HasContainers)
-            orderby suits descending, copy.ModifiedAt descending
-            select node.NodeId
-        ).FirstOrDefault();
+    /// <summary>Returns the nodes with data that the task may take. Data of other containers is not taken from them.</summary>
+    private static List<string> Holders(VolumeMap map, SwarmTask task, ServiceVolume volume, List<NodeCopies> found) =>
+        [
+            .. from node in found
+            let copy = node.Live(volume.Name)!
+            where !copy.IsEmpty && !map.HasNamesake(volume, node.NodeId)
+            where !copy.HasContainers || Suits(task, map.View.Nodes.Find(node.NodeId))
+            select node.NodeId,
+        ];
+
+    /// <summary>Gives a record without data its node, if exactly one has any.</summary>
+    private static ServiceVolume WithHolder(VolumeMap map, ServiceVolume volume, List<string> holders, NodeCopies[] survey)
+    {
+        if (holders is [var holder])
+        {
+            if (Array.Find(survey, node => node.NodeId == holder)?.Live(volume.Name) is not { } copy)
+            {
+                return volume with { NodeId = holder, IsUnbound = false };
+            }
+
+            return new DataReview(map, survey).Identified(volume, holder, copy) with
+            {
+                Size = Math.Max(0, copy.Size),
+                IsUnbound = copy.IsUnbound,
+            };
+        }
+
+        if (survey.Any(node => node.Live(volume.Name)?.IsUnbound == true))
+        {
+            return volume with { IsUnbound = true };
+        }
+
+        if (holders.Count > 1)
+        {
+            return volume with { IsUnbound = false, Doubt = VolumeDoubt.Ambiguous };
+        }
+
+        // An old copy or a standby that no record explains shows that there was data, for example in a former cluster.
+        var hadData =
+            !map.Named(volume.Name).Any()
+            && survey.Any(node =>
+                node.Missing.Contains(volume.Name)
+                || node.Whole(volume.Name).Any(copy => copy is { State: CopyState.SetAside, IsEmpty: false })
+            );
+        return volume with { IsUnbound = false, Doubt = hadData ? VolumeDoubt.Missing : VolumeDoubt.None };
+    }
+
+    /// <summary>Returns whether the last replica of a service runs on an empty copy, while the recorded one has data.</summary>
+    private static bool WouldBeEmptied(VolumeMap map, ServiceVolume volume, SwarmTask task, string used, List<NodeCopies> found) =>
+        map.View.PhaseOf(volume) == VolumePhase.Ready
+        && volume.Users.All(user => user.ServiceName == task.ServiceName)
+        && found.Exists(node => node.NodeId == used && node.Live(volume.Name) is { IsEmpty: true, IsUnbound: false })
+        && found.Exists(node => node.NodeId == volume.NodeId && !node.Live(volume.Name)!.IsEmpty);
 
     private static bool Suits(SwarmTask task, Node? node) =>
         node is not null && FilterPipeline.OfPlacement(task).Accepts(new NodeInfo(node));

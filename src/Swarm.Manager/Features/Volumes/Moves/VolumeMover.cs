@@ -20,7 +20,9 @@ internal sealed class VolumeMover(IObjectStore store, VolumeNodes nodes, LoopSup
             while (true)
             {
                 using var watch = store.Watch();
-                var moves = watch.Start.Volumes.Where(volume => volume.Move is not null).ToLookup(volume => volume.Move!.Id);
+                var moves = watch
+                    .Start.Volumes.Where(volume => watch.Start.PhaseOf(volume) is VolumePhase.Copying or VolumePhase.Stopping)
+                    .ToLookup(volume => volume.Move!.Id);
                 await EndAsync(runs.Keys.Where(id => !moves.Contains(id)));
                 foreach (var move in moves.Select(volumes => volumes.First().Move!).OrderBy(move => !move.IsStopping))
                 {

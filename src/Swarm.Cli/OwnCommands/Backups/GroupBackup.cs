@@ -1,0 +1,104 @@
+using Swarm.Api.Client;
+using Swarm.Cli.Backups;
+using Swarm.Engine.Archives;
+using Swarm.Engine.Volumes;
+
+namespace Swarm.Commands.Backups;
+
+/// <summary>
+/// Saves volumes of one node from one export, as a file each. No file is completed before the export has ended. So none is kept from
+/// a freeze that ended early, and no upload prolongs the freeze.
+/// </summary>
+internal sealed class GroupBackup(EngineClient client, BackupLocation location, string passphrase, TextWriter warnings)
+{
+    public required bool Pause { get; init; }
+
+    public required TimeSpan? PauseLimit { get; init; }
+
+    /// <summary>Returns the sizes of the files.</summary>
+    public async Task<long[]> SaveAsync(
+        IReadOnlyList<VolumeSource> sources,
+        IReadOnlyList<string> files,
+        DateTimeOffset now,
+        CancellationToken cancellation
+    )
+    {
+        var (outputs, sizes) = (new Stream[sources.Count], new long[sources.Count]);
+        await StoreFromAsync(0);
+        return sizes;
+
+        // Each file stays open around the next, and the export runs inside the last.
+        async Task StoreFromAsync(int index)
+        {
+            if (index == sources.Count)
+            {
+                await ExportAsync(sources, outputs, cancellation);
+                return;
+            }
+
+            var source = sources[index];
+            var info = new BackupInfo(now, source.Name, source.Labels, $"{source.Origin}")
+            {
+                DataId = source.Data.Id,
+                Generation = source.Data.Generation,
+                Companions = [.. files.Except([files[index]])],
+            };
+            sizes[index] = await location.StoreAsync(
+                files[index],
+                file => BackupFile.WriteAsync(file, passphrase, info, WriteAsync),
+                cancellation
+            );
+
+            Task WriteAsync(Stream output)
+            {
+                outputs[index] = output;
+                return StoreFromAsync(index + 1);
+            }
+        }
+    }
+
+    private async Task ExportAsync(IReadOnlyList<VolumeSource> sources, Stream[] outputs, CancellationToken cancellation)
+    {
+        var first = sources[0];
+        var query = new QueryString()
+            .Add("node", first.NodeId)
+            .Add("changes", true)
+            .Add("sparse", true)
+            .Add("pause", Pause)
+            .Add("pauseLimit", $"{(int?)PauseLimit?.TotalSeconds}");
+        query = sources.Skip(1).Aggregate(query, (all, other) => all.Add("with", other.Name));
+        var path = $"{(first.NodeId.Length > 0 ? "/swarm" : "")}/volumes/{Uri.EscapeDataString(first.Name)}/export{query}";
+        using var response = await client.RequestAsync(HttpMethod.Post, path, cancellation);
+        await using var stream = await response.Content.ReadAsStreamAsync(cancellation);
+        try
+        {
+            foreach (var (source, output) in sources.Zip(outputs))
+            {
+                Warn(
+                    source.Name,
+                    await ChangedFiles.SplitAsync(sources.Count > 1 ? StreamParts.Read(stream) : stream, output, cancellation)
+                );
+            }
+
+            await stream.CopyToAsync(Stream.Null, cancellation);
+        }
+        catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
+        {
+            var hint = Pause ? ". If the freeze has reached its deadline, `swarm doctor` says so" : "";
+            throw new IOException($"the engine stopped sending volume {first.Name}, see its log{hint}", e);
+        }
+    }
+
+    private void Warn(string volume, ChangedFiles changed)
+    {
+        foreach (var file in changed.Names)
+        {
+            warnings.WriteLine($"WARNING: volume {volume}: {file} changed while it was read");
+        }
+
+        if (changed.Count > changed.Names.Count)
+        {
+            warnings.WriteLine($"WARNING: volume {volume}: {changed.Count - changed.Names.Count} more files changed while they were read");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Text.Json;
+using Swarm.Api.Client;
+using Swarm.Api.Wire;
+using Swarm.Cli.Backups;
+using Swarm.Engine.Containers;
+
+namespace Swarm.Commands.Backups;
+
+/// <summary>A volume that is to be saved.</summary>
+/// <param name="NodeId">Empty for the engine's own node.</param>
+/// <param name="Users">The slots or containers that have it.</param>
+internal sealed record VolumeSource(string Name, string NodeId, VolumeOrigin Origin, IReadOnlyList<string> Users)
+{
+    /// <summary>The id of a service's volume, or empty.</summary>
+    public string Id { get; init; } = "";
+
+    public Dictionary<string, string>? Labels { get; init; }
+
+    public (string? Id, long Generation) Data { get; init; }
+
+    /// <summary>Why the volume cannot be read now, or <c>null</c>.</summary>
+    public string? Obstacle { get; init; }
+}
+
+/// <summary>Finds the volumes that a backup means.</summary>
+internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
+{
+    /// <summary>Returns the volumes that services have.</summary>
+    public async Task<List<VolumeSource>> AllAsync(CancellationToken cancellation)
+    {
+        var all = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
+        foreach (var other in all.Where(volume => volume is { ID: "", Users.Count: > 0 }))
+        {
+            await warnings.WriteLineAsync(
+                $"WARNING: volume {other.Name}@{other.Node} of {other.Users[0]} is not saved, because no task has it to itself"
+            );
+        }
+
+        var (own, self) = await SelfAsync(cancellation);
+        return
+        [
+            .. all.Where(volume => volume is { ID.Length: > 0, Users.Count: > 0 })
+                .Select(volume => Of(volume, own, self, followsService: true)),
+        ];
+    }
+
+    /// <param name="reference">NAME, or NAME@NODE.</param>
+    public async Task<VolumeSource> FindAsync(string reference, CancellationToken cancellation)
+    {
+        var (own, self) = await SelfAsync(cancellation);
+        var found = await VolumeOrigins.FindAsync(client, reference, warnings, cancellation);
+
+        // The data of a service comes before that of one which was removed, and never before another's for being near.
+        var used = found.FindAll(volume => volume is { ID.Length: > 0, Users.Count: > 0 });
+        found = used.Count > 0 ? used : found;
+        if (found.Count == 0 || found.Exists(volume => volume.ID.Length == 0 && volume.NodeID == self))
+        {
+            return await LocalAsync(found.FirstOrDefault()?.Name ?? reference, own, cancellation);
+        }
+
+        if (found is not [var only])
+        {
+            throw new CommandException(
+                $"several nodes have such a volume: write {string.Join(" or ", found.Select(one => $"{one.Name}@{one.Node}"))}"
+            );
+        }
+
+        return Of(only, own, self, followsService: only.ID.Length > 0 && reference == only.Name);
+    }
+
+    /// <summary>Warns of the other volumes of the same tasks, whose backups would be of another moment.</summary>
+    public async Task WarnOfMissingAsync(List<VolumeSource> sources, CancellationToken cancellation)
+    {
+        var users = sources.Where(source => source.Id.Length > 0).SelectMany(source => source.Users).ToList();
+        if (users.Count == 0)
+        {
+            return;
+        }
+
+        var all = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
+        foreach (var other in all.Where(volume => volume.ID.Length > 0 && !sources.Exists(source => source.Id == volume.ID)))
+        {
+            if (other.Users.Intersect(users).FirstOrDefault() is { } user)
+            {
+                await warnings.WriteLineAsync(
+                    $"WARNING: {user} also has volume {other.Name}: name both in one command, so that they are of one moment"
+                );
+            }
+        }
+    }
+
+    private static VolumeSource Of(ClusterVolume volume, VolumeOrigin own, string? self, bool followsService)
+    {
+        var origin = followsService
+            ? own.OfServiceOn(volume.Node, volume.DataID ?? "")
+            : VolumeOrigin.OfNode(volume.Node, volume.NodeID, own.Owner);
+        var isReadable = volume.State is not ("away" or "switching" or "missing" or "unclear");
+        return new VolumeSource(volume.Name, volume.NodeID == self ? "" : volume.NodeID, origin, volume.Users)
+        {
+            Id = volume.ID,
+            Labels = volume.Labels,
+            Data = (volume.DataID, volume.Generation),
+            Obstacle = isReadable ? null : $"volume {volume.Name} cannot be read now ({volume.Note})",
+        };
+    }
+
+    private async Task<(VolumeOrigin Own, string? NodeId)> SelfAsync(CancellationToken cancellation) =>
+        (await VolumeOrigins.OfNodeAsync(client, cancellation), (await client.InfoAsync(cancellation)).Swarm?.NodeID);
+
+    private async Task<VolumeSource> LocalAsync(string name, VolumeOrigin origin, CancellationToken cancellation)
+    {
+        using var response = await client.RequestAsync(HttpMethod.Get, "/volumes/" + Uri.EscapeDataString(name), cancellation);
+        using var volume = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
+        if (!volume.RootElement.TryGetProperty("Name", out var found) || found.GetString() != name)
+        {
+            throw new CommandException($"invalid volume name \"{name}\"", Cli.UsageError);
+        }
+
+        var data = response.Headers.TryGetValues(SwarmHeaders.Data, out var values) ? values.First().Split(' ') : [];
+        var users = await client.ContainersAsync(all: true, cancellation, KeyValuePair.Create("volume", name));
+        return new VolumeSource(name, "", origin, [.. users.Select(container => container.Id)])
+        {
+            Labels = volume.Deserialize(EngineJson.Default.VolumeView)!.Labels?.ToDictionary(),
+            Data = data is [var id, var number] && long.TryParse(number, out var generation) ? (id, generation) : default,
+        };
+    }
+}

@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using Swarm.Agent;
+using Swarm.Engine.Containers;
+using Swarm.Engine.Records;
+using Swarm.Model;
+using Swarm.Rpc.Dispatch;
+using Swarm.Rpc.Volumes;
+
+namespace Swarm.Daemon;
+
+/// <summary>Follows what the leader says about the volumes of services, and reports the risks that only this node can see.</summary>
+internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
+{
+    private const string Topic = "mount";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MovePoll = TimeSpan.FromMilliseconds(100);
+
+    private ImmutableArray<UsedVolume> _used = [];
+    private (NodeAgent Agent, string NodeId)? _member;
+
+    internal void Start(BackgroundLoops loops, NodeAgent agent, string nodeId, ConditionBoard conditions)
+    {
+        (_member, _used) = ((agent, nodeId), []);
+        agent.Received += Take;
+        loops.Run("volumes of services", token => WatchAsync(nodeId, conditions, token));
+    }
+
+    /// <summary>Waits for the moves away from this node, for as long as a leader can finish them.</summary>
+    internal async Task WaitForMovesAsync(CancellationToken cancellation)
+    {
+        while (_member is { Agent.Disconnection: "" } && Own().Any(volume => volume.IsLeaving))
+        {
+            await Task.Delay(MovePoll, time, cancellation);
+        }
+    }
+
+    internal List<string> LeaveWarnings() =>
+        [
+            .. Own()
+                .Select(volume =>
+                    $"this machine has the data of volume {volume.Name} of service {volume.Service}: keep its disk. "
+                    + "The cluster finds the data if the machine joins again"
+                ),
+        ];
+
+    internal void Leave()
+    {
+        engine.Volumes.Ledger.Leave();
+        engine.Volumes.Ledger.Save();
+    }
+
+    private IEnumerable<UsedVolume> Own() => _used.Where(volume => volume.NodeId == _member?.NodeId);
+
+    private void Take(SessionMessage message)
+    {
+        if (message.Volumes is { } used)
+        {
+            _used = used;
+            engine.Volumes.Ledger.SetServices(
+                used.DistinctBy(volume => volume.Name).ToImmutableDictionary(volume => volume.Name, volume => volume.Service)
+            );
+        }
+    }
+
+    private async Task WatchAsync(string nodeId, ConditionBoard conditions, CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
+        {
+            await Task.Delay(Interval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var named in _used.GroupBy(volume => volume.Name))
+            {
+                // A copy that the managers do not name is a stand-in, for example on the mount point of the missing disk.
+                if (named.Any(volume => volume.NodeId == nodeId && engine.Volumes.AbsenceOf(named.Key, volume.CopyId) is null))
+                {
+                    engine.Volumes.Expect(named.Key);
+                }
+                else if (named.All(volume => volume.NodeId.Length > 0 && volume.NodeId != nodeId))
+                {
+                    engine.Volumes.Ledger.Forget(named.Key);
+                }
+            }
+
+            engine.Volumes.Ledger.Save();
+            var tasks = engine.Containers.Where(container =>
+                container.State.IsRunning && TaskContainer.TaskIdOf(container.Record) is not null
+            );
+            conditions.Replace(Topic, tasks.SelectMany(container => RisksOf(container.Record)));
+        }
+
+        conditions.Replace(Topic, []);
+    }
+
+    private IEnumerable<Condition> RisksOf(ContainerRecord container)
+    {
+        var service = container.Name.TrimStart('/').Split('.')[0];
+        var asked = container.HostConfig.Mounts ?? [];
+        var ofImage = container.Mounts.Where(mount => mount.Anonymous && !asked.Any(one => one.Target?.TrimEnd('/') == mount.Destination));
+        foreach (var named in container.Mounts.Where(mount => mount is { Kind: MountKind.Volume, Anonymous: false }))
+        {
+            if (
+                ofImage.FirstOrDefault(mount => mount.Destination.StartsWith(named.Destination + "/", StringComparison.Ordinal)) is
+                { } inner
+            )
+            {
+                yield return Condition.Warning(
+                    Topic,
+                    $"{service} {inner.Destination}",
+                    $"the image of service {service} has its own volume at {inner.Destination}, "
+                        + $"so those files are not in volume {named.Name}, and are deleted with the task",
+                    $"copy them out of the running container, and then mount a named volume at {inner.Destination}"
+                );
+            }
+
+            var hasOptions = asked.Any(one => one.Source == named.Name && one.VolumeOptions?.DriverConfig?.Options?.Count > 0);
+            if (hasOptions && engine.Volumes.Find(named.Name) is { Options.Count: 0 })
+            {
+                yield return Condition.Warning(
+                    Topic,
+                    $"{service} {named.Name}",
+                    $"volume {named.Name} is a plain directory on this node, so the driver options of service {service} "
+                        + "have no effect here, and its tasks see other data on other nodes",
+                    "copy the files to the device, and give the volume a new name in the service"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Swarm.Linux;
+
+/// <summary>Reads records that may be damaged. Such a file is never deleted or overwritten, and the daemon reports it.</summary>
+internal static class DamagedFile
+{
+    internal const string Pattern = "*.damaged-*";
+
+    /// <summary>Returns <c>null</c> if the file is missing or damaged.</summary>
+    internal static T? Read<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
+        where T : class
+    {
+        try
+        {
+            return File.Exists(path) && JsonSerializer.Deserialize(File.ReadAllBytes(path), type) is { } record && isValid(record)
+                ? record
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Like <see cref="Read"/>, for a file that the daemon is going to write again.</summary>
+    internal static T? ReadOrKeep<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
+        where T : class
+    {
+        var record = Read(path, type, isValid);
+        if (record is null && File.Exists(path))
+        {
+            Keep(path);
+        }
+
+        return record;
+    }
+
+    /// <summary>Gives the file a name that no cleanup deletes, and that the daemon reports.</summary>
+    internal static void Keep(string path)
+    {
+        File.Move(path, $"{path}.damaged-{Guid.NewGuid().ToString("N")[..8]}");
+        DurableFile.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+}

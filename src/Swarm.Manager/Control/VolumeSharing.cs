@@ -1,0 +1,43 @@
+using Swarm.Manager.Requests;
+using Swarm.Manager.Scaling;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Control;
+
+/// <summary>Keeps a second replica from a volume that has had one owner, unless the operator consents.</summary>
+internal static class VolumeSharing
+{
+    /// <param name="current">The service that gets the spec, or <c>null</c> if it is new.</param>
+    /// <exception cref="ControlException">The replicas would share such a volume.</exception>
+    internal static void Check(StoreView view, ServiceSpec spec, Service? current)
+    {
+        var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
+        var before = SharedBy(current?.Spec).Concat(SharedBy(current?.PreviousSpec)).Select(volume => volume.Name);
+        foreach (var volume in SharedBy(spec).ExceptBy(before, volume => volume.Name))
+        {
+            if (!DataRisks.IsIntended(spec, volume.Mount) && map.Find(task, volume.Name)?.HasData() == true)
+            {
+                throw ControlException.FailedPrecondition(
+                    $"one task of service {task.ServiceName} owns volume {volume.Name}. Further replicas would write to the same files, "
+                        + $"or start empty on other nodes. To allow that, add the label {VolumeLabel.Name}={VolumeLabel.Shared}"
+                );
+            }
+        }
+    }
+
+    private static IEnumerable<NamedVolume> SharedBy(ServiceSpec? spec)
+    {
+        if (spec is null || spec.Mode.IsPerNode() || (ScaleRule.Of(spec)?.Max ?? spec.Replicas) <= 1)
+        {
+            return [];
+        }
+
+        return NamedVolume
+            .Of(VolumeMap.Prototype(new Service { Spec = spec }, 1))
+            .Where(volume => !volume.IsPerSlot && !volume.Mount.ReadOnly);
+    }
+}

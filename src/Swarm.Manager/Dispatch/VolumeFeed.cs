@@ -1,0 +1,23 @@
+using System.Collections.Immutable;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
+using Swarm.Rpc.Volumes;
+using Swarm.Store;
+
+namespace Swarm.Manager.Dispatch;
+
+/// <summary>Keeps the list of volumes that no node may prune, for all sessions of a term. One loop updates it.</summary>
+internal sealed class VolumeFeed(StoreView start, TimeProvider time)
+{
+    /// <summary>The list. It keeps its instance while nothing changes.</summary>
+    internal ImmutableArray<UsedVolume> Current { get; private set; } = Departures.UsedVolumes(new VolumeMap(start), time.GetUtcNow());
+
+    /// <returns>Whether the list has changed.</returns>
+    internal bool Update(StoreView view)
+    {
+        var next = Departures.UsedVolumes(new VolumeMap(view), time.GetUtcNow());
+        var hasChanged = !next.SequenceEqual(Current);
+        Current = hasChanged ? next : Current;
+        return hasChanged;
+    }
+}

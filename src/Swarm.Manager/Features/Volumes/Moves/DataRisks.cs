@@ -1,0 +1,117 @@
+using Swarm.Manager.Scheduling;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>Finds data that the cluster does not keep with its tasks, although the author of the service may think so.</summary>
+internal static class DataRisks
+{
+    internal const string Topic = "data",
+        DeviceTopic = "volume device";
+
+    private const string Consent = $"If this is intended, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
+
+    /// <summary>What services mount from these directories belongs to the machine.</summary>
+    private static readonly string[] SystemFolders = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/log/", "/var/run/"];
+
+    internal static IEnumerable<Condition> Of(StoreView view) =>
+        view.Services.Where(service => !service.PendingDelete).SelectMany(service => Of(view, service.Spec));
+
+    internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
+    {
+        var (map, name) = (new VolumeMap(view), spec.Annotations.Name);
+        var task = VolumeMap.Prototype(new Service { Spec = spec }, 1);
+        var claims = VolumeMap.ClaimsOf(spec, task).ToList();
+        if (
+            claims.Count == 0
+            && spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels)
+                .Append(spec.Annotations.Labels)
+                .Any(labels => labels.ContainsKey($"{VolumeLabel.Name}.standby"))
+        )
+        {
+            yield return Condition.Warning(
+                Topic,
+                name,
+                $"service {name} gets no standby copy, because none of its volumes stays with a task",
+                "use one replica, or a volume with {{.Task.Slot}} in its name"
+            );
+        }
+
+        foreach (var mounted in NamedVolume.Of(task).Where(mounted => !IsIntended(spec, mounted.Mount)))
+        {
+            var owners = map.Named(mounted.Name)
+                .Where(volume => volume.HasData())
+                .SelectMany(map.UsersOf)
+                .Where(user => user.ServiceName != name);
+            if (owners.FirstOrDefault(owner => MayBeApart(view, task, owner, isClaimed: claims.Contains(mounted))) is { } other)
+            {
+                yield return Condition.Warning(
+                    Topic,
+                    $"{name} {mounted.Name}",
+                    $"tasks of service {name} that run on another node than service {other.ServiceName} "
+                        + $"have another volume {mounted.Name}, without its data",
+                    $"give both one replica and constraints with a node in common. {Consent}"
+                );
+            }
+        }
+
+        if (
+            spec is { Mode: ServiceMode.Replicated, Replicas: 1 }
+            && spec.Task.Container.Mounts.FirstOrDefault(HoldsData) is { } bind
+            && !IsIntended(spec, bind)
+            && NodesOf(view, task).Count > 1
+        )
+        {
+            yield return Condition.Warning(
+                Topic,
+                $"{name} {bind.Source}",
+                $"service {name} can write to the bind mount {bind.Source}, whose files stay behind if its task starts on another node",
+                $"use a named volume, a read-only mount or a constraint to one node. {Consent}"
+            );
+        }
+    }
+
+    /// <summary>Finds volumes that were created with driver options on only some of the nodes that may run their tasks.</summary>
+    internal static IEnumerable<Condition> OfDevices(VolumeMap map, NodeCopies[] survey) =>
+        from volume in map.View.Volumes
+        where volume.IsUnbound
+        from user in map.UsersOf(volume).Take(1)
+        from holder in survey
+            .Where(node => node.Live(volume.Name) is { IsUnbound: true } copy && !VolumeLabel.IsDisposable(copy.Labels))
+            .Take(1)
+        from without in survey
+            .Where(node => node.Error is null && node.Live(volume.Name)?.IsUnbound != true)
+            .IntersectBy(NodesOf(map.View, user), node => node.NodeId)
+            .Take(1)
+        select Condition.Warning(
+            DeviceTopic,
+            volume.Id,
+            $"volume {volume.Name} mounts a device on node {map.NameOfNode(holder.NodeId)}, "
+                + $"but on node {map.NameOfNode(without.NodeId)} service {user.ServiceName} gets a plain directory without that data",
+            "put the driver's options into the service's mount, or constrain the service to the nodes that have them"
+        );
+
+    /// <summary>Returns whether a label says that the data of a mount is shared or disposable.</summary>
+    internal static bool IsIntended(ServiceSpec spec, Mount mount) =>
+        new[] { spec.Annotations.Labels, mount.VolumeLabels }.Any(labels => labels.GetValueOrDefault(VolumeLabel.Name) is { Length: > 0 });
+
+    private static bool MayBeApart(StoreView view, SwarmTask task, SwarmTask owner, bool isClaimed)
+    {
+        var (own, others) = (NodesOf(view, task), NodesOf(view, owner));
+        return isClaimed ? !own.Intersect(others).Any() : own.Union(others).Count() > 1;
+    }
+
+    private static bool HoldsData(Mount mount) =>
+        mount is { Type: MountType.Bind, ReadOnly: false, Source: not "/" }
+        && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
+        && !SystemFolders.Any(folder => (mount.Source + "/").StartsWith(folder, StringComparison.Ordinal));
+
+    private static List<string> NodesOf(StoreView view, SwarmTask task)
+    {
+        var filters = FilterPipeline.OfPlacement(task);
+        return [.. view.Nodes.Where(node => filters.Accepts(new NodeInfo(node))).Select(node => node.Id)];
+    }
+}

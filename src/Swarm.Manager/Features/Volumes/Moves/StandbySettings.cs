@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using Swarm.Manager.Timing;
+using Swarm.Model;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>The labels that ask for a standby copy, on a service or on its mount.</summary>
+/// <param name="Interval">The time from the start of one pass to the next.</param>
+/// <param name="FreezeLimit">The time after which a pass thaws the containers and gives up.</param>
+internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
+{
+    internal static readonly TimeSpan DefaultFreezeLimit = TimeSpan.FromSeconds(5);
+
+    private const string Standby = "standby",
+        Freeze = "freeze";
+
+    /// <summary>A copy is late when it is older than this.</summary>
+    internal TimeSpan MaxAge => (2 * Interval) + TimeSpan.FromSeconds(15);
+
+    /// <exception cref="FormatException">A label is invalid.</exception>
+    internal static void Check(ServiceSpec spec)
+    {
+        foreach (var labels in spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels))
+        {
+            var group = new LabelGroup(labels, VolumeLabel.Name);
+            group.EnsureOnly(Standby, Freeze);
+            group.Duration(Standby, TimeSpan.FromSeconds(1));
+            group.Duration(Freeze, TimeSpan.FromSeconds(1));
+        }
+    }
+
+    /// <summary>Returns the strictest settings among a group's labels, or <c>null</c> if none asks for a standby.</summary>
+    internal static StandbySettings? Of(VolumeMap map, VolumeGroup group)
+    {
+        var all = group
+            .Users.SelectMany(user => map.ClaimsOf(user).Select(claim => claim.Mount.VolumeLabels).Append(user.ServiceLabels))
+            .ToList();
+        if (all.Min(labels => Read(labels, Standby)) is not { } interval)
+        {
+            return null;
+        }
+
+        return new StandbySettings(interval, all.Min(labels => Read(labels, Freeze)) ?? DefaultFreezeLimit);
+    }
+
+    private static TimeSpan? Read(ImmutableSortedDictionary<string, string> labels, string setting) =>
+        LabelGroup.ParseDuration(new LabelGroup(labels, VolumeLabel.Name).Text(setting));
+}

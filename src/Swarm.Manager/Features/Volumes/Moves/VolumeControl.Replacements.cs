@@ -1,0 +1,198 @@
+using Swarm.Manager.Requests;
+using Swarm.Model;
+using Swarm.Rpc.Volumes;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes.Moves;
+
+/// <summary>Describes the archive that replaces the data of a volume.</summary>
+/// <param name="DataId">The identity of the data in a backup, or empty for new data.</param>
+/// <param name="Joins">A volume whose replacement is held, and switches together with this one. Otherwise empty.</param>
+/// <param name="IsHeld">Whether the switch waits for another replacement to join.</param>
+internal sealed record Replacement(string DataId = "", string Joins = "", bool IsHeld = false);
+
+/// <summary>The requests with which an operator chooses other data for a volume. The former data is always kept.</summary>
+public sealed partial class VolumeControl
+{
+    /// <summary>Gives a volume the content of an archive on a node, and has its former data set aside.</summary>
+    /// <param name="node">Empty to let the manager choose.</param>
+    /// <param name="archive">A tar archive, or <c>null</c> for an empty volume, which is refused while the data is in reach.</param>
+    public Task<(string VolumeId, string NodeId)> ReplaceAsync(
+        string volume,
+        string node,
+        Stream? archive,
+        CancellationToken cancellation
+    ) => ReplaceAsync(volume, node, archive, new Replacement(), cancellation);
+
+    /// <summary>Makes the copy that a node has the current one.</summary>
+    public Task<(string VolumeId, string NodeId)> AdoptAsync(string volume, string node, CancellationToken cancellation) =>
+        AdoptAsync(volume, node, copyId: "", cancellation);
+
+    internal async Task<(string VolumeId, string NodeId)> ReplaceAsync(
+        string volume,
+        string node,
+        Stream? archive,
+        Replacement how,
+        CancellationToken cancellation
+    )
+    {
+        ServiceVolume begun = new();
+        await CommitAsync(view => [begun = BeginImport(new VolumeMap(view), volume, node, isEmpty: archive is null, how)], cancellation);
+        var (move, import) = (begun.Move!, MoveRun.ImportOf(new VolumeMap(store.View), begun));
+        try
+        {
+            var importing = AskAsync(move.TargetNodeId, target => target.ImportAsync(import, archive ?? Stream.Null, cancellation));
+            while (await Task.WhenAny(importing, Task.Delay(MoveRun.ReplacementLease / 6, time, CancellationToken.None)) != importing)
+            {
+                // A renewal that fails is made up for by the next.
+                if (Moving(store.View) is [var first, ..])
+                {
+                    await store.CommitAsync(new StoreTransaction().Update(first), CancellationToken.None);
+                }
+            }
+
+            await importing;
+        }
+        catch (Exception e) when (e is ControlException or IOException or OperationCanceledException)
+        {
+            await CommitAsync(view => Moving(view).Select(one => one with { Move = null }), CancellationToken.None);
+            throw;
+        }
+
+        await CommitAsync(Complete, cancellation);
+        return (begun.Id, move.TargetNodeId);
+
+        List<ServiceVolume> Moving(StoreView view) => [.. view.Volumes.Where(one => one.Move?.Id == move.Id)];
+
+        List<ServiceVolume> Complete(StoreView view)
+        {
+            var members = Moving(view);
+            if (!members.Exists(one => one.Id == begun.Id))
+            {
+                throw Interrupted(begun);
+            }
+
+            return how.IsHeld ? members : members.ConvertAll(MoveSteps.Stop);
+        }
+    }
+
+    /// <param name="copyId">The start of the copy's id. Without it, a live copy comes first, and then the latest generation.</param>
+    internal async Task<(string VolumeId, string NodeId)> AdoptAsync(
+        string volume,
+        string node,
+        string copyId,
+        CancellationToken cancellation
+    )
+    {
+        var found = Find(new VolumeMap(await store.ReadAsync(cancellation)), volume);
+        var (_, nodeId, copies) = await OthersAsync(found.Name, node, cancellation);
+        var best = copies
+            .Where(copy => copy.Id.StartsWith(copyId, StringComparison.Ordinal))
+            .GroupBy(copy => (!copy.IsEmpty, copy.State == CopyState.Live, copy.Generation))
+            .MaxBy(equals => equals.Key);
+        if (best?.ToList() is not [var chosen])
+        {
+            throw Conflict($"choose one of the copies on node {node} with --copy: {string.Join(", ", copies.Select(copy => copy.Id))}");
+        }
+
+        if (chosen.Id == found.Standby?.CopyId)
+        {
+            throw Conflict($"the copy on node {node} is the standby: use `swarm volume recover {found.Name} --standby`");
+        }
+
+        await CommitAsync(view => [Adopt(new VolumeMap(view), found.Id, nodeId, chosen.Id, chosen.DataId)], cancellation);
+        return (found.Id, nodeId);
+    }
+
+    /// <summary>Makes the standby of a volume its current copy, together with those of the other volumes of its tasks.</summary>
+    internal async Task<(string VolumeId, string NodeId)> PromoteAsync(string volume, CancellationToken cancellation)
+    {
+        var map = new VolumeMap(await store.ReadAsync(cancellation));
+        var found = Find(map, volume);
+        EnsureLost(map, found);
+        var nodeId = found.Standby?.NodeId ?? throw Conflict($"volume {found.Name} has no standby: {VolumeTexts.Recovery(map, found)}");
+        var members = VolumeGroup.Of(map, found).Volumes.Where(member => member.HasData()).ToList();
+        var listed = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [.. members.Select(member => member.Name)] }, cancellation);
+        if (listed.Error is not null)
+        {
+            throw new ControlException(503, $"node {map.NameOfNode(nodeId)} has the standby, but does not answer: {listed.Error}");
+        }
+
+        var copies = members.ConvertAll(member =>
+            listed.Whole(member.Name).FirstOrDefault(copy => member.Standby is { TakenAt: not null } standby && copy.Id == standby.CopyId)
+            ?? throw Conflict($"volume {member.Name} has no whole standby on node {map.NameOfNode(nodeId)}")
+        );
+        await CommitAsync(
+            view =>
+            {
+                var begun = members
+                    .Zip(copies, (member, copy) => Adopt(new VolumeMap(view), member.Id, nodeId, copy.Id, copy.DataId))
+                    .ToList();
+                return begun.Select(member => member with { Move = member.Move! with { Id = begun[0].Move!.Id } });
+            },
+            cancellation
+        );
+        return (found.Id, nodeId);
+    }
+
+    /// <summary>A copy that exists is taken where it is, and moves on if its tasks cannot run there.</summary>
+    private static ServiceVolume Adopt(VolumeMap map, string reference, string nodeId, string copyId, string dataId)
+    {
+        var volume = Replaceable(map, reference);
+        if (map.HasNamesake(volume, nodeId))
+        {
+            throw Conflict($"other services have a volume called {volume.Name} on node {map.NameOfNode(nodeId)}");
+        }
+
+        var move = MoveSteps.New(volume, nodeId, VolumeMoveCause.Replacement);
+        return volume with { Move = move with { CopyId = copyId, DataId = dataId, IsStopping = true }, Failure = null };
+    }
+
+    private ServiceVolume BeginImport(VolumeMap map, string reference, string node, bool isEmpty, Replacement how)
+    {
+        var volume = Replaceable(map, reference);
+        if (isEmpty)
+        {
+            EnsureLost(map, volume);
+        }
+
+        var joined = how.Joins.Length > 0 ? Find(map, how.Joins).Move : null;
+        if (how.Joins.Length > 0 && joined is not { Cause: VolumeMoveCause.Replacement, IsStopping: false })
+        {
+            throw Interrupted(volume);
+        }
+
+        var (group, wanted) = (VolumeGroup.Of(map, volume), joined?.TargetNodeId ?? node);
+        var target = wanted.Length > 0 ? NodeOf(map.View, wanted) : new MovePlan(map, time.GetUtcNow()).TargetOf(group);
+        if (target is null)
+        {
+            throw Conflict($"no node can take the tasks of volume {volume.Name}: check their constraints, or name a node to learn why");
+        }
+
+        EnsureSuits(map, group, target.Id, time.GetUtcNow());
+        var move = MoveSteps.New(volume, target.Id, VolumeMoveCause.Replacement);
+        return volume with { Move = move with { Id = joined?.Id ?? move.Id, DataId = how.DataId }, Failure = null };
+    }
+
+    private static ServiceVolume Replaceable(VolumeMap map, string reference)
+    {
+        var volume = Find(map, reference);
+        return map.View.PhaseOf(volume) switch
+        {
+            VolumePhase.Stopping => throw Switching(volume),
+            VolumePhase.Unverified => throw Conflict($"the leader is still looking for the copies of volume {volume.Name}: try again"),
+            _ => volume,
+        };
+    }
+
+    private static void EnsureLost(VolumeMap map, ServiceVolume volume)
+    {
+        if (VolumeTexts.TroubleOf(map, volume) is null)
+        {
+            throw Conflict($"the data of volume {volume.Name} is not lost: node {map.NameOfNode(volume.NodeId)} has it, and is not down");
+        }
+    }
+
+    private static ControlException Interrupted(ServiceVolume volume) =>
+        Conflict($"the replacement of volume {volume.Name} was interrupted: try again");
+}

@@ -1,0 +1,26 @@
+using MessagePack;
+
+namespace Swarm.Rpc.Volumes;
+
+/// <summary>Tells the nodes that a service has a volume, whether a task runs or not.</summary>
+[MessagePackObject]
+public sealed record UsedVolume
+{
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public string Service { get; init; } = "";
+
+    /// <summary>The node with the data, or empty.</summary>
+    [Key(2)]
+    public string NodeId { get; init; } = "";
+
+    /// <summary>Whether the data is moving away from that node, or about to.</summary>
+    [Key(3)]
+    public bool IsLeaving { get; init; }
+
+    /// <summary>The current copy, if it is known.</summary>
+    [Key(4)]
+    public string CopyId { get; init; } = "";
+}
