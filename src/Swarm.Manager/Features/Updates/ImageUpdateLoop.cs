@@ -76,6 +76,12 @@ public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower fo
                 continue;
             }
 
+            // A check that a user has asked for is not repeated at once either.
+            if (valid.Interval is null && look.Checked is null && service.ImageUpdates is { Problem.Length: > 0 })
+            {
+                _looks[service.Id] = look = look with { Checked = now };
+            }
+
             var pushed = RegistryNames.Pin(view, TagOf(service.Spec));
             if (valid.Follows && IsCheckDue(service, valid, look, pushed))
             {

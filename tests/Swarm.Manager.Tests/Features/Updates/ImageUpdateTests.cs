@@ -176,6 +176,19 @@ public sealed class ImageUpdateTests : IOutsideRegistries
     }
 
     [Fact]
+    public async Task Failed_check_of_a_user_is_repeated_only_after_the_pause()
+    {
+        await CreateAsync("swarm.update.interval=off");
+        _version = null;
+        await _follower.CheckAsync(_cluster.Service.Id, isForced: false, default);
+        _version = 1;
+        await PassAsync(1);
+        Assert.Equal(TagOutcome.Failed, _follower.StateOf(_cluster.Service).Outcome);
+        await PassAsync(ImageUpdateLoop.RetryInterval.TotalSeconds);
+        Assert.Equal(TagOutcome.Current, _follower.StateOf(_cluster.Service).Outcome);
+    }
+
+    [Fact]
     public async Task Credentials_are_renewed_without_replacing_tasks()
     {
         var asked = LabelledCluster.Spec(ServiceMode.Replicated, "app", "swarm.update.credentials=manager");
