@@ -53,12 +53,18 @@ public sealed partial class EngineClient
 
     /// <summary>Deletes the copies of a volume on a node that have diverged or were set aside.</summary>
     public Task DiscardVolumeCopiesAsync(string volume, string node, CancellationToken cancellation) =>
-        DiscardVolumeCopiesAsync(volume, node, force: false, cancellation);
+        DiscardVolumeCopiesAsync(volume, node, copy: "", force: false, cancellation);
 
     /// <inheritdoc cref="DiscardVolumeCopiesAsync(string, string, CancellationToken)"/>
+    /// <param name="copy">The start of the id of one copy, or empty for all.</param>
     /// <param name="force">Whether copies are deleted that may be the last with their data.</param>
-    public Task DiscardVolumeCopiesAsync(string volume, string node, bool force, CancellationToken cancellation) =>
-        PerformAsync(HttpMethod.Post, VolumeAction(volume, "discard", node, new QueryString().Add("force", force)), null, cancellation);
+    public Task DiscardVolumeCopiesAsync(string volume, string node, string copy, bool force, CancellationToken cancellation) =>
+        PerformAsync(
+            HttpMethod.Post,
+            VolumeAction(volume, "discard", node, new QueryString().Add("copy", copy).Add("force", force)),
+            null,
+            cancellation
+        );
 
     public Task<VolumePolicy> VolumePolicyAsync(CancellationToken cancellation) =>
         GetAsync<VolumePolicy>("/swarm/volume-policy", cancellation);

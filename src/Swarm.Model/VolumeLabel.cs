@@ -13,10 +13,13 @@ public static class VolumeLabel
     /// <exception cref="FormatException">The service or one of its mounts has the label with an unknown value.</exception>
     public static void Check(ServiceSpec spec)
     {
-        var all = spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
-        if (all.Any(labels => labels.GetValueOrDefault(Name) is not (null or "" or Disposable or Shared)))
+        if (PlacesIn(spec).Any(labels => labels.GetValueOrDefault(Name) is not (null or "" or Disposable or Shared)))
         {
             throw new FormatException($"invalid value of label {Name}: expected {Disposable} or {Shared}");
         }
     }
+
+    /// <summary>Returns the labels of a service's mounts, and its own.</summary>
+    internal static IEnumerable<ImmutableSortedDictionary<string, string>> PlacesIn(ServiceSpec spec) =>
+        spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
 }

@@ -13,7 +13,7 @@ public sealed class DamagedFileTests
         {
             await first.DockerOkAsync("import", environment.Image, "box");
             await first.DockerOkAsync("network", "create", "net");
-            await first.DockerOkAsync("run", "--network", "none", "-v", "data:/data", "box", "touch", "/data/f");
+            await first.DockerOkAsync("run", "--network", "none", "-v", "data:/data", "box", "sh", "-c", "echo >/data/f");
             running = await first.DockerOkAsync("run", "-d", "--network", "none", "box", "sleep", "1000");
             await first.StopAsync();
             var search = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 2 };

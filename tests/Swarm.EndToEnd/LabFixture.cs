@@ -150,6 +150,20 @@ public sealed class LabFixture : IAsyncLifetime
             await Lab.RestartAsync(off, CancellationToken.None);
         }
 
+        // Services go first, because a warning about one is a message of the leader's node.
+        await UntilAsync("all services are removed", async () =>
+        {
+            using var client = Lab.Connect(Managers[0]);
+            var services = await client.ServicesAsync(Soon());
+            foreach (var service in services)
+            {
+                await client.RemoveServiceAsync(service.ID, Soon());
+            }
+
+            var tasks = await client.TasksAsync(Soon());
+            _seen = string.Join("; ", tasks.Select(t => $"{t.Name} {t.Status?.State}"));
+            return services.Count == 0 && tasks.Count == 0 ? "yes" : null;
+        });
         await UntilAsync("all nodes are ready", async () =>
         {
             using var client = Lab.Connect(Managers[0]);
@@ -164,19 +178,6 @@ public sealed class LabFixture : IAsyncLifetime
             // A node that the leader suspects is shown as ready with a message, and gets no new tasks.
             var ready = nodes.Where(n => n.Status is { State: "ready", Message: null or "" }).Select(n => n.Description?.Hostname);
             return AllNodes.Except(ready).Any() ? null : "yes";
-        });
-        await UntilAsync("all services are removed", async () =>
-        {
-            using var client = Lab.Connect(Managers[0]);
-            var services = await client.ServicesAsync(Soon());
-            foreach (var service in services)
-            {
-                await client.RemoveServiceAsync(service.ID, Soon());
-            }
-
-            var tasks = await client.TasksAsync(Soon());
-            _seen = string.Join("; ", tasks.Select(t => $"{t.Name} {t.Status?.State}"));
-            return services.Count == 0 && tasks.Count == 0 ? "yes" : null;
         });
     }
 

@@ -142,6 +142,14 @@ public sealed class UnattendedTests : IAsyncLifetime
         Assert.Contains("https://shop.test", await OkAsync("proxy", "ls"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task First_backup_with_all_volumes_is_restored_with_its_holes()
+    {
+        await OkAsync("restore", "--all", Path.Combine(AppContext.BaseDirectory, "Released"));
+        var data = await OkAsync("volume", "inspect", "--format", "{{.Mountpoint}}", "state");
+        Assert.Equal(("order\n", 1L << 40), (await File.ReadAllTextAsync($"{data}/f"), new FileInfo($"{data}/sparse").Length));
+    }
+
     private async Task PushAsync(string command)
     {
         await OkAsync("import", "--change", $"CMD [\"sh\", \"-c\", \"{command}\"]", _environment.Image, Image);

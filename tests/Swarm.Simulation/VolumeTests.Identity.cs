@@ -1,3 +1,4 @@
+using Swarm.Manager.Backup;
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Volumes;
@@ -67,8 +68,39 @@ public sealed partial class VolumeTests
             "data of service db",
             Assert.Throws<ControlException>(() => Ask(() => _world.Volumes.DiscardAsync("data", home.Id, default))).Message
         );
-        Ask(() => _world.Volumes.DiscardAsync("data", home.Id, force: true, default));
+        Ask(() => _world.Volumes.DiscardAsync("data", home.Id, "", force: true, default));
         Assert.Empty(home.Volumes.Copies);
+    }
+
+    [Fact]
+    public void A_standby_is_offered_when_the_disk_fails_and_its_node_stays_ready()
+    {
+        var home = Run(Guarded);
+        Until(() => View.Volumes.All(volume => volume.Standby?.TakenAt is not null));
+        Assert.Throws<ControlException>(() => Ask(() => _world.Volumes.PromoteAsync("data", default)));
+
+        home.Conditions.Raise(Condition.OfWrite("tasks", "input/output error"));
+        _world.Run(TimeSpan.FromSeconds(5));
+
+        Assert.Contains(Conditions(), condition => condition.Remedy.Contains("swarm volume recover data --standby"));
+        Ask(() => _world.Volumes.PromoteAsync("data", default));
+        Assert.NotSame(home, Run(Guarded));
+    }
+
+    [Fact]
+    public void A_restored_cluster_offers_both_the_surviving_copy_and_the_restored_one()
+    {
+        var home = Run(Db);
+        Apply(Db with { Replicas = 0 });
+        Settle();
+        var (saved, restored) = (View.Volumes.Single(), _world.Machines[3].Volumes.Mount("data"));
+        (restored.Orders, restored.Data) = (1, (saved.Data!.Id, 0));
+
+        Write(RestoredRecords.Volume(saved, View.Cluster!) with { Meta = saved.Meta });
+        Apply(Db);
+
+        Waits("several copies could be its data");
+        Assert.Equal([home.Id, "node3"], VolumeStatus.Of(View).Where(one => one.State == "candidate").Select(one => one.Node));
     }
 
     [Fact]

@@ -12,6 +12,46 @@ internal static class GoldenRecords
 {
     internal static readonly DateTimeOffset Time = new(2026, 11, 23, 22, 0, 0, TimeSpan.Zero);
 
+    /// <summary>The content of identity.snapshot: a volume with a standby, whose data is missing.</summary>
+    internal static readonly ImmutableArray<IStoreObject> Identity =
+    [
+        new SwarmTask { Id = "task1", VolumeCopyIds = ["copy2"] },
+        new ServiceVolume
+        {
+            Id = "data~1",
+            Data = new()
+            {
+                Id = "copy1",
+                Generation = 2,
+                CopyId = "copy2",
+                NodeId = "node1",
+            },
+            Doubt = VolumeDoubt.Missing,
+            ReplacedCopyIds = ["copy1"],
+            Recoveries = 3,
+            Move = new() { DataId = "other" },
+            Others =
+            [
+                new()
+                {
+                    DataId = "copy1",
+                    Generation = 1,
+                    Size = 7,
+                    ModifiedAt = Time,
+                },
+            ],
+            Standby = new()
+            {
+                NodeId = "node2",
+                CopyId = "copy3",
+                Since = Time,
+                TakenAt = Time.AddMinutes(1),
+                Freeze = TimeSpan.FromSeconds(1),
+                Error = "full",
+            },
+        },
+    ];
+
     /// <summary>The content of cleanup.snapshot.</summary>
     internal static readonly ImmutableArray<IStoreObject> Cleanup =
     [

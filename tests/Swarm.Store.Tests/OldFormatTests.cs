@@ -51,6 +51,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("cleanup.snapshot"))), GoldenRecords.Cleanup);
 
     [Fact]
+    public void Records_of_the_first_identities_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("identity.snapshot"))), GoldenRecords.Identity);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -137,7 +137,13 @@ internal static class ClusterVolumeEndpoints
 
     private static async Task DiscardAsync(HttpContext context, ManagerAccess access)
     {
-        await access.Tasks.Volumes.DiscardAsync(NameOf(context), NodeOf(context), context.QueryParsedBool("force"), context.RequestAborted);
+        await access.Tasks.Volumes.DiscardAsync(
+            NameOf(context),
+            NodeOf(context),
+            context.QueryString("copy"),
+            context.QueryParsedBool("force"),
+            context.RequestAborted
+        );
         await context.SendEmptyAsync();
     }
 

@@ -94,6 +94,7 @@ internal static class ClusterVolumeCommands
     public static Command Discard()
     {
         var flags = new FlagSet();
+        var copy = flags.Text("copy", null, "Delete only this copy");
         var force = flags.Switch("force", 'f', "Also delete a copy that may be the last with its data");
         return new Command(
             "VOLUME NODE",
@@ -102,7 +103,13 @@ internal static class ClusterVolumeCommands
             ArgumentCount.Exactly(2),
             async call =>
             {
-                await call.Session.Engine.DiscardVolumeCopiesAsync(call.Arguments[0], call.Arguments[1], force.Value, call.Cancellation);
+                await call.Session.Engine.DiscardVolumeCopiesAsync(
+                    call.Arguments[0],
+                    call.Arguments[1],
+                    copy.Value,
+                    force.Value,
+                    call.Cancellation
+                );
                 await call.Session.Out.WriteLineAsync(call.Arguments[0]);
                 return 0;
             }

@@ -27,17 +27,9 @@ public sealed partial class VolumeStore
                 return null;
             }
 
-            var (record, data) = (Reload(name), DataPath(name));
-            var problem = record switch
-            {
-                null when IsDamaged(Path.Combine(_root, name)) => $"{Path.Combine(_root, name, RecordName)} is damaged",
-                _ when record is null || !Directory.Exists(data) => $"there is no volume in {Path.Combine(_root, name)}",
-                _ when CopyIdOf(record) != wanted => $"{data} is another volume with the same name",
-                _ when expected is { Directory.Length: > 0 } && !HasFiles(data) && DirectoryOf(data) != expected.Directory =>
-                    $"{data} is empty, and not the directory that had the files",
-                _ => null,
-            };
-            return problem is null ? null : $"the data of volume {name} is missing: {problem}";
+            return ProblemOf(name, wanted, expected?.Directory ?? "") is { } problem
+                ? $"the data of volume {name} is missing: {problem}"
+                : null;
         }
     }
 
@@ -83,6 +75,28 @@ public sealed partial class VolumeStore
         using var folder = DirectoryCalls.OpenRoot(data);
         var stat = DirectoryCalls.StatOf(folder);
         return $"{stat.Inode} {stat.Born.Seconds}.{stat.Born.Nanoseconds}";
+    }
+
+    private string? ProblemOf(string name, string copyId, string directory)
+    {
+        var (folder, data) = (Path.Combine(_root, name), DataPath(name));
+        try
+        {
+            var record = Reload(name);
+            return record switch
+            {
+                null when IsDamaged(folder) => $"{Path.Combine(folder, RecordName)} is damaged",
+                _ when record is null || !Directory.Exists(data) => $"there is no volume in {folder}",
+                _ when CopyIdOf(record) != copyId => $"{data} is another volume with the same name",
+                _ when directory.Length > 0 && !HasFiles(data) && DirectoryOf(data) != directory =>
+                    $"{data} is empty, and not the directory that had the files",
+                _ => null,
+            };
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
     }
 
     /// <summary>Reads the record of a volume, whose disk may have been mounted since the daemon's start.</summary>

@@ -29,6 +29,7 @@ public sealed class FlagEffectTests
         ["image import"] = "~/vars.env",
         ["image tag"] = "app:1 app:2",
         ["container rename"] = "web other",
+        ["volume discard"] = "data w1",
         ["network connect"] = "front web",
         ["network disconnect"] = "front web",
         ["network create"] = "--subnet=10.1.0.0/16 new",

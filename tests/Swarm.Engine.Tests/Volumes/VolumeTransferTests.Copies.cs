@@ -112,6 +112,31 @@ public sealed partial class VolumeTransferTests
     }
 
     [Fact]
+    public void A_standby_and_a_ledger_of_the_first_format_are_read()
+    {
+        File.WriteAllText(
+            _folder.Make($"target/volumes/.aside-{CopyId}") + "/volume.json",
+            $$"""
+            {"Name":"data","Created":"2026-12-29T12:00:00+00:00","Anonymous":false,"Labels":{},"Options":{},
+            "CopyId":"{{CopyId}}","DataId":"{{SecondId}}","Generation":3,"TakenAt":"1970-01-01T00:00:00+00:00"}
+            """
+        );
+        File.WriteAllText(
+            _folder["target/service-volumes.json"],
+            """{"IsMember":true,"Services":{"wal":"db"},"Expected":{"wal":{"CopyId":"a","Directory":"2 1.5"}},"Removed":["b"]}"""
+        );
+
+        var store = Open("target");
+
+        var record = Assert.Single(store.Copies()).Record!;
+        Assert.Equal(((SecondId, 3), DateTimeOffset.UnixEpoch), (VolumeStore.DataOf(record), record.TakenAt));
+        Assert.Equal(
+            ("wal", "db", "b"),
+            (store.Missing().Single(), store.Ledger.Current.Services!["wal"], store.Ledger.Current.Removed[0])
+        );
+    }
+
+    [Fact]
     public void A_volume_that_was_removed_is_not_missing()
     {
         var id = Assert.Single(_source.Copies()).Id;

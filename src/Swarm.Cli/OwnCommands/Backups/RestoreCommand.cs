@@ -188,7 +188,7 @@ internal sealed class RestoreCommand(Cli cli)
         }
 
         var wanted = name ?? (volume is null ? "of a cluster" : $"of volume {volume}");
-        return found.Select(one => one.Origin).ToList() switch
+        return found.Select(one => $"{one.Origin} (until {one.Time:u})").ToList() switch
         {
             [] => throw new CommandException(
                 $"{parsed.GetRequiredValue(_arguments.Location)} has no backup {wanted}"

@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -69,6 +70,12 @@ internal static class VolumeConditions
             );
         }
 
+        if (NodeHealth.IsSick(map.View.Nodes.Find(volume.NodeId)))
+        {
+            var message = $"the data of volume {name} is on node {node}, whose disk is full or has failed";
+            return Condition.Failure(Topic, name, message, VolumeTexts.Recovery(map, volume));
+        }
+
         if (volume.Failure is { } failure)
         {
             return Condition.Failure(
@@ -87,21 +94,20 @@ internal static class VolumeConditions
             return Drained(map, volume, remedy);
         }
 
-        var diverged = volume.Others.Where(other => other.HasDiverged).ToList();
+        var diverged = volume.Others.Where(other => other.HasDiverged).OrderByDescending(other => (other.Size, other.Generation)).ToList();
         if (diverged.Count == 0)
         {
             return null;
         }
 
-        var holder = map.NameOfNode(diverged[0].NodeId);
+        var copy = $"{map.NameOfNode(diverged[0].NodeId)} --copy {VolumeTexts.ShortId(diverged[0])}";
         return Condition.Warning(
             Topic,
             name,
             $"volume {name} has diverged copies: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
                 + $"and there is another on {VolumeTexts.Candidates(map, diverged)}",
-            $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {holder} "
-                + $"--copy {VolumeTexts.ShortId(diverged[0])}` switches "
-                + $"to the other and keeps both. If so, `swarm volume discard --force {name} {holder}` deletes the other"
+            $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {copy}` switches "
+                + $"to the largest other copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
         );
     }
 

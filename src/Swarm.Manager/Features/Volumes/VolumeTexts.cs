@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 
 namespace Swarm.Manager.Volumes;
@@ -43,7 +44,14 @@ internal static class VolumeTexts
         List<string> ways = [];
         if (volume is { NodeId.Length: > 0, Doubt: not VolumeDoubt.Outdated })
         {
-            ways.Add(AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is null ? "mount the disk that has it" : "bring the node back");
+            ways.Add(
+                map.View.Nodes.Find(volume.NodeId) switch
+                {
+                    var node when AbsenceOf(node) is not null => "bring the node back",
+                    var node when NodeHealth.IsSick(node) => $"repair the disk, or try `swarm volume move {volume.Name} NODE`",
+                    _ => "mount the disk that has it",
+                }
+            );
         }
 
         if (volume is { Doubt: not VolumeDoubt.Outdated, Standby.TakenAt: { } taken })

@@ -64,6 +64,7 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
     internal bool MayHaveRejoined(ServiceVolume volume, string nodeId, VolumeCopy copy) =>
         copy is { State: CopyState.Live, IsEmpty: false }
         && copy.Id == volume.Identity?.CopyId
+        && volume.NodeId.Length > 0
         && HomeOf(volume) is null
         && !volume.Others.Any(other => other.CopyId == copy.Id)
         && (map.View.Nodes.Find(volume.NodeId) is null || map.NameOfNode(volume.NodeId) == map.NameOfNode(nodeId));
@@ -138,12 +139,15 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
             where !copy.IsEmpty || copy.DataId == data?.Id
             select (node.NodeId, Copy: copy)
         ).ToList();
-        if (candidates.Count + Unreached(volume).Count(other => other.SetAsideAt is null) > 1)
+        if (
+            candidates.Count + Unreached(volume).Count(other => other.SetAsideAt is null) > 1
+            || candidates.Exists(one => CopiesOf(volume).Any(other => MayBeLater(other, one.Copy)))
+        )
         {
             return volume with { Doubt = VolumeDoubt.Ambiguous };
         }
 
-        if (candidates is [var (nodeId, only)] && IsLatest(only) && (data is null || IsOf(data, only)))
+        if (candidates is [var (nodeId, only)] && (data is null || IsOf(data, only)))
         {
             return Identified(volume, nodeId, only);
         }
@@ -157,8 +161,12 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
         static bool IsOf(VolumeData data, VolumeCopy copy) =>
             copy.Id == data.CopyId || (copy.DataId == data.Id && (copy.Generation == 0 || copy.Generation >= data.Generation));
 
-        bool IsLatest(VolumeCopy copy) =>
-            copy.Generation == 0 || !CopiesOf(volume).Any(other => other.DataId == copy.DataId && other.Generation > copy.Generation);
+        bool MayBeLater(VolumeCopy other, VolumeCopy copy)
+        {
+            // A record can be ahead of its own copy, and a standby has the record's generation.
+            var generation = copy.Id == data?.CopyId ? Math.Max(data.Generation, copy.Generation) : copy.Generation;
+            return other.DataId == copy.DataId && (generation == 0 ? other.TakenAt is not null : other.Generation > generation);
+        }
     }
 
     private bool IsOfNamesake(ServiceVolume volume, string nodeId, VolumeCopy copy) =>

@@ -22,56 +22,8 @@ internal static class DataRisks
 
     internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {
-        var (map, name) = (new VolumeMap(view), spec.Annotations.Name);
         var task = VolumeMap.Prototype(new Service { Spec = spec }, 1);
-        var claims = VolumeMap.ClaimsOf(spec, task).ToList();
-        if (
-            claims.Count == 0
-            && spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels)
-                .Append(spec.Annotations.Labels)
-                .Any(labels => labels.ContainsKey($"{VolumeLabel.Name}.standby"))
-        )
-        {
-            yield return Condition.Warning(
-                Topic,
-                name,
-                $"service {name} gets no standby copy, because none of its volumes stays with a task",
-                "use one replica, or a volume with {{.Task.Slot}} in its name"
-            );
-        }
-
-        foreach (var mounted in NamedVolume.Of(task).Where(mounted => !IsIntended(spec, mounted.Mount)))
-        {
-            var owners = map.Named(mounted.Name)
-                .Where(volume => volume.HasData())
-                .SelectMany(map.UsersOf)
-                .Where(user => user.ServiceName != name);
-            if (owners.FirstOrDefault(owner => MayBeApart(view, task, owner, isClaimed: claims.Contains(mounted))) is { } other)
-            {
-                yield return Condition.Warning(
-                    Topic,
-                    $"{name} {mounted.Name}",
-                    $"tasks of service {name} that run on another node than service {other.ServiceName} "
-                        + $"have another volume {mounted.Name}, without its data",
-                    $"give both one replica and constraints with a node in common. {Consent}"
-                );
-            }
-        }
-
-        if (
-            spec is { Mode: ServiceMode.Replicated, Replicas: 1 }
-            && spec.Task.Container.Mounts.FirstOrDefault(HoldsData) is { } bind
-            && !IsIntended(spec, bind)
-            && NodesOf(view, task).Count > 1
-        )
-        {
-            yield return Condition.Warning(
-                Topic,
-                $"{name} {bind.Source}",
-                $"service {name} can write to the bind mount {bind.Source}, whose files stay behind if its task starts on another node",
-                $"use a named volume, a read-only mount or a constraint to one node. {Consent}"
-            );
-        }
+        return [.. OfStandby(spec, task), .. OfOtherOwners(new VolumeMap(view), spec, task), .. OfBindMounts(view, spec, task)];
     }
 
     /// <summary>Finds volumes that were created with driver options on only some of the nodes that may run their tasks.</summary>
@@ -97,6 +49,45 @@ internal static class DataRisks
     /// <summary>Returns whether a label says that the data of a mount is shared or disposable.</summary>
     internal static bool IsIntended(ServiceSpec spec, Mount mount) =>
         new[] { spec.Annotations.Labels, mount.VolumeLabels }.Any(labels => labels.GetValueOrDefault(VolumeLabel.Name) is { Length: > 0 });
+
+    private static IEnumerable<Condition> OfStandby(ServiceSpec spec, SwarmTask task)
+    {
+        var (name, isAsked) = (task.ServiceName, VolumeLabel.PlacesIn(spec).Any(labels => labels.ContainsKey(StandbySettings.Label)));
+        if (isAsked && !VolumeMap.ClaimsOf(spec, task).Any())
+        {
+            var message = $"service {name} gets no standby copy, because none of its volumes stays with a task";
+            yield return Condition.Warning(Topic, name, message, "use one replica, or a volume with {{.Task.Slot}} in its name");
+        }
+        else if (!isAsked && spec.Task.Container.Labels.ContainsKey(StandbySettings.Label))
+        {
+            var message = $"service {name} gets no standby copy, because {StandbySettings.Label} is a label of its containers";
+            yield return Condition.Warning(Topic, name, message, "make it a label of the service: --label, or deploy.labels");
+        }
+    }
+
+    private static IEnumerable<Condition> OfOtherOwners(VolumeMap map, ServiceSpec spec, SwarmTask task) =>
+        from mounted in NamedVolume.Of(task)
+        where !IsIntended(spec, mounted.Mount)
+        let isClaimed = VolumeMap.ClaimsOf(spec, task).Any(claim => claim.Name == mounted.Name)
+        let owners = map.Named(mounted.Name).Where(volume => volume.HasData()).SelectMany(map.UsersOf)
+        from other in owners.Where(owner => owner.ServiceName != task.ServiceName && MayBeApart(map.View, task, owner, isClaimed)).Take(1)
+        select Condition.Warning(
+            Topic,
+            $"{task.ServiceName} {mounted.Name}",
+            $"tasks of service {task.ServiceName} that run on another node than service {other.ServiceName} "
+                + $"have another volume {mounted.Name}, without its data",
+            $"give both one replica and constraints with a node in common. {Consent}"
+        );
+
+    private static IEnumerable<Condition> OfBindMounts(StoreView view, ServiceSpec spec, SwarmTask task) =>
+        from bind in spec.Task.Container.Mounts.Where(HoldsData).Take(1)
+        where spec is { Mode: ServiceMode.Replicated, Replicas: 1 } && !IsIntended(spec, bind) && NodesOf(view, task).Count > 1
+        select Condition.Warning(
+            Topic,
+            $"{task.ServiceName} {bind.Source}",
+            $"service {task.ServiceName} can write to the bind mount {bind.Source}, whose files stay behind if its task changes its node",
+            $"use a named volume, a read-only mount or a constraint to one node. {Consent}"
+        );
 
     private static bool MayBeApart(StoreView view, SwarmTask task, SwarmTask owner, bool isClaimed)
     {

@@ -39,7 +39,8 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
     internal bool IsInReach(VolumeGroup group) => group.Volumes.All(volume => VolumeTexts.TroubleOf(map, volume) is null);
 
     /// <summary>
-    /// Returns the best node for a group: one that has not failed as its target, has some of its data, no rival copy, and its standby.
+    /// Returns the best node for a group: one that has a sound disk, has not failed as its target, has some of its data, no rival
+    /// copy, and its standby.
     /// </summary>
     internal Node? TargetOf(VolumeGroup group)
     {
@@ -48,6 +49,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             .Values.Where(node => RefusalOf(group, node.Id) is null)
             .GroupBy(node =>
                 (
+                    Loops.NodeHealth.IsSick(node.Node),
                     failed.LastIndexOf(node.Id),
                     -SizeOn(node.Id),
                     group.Volumes.Any(volume => Displaces(volume, node.Id)),

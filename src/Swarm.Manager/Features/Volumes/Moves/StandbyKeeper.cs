@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
+using Swarm.Rpc;
 using Swarm.Store;
 
 namespace Swarm.Manager.Volumes.Moves;
@@ -11,7 +12,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
-    /// <summary>The pause after a failed pass. It doubles with each further failure, since each may freeze the tasks in vain.</summary>
+    /// <summary>The pause after a failed pass. It doubles with each further one that may have frozen the tasks for long.</summary>
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5);
 
     /// <summary>The last pass of each group, by the standby of its first volume and its settings.</summary>
@@ -99,14 +100,20 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
             last.Failures > 0 && time.GetElapsedTime(last.EndedAt) < FirstPause * (1 << Math.Min(last.Failures - 1, MaxDoublings));
         if (isDue && !isResting)
         {
-            _passes[key] = PassAsync(group, last.Failures, cancellation);
+            _passes[key] = PassAsync(group, settings, last.Failures, cancellation);
         }
     }
 
-    private async Task<Outcome> PassAsync(VolumeGroup group, int failures, CancellationToken cancellation)
+    private async Task<Outcome> PassAsync(VolumeGroup group, StandbySettings settings, int failures, CancellationToken cancellation)
     {
-        var hasSucceeded = await new StandbyRun(store, nodes, group.Volumes, time).RunAsync(cancellation);
-        return new Outcome(hasSucceeded ? 0 : failures + 1, time.GetTimestamp());
+        var start = time.GetTimestamp();
+        if (await new StandbyRun(store, nodes, group.Volumes, time).RunAsync(cancellation) is not { } fault)
+        {
+            return new Outcome(0, time.GetTimestamp());
+        }
+
+        var wasCostly = fault.Status != RpcStatus.Unavailable && time.GetElapsedTime(start) >= settings.FreezeLimit;
+        return new Outcome(wasCostly ? failures + 1 : 1, time.GetTimestamp());
     }
 
     private sealed record Outcome(int Failures, long EndedAt);

@@ -44,7 +44,7 @@ internal sealed class StandbyPlan(VolumeMap map, DateTimeOffset now)
     internal Condition? ProblemOf(ServiceVolume volume, StandbySettings settings)
     {
         // The volume's own condition offers the standby.
-        if (volume.Identity is null || VolumeTexts.TroubleOf(map, volume) is not null)
+        if (VolumeGroup.Of(map, volume).Volumes.Any(one => one.Identity is null || VolumeTexts.TroubleOf(map, one) is not null))
         {
             return null;
         }

@@ -17,8 +17,8 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
             Standby = volume.Standby! with { Error = VolumeTexts.Printable(reason) },
         };
 
-    /// <summary>Runs the pass and records its outcome. Returns whether it succeeded.</summary>
-    internal async Task<bool> RunAsync(CancellationToken cancellation)
+    /// <summary>Runs the pass and records its outcome. Returns why it has failed, or <c>null</c>.</summary>
+    internal async Task<RpcFault?> RunAsync(CancellationToken cancellation)
     {
         try
         {
@@ -36,12 +36,12 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
                     },
                 cancellation
             );
-            return true;
+            return null;
         }
         catch (RpcFault fault)
         {
             await RecordAsync(volume => Failed(volume, fault.Message), cancellation);
-            return false;
+            return fault;
         }
     }
 

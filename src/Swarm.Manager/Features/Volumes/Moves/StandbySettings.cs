@@ -9,6 +9,8 @@ namespace Swarm.Manager.Volumes.Moves;
 /// <param name="FreezeLimit">The time after which a pass thaws the containers and gives up.</param>
 internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
 {
+    internal const string Label = $"{VolumeLabel.Name}.{Standby}";
+
     internal static readonly TimeSpan DefaultFreezeLimit = TimeSpan.FromSeconds(5);
 
     private const string Standby = "standby",
@@ -20,7 +22,7 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
     /// <exception cref="FormatException">A label is invalid.</exception>
     internal static void Check(ServiceSpec spec)
     {
-        foreach (var labels in spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels))
+        foreach (var labels in VolumeLabel.PlacesIn(spec))
         {
             var group = new LabelGroup(labels, VolumeLabel.Name);
             group.EnsureOnly(Standby, Freeze);

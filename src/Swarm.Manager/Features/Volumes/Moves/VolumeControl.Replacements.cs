@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
@@ -85,11 +86,8 @@ public sealed partial class VolumeControl
     )
     {
         var found = Find(new VolumeMap(await store.ReadAsync(cancellation)), volume);
-        var (_, nodeId, copies) = await OthersAsync(found.Name, node, cancellation);
-        var best = copies
-            .Where(copy => copy.Id.StartsWith(copyId, StringComparison.Ordinal))
-            .GroupBy(copy => (!copy.IsEmpty, copy.State == CopyState.Live, copy.Generation))
-            .MaxBy(equals => equals.Key);
+        var (map, nodeId, copies) = await OthersAsync(found.Name, node, copyId, cancellation);
+        var best = copies.GroupBy(copy => (!copy.IsEmpty, copy.State == CopyState.Live, copy.Generation)).MaxBy(equals => equals.Key);
         if (best?.ToList() is not [var chosen])
         {
             throw Conflict($"choose one of the copies on node {node} with --copy: {string.Join(", ", copies.Select(copy => copy.Id))}");
@@ -100,6 +98,7 @@ public sealed partial class VolumeControl
             throw Conflict($"the copy on node {node} is the standby: use `swarm volume recover {found.Name} --standby`");
         }
 
+        EnsureNoMixture(map, found, nodeId);
         await CommitAsync(view => [Adopt(new VolumeMap(view), found.Id, nodeId, chosen.Id, chosen.DataId)], cancellation);
         return (found.Id, nodeId);
     }
@@ -109,8 +108,15 @@ public sealed partial class VolumeControl
     {
         var map = new VolumeMap(await store.ReadAsync(cancellation));
         var found = Find(map, volume);
-        EnsureLost(map, found);
-        var nodeId = found.Standby?.NodeId ?? throw Conflict($"volume {found.Name} has no standby: {VolumeTexts.Recovery(map, found)}");
+
+        // A source that fails its passes may have a dead disk that nothing else has noticed.
+        if (found.Standby is { Error: "" })
+        {
+            EnsureLost(map, found);
+        }
+
+        var nodeId = found.Standby?.NodeId
+            ?? throw Conflict($"volume {found.Name} has no standby: `swarm volume ls --cluster` shows its copies");
         var members = VolumeGroup.Of(map, found).Volumes.Where(member => member.HasData()).ToList();
         var listed = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [.. members.Select(member => member.Name)] }, cancellation);
         if (listed.Error is not null)
@@ -185,9 +191,24 @@ public sealed partial class VolumeControl
         };
     }
 
+    /// <summary>A task must not start between the switches of two volumes whose old copies belong together.</summary>
+    private static void EnsureNoMixture(VolumeMap map, ServiceVolume volume, string nodeId)
+    {
+        var group = VolumeGroup.Of(map, volume);
+        var sibling = group.Volumes.Skip(1).FirstOrDefault(one => one.Others.Any(other => other.NodeId == nodeId));
+        var user = group.Users.FirstOrDefault(one => map.View.TasksOfService(one.ServiceId).Any(VolumeMap.IsActive));
+        if (sibling is not null && user is not null && group.Volumes.All(one => map.View.PhaseOf(one) == VolumePhase.Ready))
+        {
+            throw Conflict(
+                $"service {user.ServiceName} would start on the old {volume.Name} with the present {sibling.Name}, "
+                    + "of which that node has a copy too: scale it to 0, recover each volume that you want, and scale it up"
+            );
+        }
+    }
+
     private static void EnsureLost(VolumeMap map, ServiceVolume volume)
     {
-        if (VolumeTexts.TroubleOf(map, volume) is null)
+        if (VolumeTexts.TroubleOf(map, volume) is null && !NodeHealth.IsSick(map.View.Nodes.Find(volume.NodeId)))
         {
             throw Conflict($"the data of volume {volume.Name} is not lost: node {map.NameOfNode(volume.NodeId)} has it, and is not down");
         }

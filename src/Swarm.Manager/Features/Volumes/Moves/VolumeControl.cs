@@ -90,12 +90,13 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
 
     /// <summary>Deletes the copies of a volume on a node, except for a current one.</summary>
     public Task DiscardAsync(string name, string node, CancellationToken cancellation) =>
-        DiscardAsync(name, node, force: false, cancellation);
+        DiscardAsync(name, node, copyId: "", force: false, cancellation);
 
+    /// <param name="copyId">The start of the id of one copy, or empty for all.</param>
     /// <param name="force">Whether copies are deleted that may be the last with their data.</param>
-    internal async Task DiscardAsync(string name, string node, bool force, CancellationToken cancellation)
+    internal async Task DiscardAsync(string name, string node, string copyId, bool force, CancellationToken cancellation)
     {
-        var (map, nodeId, copies) = await OthersAsync(name, node, cancellation);
+        var (map, nodeId, copies) = await OthersAsync(name, node, copyId, cancellation);
 
         // A standby would only be made again.
         copies.RemoveAll(copy => map.Named(name).Any(volume => volume.Standby?.CopyId == copy.Id));
@@ -199,6 +200,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
     private async Task<(VolumeMap Map, string NodeId, List<VolumeCopy> Copies)> OthersAsync(
         string name,
         string node,
+        string copyId,
         CancellationToken cancellation
     )
     {
@@ -217,12 +219,12 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         var others = answer
             .Whole(name)
             .Where(copy => copy.State == CopyState.SetAside || (mayBeLive && !copy.IsUnbound))
-            .Where(copy => !records.Exists(volume => volume.IsSwitchingTo(copy.Id)))
+            .Where(copy => copy.Id.StartsWith(copyId, StringComparison.Ordinal) && !records.Exists(volume => volume.IsSwitchingTo(copy.Id)))
             .ToList();
         if (others.Count == 0)
         {
             throw ControlException.NotFound(
-                $"node {map.NameOfNode(nodeId)} has no copy of volume {name} that is set aside or has diverged"
+                $"node {map.NameOfNode(nodeId)} has no copy {(copyId + " of").TrimStart()} volume {name} that is set aside or has diverged"
             );
         }
 
