@@ -53,7 +53,8 @@ internal sealed class StandbyBenchmark(LabApi lab, string binary, string folder)
             $"""
             swarm load -i {Path.GetFullPath("artifacts/images/postgres.tar")}
             swarm service create -q --name db --constraint node.role==worker --label swarm.volume.standby=3s \
-                --mount src=data,dst=/var/lib/postgresql/data -e PGDATA=/var/lib/postgresql/data -e POSTGRES_HOST_AUTH_METHOD=trust postgres
+                --mount src=data,dst=/var/lib/postgresql/data -e PGDATA=/var/lib/postgresql/data \
+                -e POSTGRES_PASSWORD=x -e PGPASSWORD=x postgres
             within_a_minute answers
             sql 'create table orders (n int)'
             swarm exec db pgbench -U postgres -iqs 10 2>&1
