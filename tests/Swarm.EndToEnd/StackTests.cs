@@ -159,6 +159,39 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
         Assert.Equal("sleep infinity", await lab.DockerOkAsync("m1", "service", "inspect", "shop_web", "--format", Command));
     }
 
+    [Fact]
+    public async Task File_for_compose_is_built_and_its_step_runs_again_only_for_a_new_image()
+    {
+        const string stack = """
+            services:
+              step:
+                build: {dockerfile_inline: "FROM busybox\nARG WORD\nENV WORD=$$WORD", args: {WORD: first}}
+                command: sh -c 'wget -q --spider http://shop-web/hostname && echo $$WORD'
+                depends_on: {web: {condition: service_healthy}}
+                deploy: {placement: {constraints: [node.role==worker]}}
+              web:
+                image: busybox
+                container_name: shop-web
+                command: httpd -f -h /etc
+                stop_signal: SIGKILL
+                tmpfs: ["/tmp:rw,noexec,uid=7,size=1m"]
+                healthcheck: {test: "timeout 1 wget -q --spider http://web/hostname", interval: 300ms, retries: 100}
+                deploy: {update_config: {monitor: 1ms}}
+              last:
+                image: busybox
+                depends_on: {step: {condition: service_completed_successfully}}
+                deploy: {mode: replicated-job}
+            networks: {default: {driver: bridge}}
+            """;
+        Write(stack);
+        await DeployAsync();
+        await DeployAsync();
+        Write(stack.Replace("first", "second", StringComparison.Ordinal));
+        await DeployAsync();
+
+        Assert.Equal(["first", "second"], (await SwarmAsync("service", "logs", "--raw", "shop_step")).Output.Trim().Split('\n').Order());
+    }
+
     private string Compose => Path.Combine(_folder.FullName, "compose.yaml");
 
     private void Write(string compose) => File.WriteAllText(Compose, compose);

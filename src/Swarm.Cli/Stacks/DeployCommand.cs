@@ -22,6 +22,7 @@ internal static class DeployCommand
             "always"
         );
         var withAuth = flags.Switch("with-registry-auth", null, "Send the credentials of the registry to the nodes");
+        var build = flags.Switch("build", null, "Also build the services that name an image");
         var wait = new WaitFlags(flags, detaches: true);
         return new Command("STACK", "Create or update a stack from compose files", flags, ArgumentCount.Exactly(1), async call =>
         {
@@ -31,21 +32,19 @@ internal static class DeployCommand
                 throw new CommandException($"Invalid option {resolve.Value} for flag --resolve-image");
             }
 
-            var stack = StackConversion.Convert(files.Load(session, call.Arguments[0]));
+            var stack = Convert(session, files.Load(session, call.Arguments[0]), build.Value);
             foreach (var remark in stack.Warnings)
             {
                 await session.Error.WriteLineAsync(remark);
             }
 
+            var built = await StackBuilds.RunAsync(call, stack.Builds, wait.IsQuiet);
             var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value);
             var progress = wait.IsQuiet ? TextWriter.Null : session.Out;
-            var services = await new StackDeployment(
-                session.Engine,
-                stack,
-                options,
-                progress.WriteLine,
-                session.Error.WriteLine
-            ).DeployAsync(call.Cancellation);
+            var services = await new StackDeployment(session.Engine, stack, options, progress.WriteLine, session.Error.WriteLine)
+            {
+                Built = built,
+            }.DeployAsync(call.Cancellation);
             return await wait.WaitAsync(session, services, call.Cancellation);
         });
     }
@@ -66,7 +65,7 @@ internal static class DeployCommand
                 return 0;
             }
 
-            foreach (var remark in StackConversion.Convert(project).Warnings)
+            foreach (var remark in Convert(call.Session, project, buildsAll: false).Warnings)
             {
                 await call.Session.Error.WriteLineAsync(remark);
             }
@@ -74,6 +73,16 @@ internal static class DeployCommand
             YamlText.Write(project.Root, call.Session.RawOut);
             return 0;
         });
+    }
+
+    private static Stack Convert(Session session, ComposeProject project, bool buildsAll)
+    {
+        if (session.IsDocker && buildsAll)
+        {
+            throw new CommandException("docker's stacks are not built: use `swarm stack deploy --build`");
+        }
+
+        return session.IsDocker ? StackConversion.Convert(project) : StackConversion.ConvertWithBuilds(project, buildsAll);
     }
 
     /// <summary>Flags that select the compose files, variables and profiles.</summary>

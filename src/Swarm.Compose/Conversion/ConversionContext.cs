@@ -5,6 +5,9 @@ namespace Swarm.Compose.Conversion;
 /// <summary>The state that is shared by all parts of a conversion.</summary>
 internal sealed class ConversionContext(ComposeProject project)
 {
+    private const int MaxProblems = 20;
+
+    private readonly List<string> _problems = [];
     private readonly HashSet<string> _networks = new(StringComparer.Ordinal);
     private readonly HashSet<string> _warned = [.. project.Warnings];
 
@@ -19,6 +22,12 @@ internal sealed class ConversionContext(ComposeProject project)
 
     /// <summary>The builds found so far, or <c>null</c> if `build` is ignored.</summary>
     internal List<StackBuild>? Builds { get; init; }
+
+    /// <summary>Whether a service that names its image is built too.</summary>
+    internal bool BuildsAll { get; init; }
+
+    /// <summary>Set if keys mean what they do under Compose. Without it, the rules of docker's stacks apply.</summary>
+    internal ComposeMeaning? Meaning { get; init; }
 
     internal string Folder => project.Folder;
 
@@ -95,5 +104,30 @@ internal sealed class ConversionContext(ComposeProject project)
         }
 
         return key == NetworkConversion.Default ? Scoped(key) : throw from.Error($"undefined network '{key}'");
+    }
+
+    /// <summary>Runs a step whose failure need not hide those of the next.</summary>
+    internal void Attempt(Action step)
+    {
+        try
+        {
+            if (_problems.Count < MaxProblems)
+            {
+                step();
+            }
+        }
+        catch (ComposeException e)
+        {
+            _problems.Add(e.Message);
+        }
+    }
+
+    /// <exception cref="ComposeException">Steps have failed. The message has a line for each.</exception>
+    internal void ThrowProblems()
+    {
+        if (_problems.Count > 0)
+        {
+            throw new ComposeException(string.Join('\n', _problems.Distinct()));
+        }
     }
 }

@@ -17,9 +17,9 @@ internal sealed record DeployConversion
     internal UpdateConfig? Rollback { get; init; }
     internal string? EndpointMode { get; init; }
 
-    internal static DeployConversion Convert(Section deploy, Section service)
+    internal static DeployConversion Convert(Section deploy, Section service, bool runsOnce)
     {
-        var mode = ModeOf(deploy, service);
+        var mode = ModeOf(deploy, service, runsOnce ? "replicated-job" : "replicated");
         var isJob = mode.ReplicatedJob is not null || mode.GlobalJob is not null;
         if (isJob && (deploy.Has("update_config") || deploy.Has("rollback_config")))
         {
@@ -40,9 +40,9 @@ internal sealed record DeployConversion
         return conversion;
     }
 
-    private static ServiceMode ModeOf(Section deploy, Section service)
+    private static ServiceMode ModeOf(Section deploy, Section service, string byDefault)
     {
-        var mode = deploy.Word("mode", "replicated", "global", "replicated-job", "global-job") ?? "replicated";
+        var mode = deploy.Word("mode", "replicated", "global", "replicated-job", "global-job") ?? byDefault;
         var scale = service.Count("scale");
         var replicas = deploy.Count("replicas") ?? scale;
         if (replicas is not null && mode.StartsWith("global", StringComparison.Ordinal))

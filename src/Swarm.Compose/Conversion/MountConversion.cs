@@ -151,7 +151,12 @@ internal static class MountConversion
                 {
                     Mode = System.Convert.ToUInt32(mode, 8),
                 },
-                _ => throw service.Error("tmpfs", $"unsupported option '{option}': use size and mode"),
+                ["rw" or "noexec" or "nosuid" or "nodev"] => options, // the defaults
+                ["exec"] or ["uid" or "gid", _] => (options ?? new TmpfsOptions()) with
+                {
+                    Options = [.. options?.Options ?? [], option.Split('=', 2)],
+                },
+                _ => throw service.Error("tmpfs", $"unsupported option '{option}': use size, mode, uid, gid and exec"),
             };
         }
 

@@ -43,11 +43,16 @@ internal static class NetworkConversion
     private static StackNetwork One(string key, Section section, ConversionContext context)
     {
         var (name, isExternal) = context.NameOf(key, section);
+
+        // `bridge` spells out Compose's default, which connects all containers of a project.
+        var isBridge = context.Meaning is not null && section.Text("driver") == "bridge";
+        var driver = isBridge ? null : section.Text("driver");
+        section.Ignore(isBridge ? ["driver_opts"] : []);
         var request = new NetworkCreateRequest
         {
             Name = name,
-            Driver = section.Text("driver") ?? "overlay",
-            Options = Plain(section.Pairs("driver_opts")),
+            Driver = driver ?? "overlay",
+            Options = isBridge ? null : Plain(section.Pairs("driver_opts")),
             Attachable = section.Flag("attachable") ?? false,
             Internal = section.Flag("internal") ?? false,
             EnableIPv4 = section.Flag("enable_ipv4"),

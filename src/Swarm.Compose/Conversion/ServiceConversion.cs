@@ -7,17 +7,17 @@ namespace Swarm.Compose.Conversion;
 /// <summary>Converts a service of a compose file to a service of the cluster.</summary>
 internal static class ServiceConversion
 {
+    private const string NoAddress = "the tasks of a service cannot share one address: remove it, and use the service's name";
+
     /// <summary>Keys that are ignored, because they only affect development, single machines or terminals.</summary>
     private static readonly string[] IgnoredKeys =
     [
         "develop",
         "pull_policy",
         "pull_refresh_after",
-        "container_name",
         "attach",
         "expose",
         "annotations",
-        "links",
         "external_links",
         "cgroup_parent",
         "mac_address",
@@ -39,32 +39,33 @@ internal static class ServiceConversion
     ];
 
     /// <summary>Keys that are rejected, because the service would behave differently without them.</summary>
-    private static readonly string[] UnsupportedKeys =
+    private static readonly (string Key, string Instead)[] UnsupportedKeys =
     [
-        "credential_spec",
-        "device_cgroup_rules",
-        "gpus",
-        "ipc",
-        "models",
-        "pid",
-        "post_start",
-        "pre_stop",
-        "provider",
-        "runtime",
-        "userns_mode",
-        "uts",
-        "volumes_from",
-        "cgroup",
+        ("credential_spec", "it is for Windows, so remove it"),
+        ("device_cgroup_rules", "use devices"),
+        ("gpus", "use devices, or generic_resources in deploy.resources.reservations"),
+        ("ipc", "for shared memory, use shm_size"),
+        ("models", "run the model's server as a service"),
+        ("pid", "to watch the node's processes, mount /proc at another path"),
+        ("post_start", "put the command into the entrypoint"),
+        ("pre_stop", "let the entrypoint run the command on the stop signal"),
+        ("provider", "name an image"),
+        ("runtime", "set --default-runtime on the nodes"),
+        ("userns_mode", "tasks follow the userns-remap of their nodes, so remove it"),
+        ("uts", "use hostname: \"{{.Node.Hostname}}\""),
+        ("volumes_from", "mount the same named volume in both services"),
+        ("cgroup", "set --default-cgroupns-mode on the nodes"),
     ];
 
     internal static StackService Convert(string key, Section section, ConversionContext context)
     {
         var image = Image(key, section, context);
         section.Ignore(IgnoredKeys);
+        section.Ignore(context.Meaning is null ? ["container_name", "links"] : []);
         section.Value("profiles");
-        foreach (var one in UnsupportedKeys)
+        foreach (var (unsupported, instead) in UnsupportedKeys)
         {
-            section.Reject(one, "not supported for services");
+            context.Attempt(() => section.Reject(unsupported, $"not supported for services: {instead}"));
         }
 
         var deploy = section.Map("deploy") ?? new Section(ComposeMap.Empty(new Origin("", 0)), $"{section.Path}.deploy", context.Remarks);
@@ -75,7 +76,17 @@ internal static class ServiceConversion
             labels[Model.DependencyLabel.Name] = dependencies;
         }
 
-        var deployment = DeployConversion.Convert(deploy, section);
+        var runsOnce = context.Meaning?.RunsOnce(key, section, deploy) == true;
+        var deployment = DeployConversion.Convert(deploy, section, runsOnce);
+        var container = ContainerConversion.Convert(section, image, context);
+        List<string> names = [key, .. context.Meaning?.NamesOf(key, section) ?? []];
+
+        // A container's own host name leads to itself in any case.
+        if (context.Meaning is not null && ComposeMeaning.ConnectsTo(container, names.FindAll(name => name != container.Hostname)))
+        {
+            labels.TryAdd(Model.DiscoveryLabel.Name, "starting");
+        }
+
         var spec = new ServiceSpec
         {
             Name = context.Scoped(key),
@@ -83,36 +94,44 @@ internal static class ServiceConversion
             Mode = deployment.Mode,
             TaskTemplate = new TaskSpec
             {
-                ContainerSpec = ContainerConversion.Convert(section, image, context),
+                ContainerSpec = container,
                 Resources = deployment.Resources,
                 RestartPolicy = deployment.Restart,
                 Placement = deployment.Placement,
                 LogDriver = section.Map("logging") is { } logging ? Log(logging) : null,
-                Networks = Networks(key, section, context),
+                Networks = Networks(names, section, context),
             },
             UpdateConfig = deployment.Update,
             RollbackConfig = deployment.Rollback,
-            EndpointSpec = new EndpointSpec { Mode = deployment.EndpointMode, Ports = Ports(section) },
+            EndpointSpec = new EndpointSpec { Mode = deployment.EndpointMode, Ports = Ports(section, context) },
         };
         section.End();
-        return new StackService(key, spec);
+        return new StackService(key, spec) { IsImpliedJob = runsOnce };
     }
 
     private static string Image(string key, Section service, ConversionContext context)
     {
         var image = service.Text("image");
-        if (context.Builds is { } builds && service.Map("build") is { } build)
+        if (context.Builds is { } builds && (image is null || context.BuildsAll) && service.Map("build") is { } build)
         {
             image ??= $"{context.Stack}-{key}".ToLowerInvariant();
             builds.Add(BuildConversion.Convert(image, build, context));
             return image;
         }
 
-        service.Ignore("build");
+        if (context.Builds is null)
+        {
+            service.Ignore("build");
+        }
+        else if (service.Value("build") is not null)
+        {
+            service.Warn($"ignoring build, and using the image {image}: --build builds it");
+        }
+
         return image ?? throw service.Error("image is missing: name one, and build it first with 'swarm build --tag IMAGE' on a manager");
     }
 
-    private static List<NetworkAttachmentConfig> Networks(string key, Section service, ConversionContext context)
+    private static List<NetworkAttachmentConfig> Networks(List<string> names, Section service, ConversionContext context)
     {
         if (service.Text("network_mode") is { } mode)
         {
@@ -123,7 +142,14 @@ internal static class ServiceConversion
 
         if (service.Map("networks") is not { } networks || !networks.Keys.Any())
         {
-            return [new NetworkAttachmentConfig { Target = context.UseNetwork(NetworkConversion.Default, service), Aliases = [key] }];
+            return
+            [
+                new NetworkAttachmentConfig
+                {
+                    Target = context.UseNetwork(NetworkConversion.Default, service),
+                    Aliases = [.. names.Distinct()],
+                },
+            ];
         }
 
         return
@@ -134,8 +160,8 @@ internal static class ServiceConversion
                 {
                     var name = context.UseNetwork(one.Name, one.Section);
                     one.Section.Ignore("priority", "gw_priority", "link_local_ips", "mac_address", "interface_name");
-                    one.Section.Reject("ipv4_address", "the tasks of a service cannot share one address");
-                    one.Section.Reject("ipv6_address", "the tasks of a service cannot share one address");
+                    context.Attempt(() => one.Section.Reject("ipv4_address", NoAddress));
+                    context.Attempt(() => one.Section.Reject("ipv6_address", NoAddress));
                     var (aliases, options) = (one.Section.Texts("aliases") ?? [], one.Section.Pairs("driver_opts"));
                     one.Section.End();
                     return NetworkConversion.IsPredefined(name)
@@ -143,7 +169,7 @@ internal static class ServiceConversion
                         : new NetworkAttachmentConfig
                         {
                             Target = name,
-                            Aliases = [.. aliases.Append(key).Distinct()],
+                            Aliases = [.. aliases.Union(names)],
                             DriverOpts = options,
                         };
                 }),
@@ -157,15 +183,28 @@ internal static class ServiceConversion
         return driver;
     }
 
-    private static IReadOnlyList<PortConfig>? Ports(Section service)
+    private static IReadOnlyList<PortConfig>? Ports(Section service, ConversionContext context)
     {
-        var ports = service.Maps("ports").Select(Port).ToList();
+        List<PortConfig> ports = [];
+        foreach (var port in service.Maps("ports"))
+        {
+            context.Attempt(() => ports.Add(Port(port)));
+        }
+
         return ports.Count == 0 ? null : ports;
     }
 
     private static PortConfig Port(Section port)
     {
-        port.Reject("host_ip", "services are published on all addresses of a node: remove the address, or restrict access with a firewall");
+        if (port.Text("host_ip") != "0.0.0.0")
+        {
+            port.Reject(
+                "host_ip",
+                "services are published on all addresses of a node, whatever its firewall allows: remove the port if it is private, "
+                    + "since other services reach it without one. Otherwise remove the address"
+            );
+        }
+
         port.Ignore("app_protocol");
         var config = new PortConfig
         {

@@ -27,6 +27,9 @@ public sealed record StackBuild(string Image, IReadOnlyList<string> Arguments, I
 public sealed record StackService(string Key, ServiceSpec Spec)
 {
     public string Name => Spec.Name!;
+
+    /// <summary>Whether the service is a job only because others wait for its end.</summary>
+    internal bool IsImpliedJob { get; init; }
 }
 
 /// <param name="Request">The network to create, or <c>null</c> for an external network.</param>

@@ -8,27 +8,50 @@ public static class StackConversion
     /// <exception cref="ComposeException">The project is invalid, or a setting is unknown or not supported in a cluster.</exception>
     public static Stack Convert(ComposeProject project) => Convert(project, new ConversionContext(project));
 
-    /// <summary>Also reads `build`, for a lab. The image of a service that names none is STACK-SERVICE, as with Compose.</summary>
+    /// <summary>
+    /// Gives keys the meaning that they have under Compose, and reads `build`. The image of a service that names none is STACK-SERVICE.
+    /// </summary>
     /// <inheritdoc cref="Convert(ComposeProject)"/>
-    public static Stack ConvertWithBuilds(ComposeProject project) => Convert(project, new ConversionContext(project) { Builds = [] });
+    public static Stack ConvertWithBuilds(ComposeProject project) => ConvertWithBuilds(project, buildsAll: true);
+
+    /// <param name="buildsAll">False builds only the services that name no image.</param>
+    internal static Stack ConvertWithBuilds(ComposeProject project, bool buildsAll) =>
+        Convert(
+            project,
+            new ConversionContext(project)
+            {
+                Builds = [],
+                BuildsAll = buildsAll,
+                Meaning = new ComposeMeaning(project.Root),
+            }
+        );
 
     private static Stack Convert(ComposeProject project, ConversionContext context)
     {
         var root = context.Root;
         root.Text("version");
         root.Text("name");
-        root.Reject("models", "models are not supported");
-        var services = context.All("services").Select(one => ServiceConversion.Convert(one.Key, one.Section, context)).ToList();
-        var ordered = Dependencies.InOrder(services, root);
-        var networks = NetworkConversion.Convert(context);
-        foreach (var (key, volume) in context.All("volumes"))
+        context.Attempt(() => root.Reject("models", "models are not supported"));
+        List<StackService> services = [];
+        foreach (var (key, service) in context.All("services"))
         {
-            MountConversion.Check(key, volume, context);
+            context.Attempt(() => services.Add(ServiceConversion.Convert(key, service, context)));
         }
 
-        var secrets = FileConversion.Convert("secrets", context);
-        var configs = FileConversion.Convert("configs", context);
-        root.End();
+        foreach (var (key, volume) in context.All("volumes"))
+        {
+            context.Attempt(() => MountConversion.Check(key, volume, context));
+        }
+
+        IReadOnlyList<StackNetwork> networks = [];
+        IReadOnlyList<StackFile> secrets = [],
+            configs = [];
+        context.Attempt(() => networks = NetworkConversion.Convert(context));
+        context.Attempt(() => secrets = FileConversion.Convert("secrets", context));
+        context.Attempt(() => configs = FileConversion.Convert("configs", context));
+        context.Attempt(root.End);
+        context.ThrowProblems();
+        var ordered = Dependencies.InOrder(services, root);
         return services.Count == 0
             ? throw new ComposeException($"{project.Root.At.File}: no service is defined in the active profiles")
             : new Stack(project.Name, ordered, networks, secrets, configs, context.Remarks) { Builds = context.Builds ?? [] };

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
@@ -15,6 +16,9 @@ namespace Swarm.Compose.Deployment;
 public sealed class StackDeployment(EngineClient client, Stack stack, DeployOptions options, Action<string> say, Action<string> warn)
 {
     private readonly ImageDigests _digests = new(client, warn);
+
+    /// <summary>The ids of the images that were just built, by their tags. The managers add their digests.</summary>
+    internal IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
 
     /// <returns>The ids of the services.</returns>
     /// <exception cref="EngineClientException">The engine returned an error. Earlier changes are not reverted.</exception>
@@ -186,6 +190,12 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     )
     {
         var existing = services.FirstOrDefault(one => one.Spec?.Name == service.Name);
+        if (service.IsImpliedJob && existing?.Spec?.Mode is { Replicated: not null })
+        {
+            warn($"{service.Name} stays a replicated service. To run it once as a job, remove it and deploy again");
+            spec = spec with { Mode = new() { Replicated = new() { Replicas = spec.Mode!.ReplicatedJob!.TotalCompletions } } };
+        }
+
         spec = WithJobDigest(spec, existing);
         var auth = options.CredentialsOf(spec.TaskTemplate!.ContainerSpec!.Image!);
         spec = await WithDigestAsync(spec, existing, auth, cancellation);
@@ -206,15 +216,17 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         return existing.ID;
     }
 
-    /// <summary>Makes a job run again if its spec has changed, unless it runs by a schedule.</summary>
-    private static ServiceSpec WithJobDigest(ServiceSpec spec, Service? existing)
+    /// <summary>Makes a job run again if its spec or its built image has changed, unless it runs by a schedule.</summary>
+    private ServiceSpec WithJobDigest(ServiceSpec spec, Service? existing)
     {
         if (spec.Mode is not ({ ReplicatedJob: not null } or { GlobalJob: not null }) || spec.Labels!.ContainsKey(Model.CronLabel.Name))
         {
             return spec;
         }
 
-        var digest = Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(spec, SwarmJson.Default.ServiceSpec)));
+        var built = Encoding.UTF8.GetBytes(Built.GetValueOrDefault(spec.TaskTemplate!.ContainerSpec!.Image!, ""));
+        var json = JsonSerializer.SerializeToUtf8Bytes(spec, SwarmJson.Default.ServiceSpec);
+        var digest = Convert.ToHexStringLower(SHA256.HashData([.. json, .. built]));
         var changed = existing is not null && existing.Spec?.Labels?.GetValueOrDefault(StackLabels.Spec) != digest;
         return spec with
         {
@@ -233,6 +245,11 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     {
         var container = spec.TaskTemplate!.ContainerSpec!;
         var image = container.Image!;
+        if (Built.ContainsKey(image))
+        {
+            return spec;
+        }
+
         var isSame = existing?.Spec?.Labels?.GetValueOrDefault(StackLabels.Image) == image;
         if (options.ResolveImage == ResolveImage.Never || (options.ResolveImage == ResolveImage.Changed && isSame))
         {

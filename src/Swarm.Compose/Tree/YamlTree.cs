@@ -33,14 +33,15 @@ internal sealed class YamlTree
     /// <exception cref="ComposeException">The file is not valid YAML, passes a limit, or has a document that is not a map.</exception>
     internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text, ComposeBudget? budget = null)
     {
-        var scanner = new Scanner(text);
+        var content = text.ReadToEnd();
+        var scanner = new Scanner(new StringReader(content));
         try
         {
             return new YamlTree(file, new Parser(scanner), budget ?? new ComposeBudget()).Documents();
         }
         catch (YamlException e)
         {
-            throw new ComposeException($"{file}:{LineOf(e, scanner)}: {e.Message}", e);
+            throw new ComposeException($"{file}:{LineOf(e, scanner)}: {e.Message}{HintFor(content)}", e);
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException)
         {
@@ -48,6 +49,12 @@ internal sealed class YamlTree
             throw new ComposeException($"{file}:{scanner.CurrentPosition.Line}: invalid YAML", e);
         }
     }
+
+    /// <summary>Text from a web page often has such spaces. YAML does not take them for white space, and fails on a later line.</summary>
+    private static string HintFor(string content) =>
+        content.IndexOf('\u00A0', StringComparison.Ordinal) is >= 0 and var at
+            ? $" (line {content.AsSpan(0, at).Count('\n') + 1} has a no-break space, U+00A0: replace it with a plain one)"
+            : "";
 
     /// <summary>Some errors have no position, and those about a tab have that of the value before it.</summary>
     private static long LineOf(YamlException error, Scanner scanner) =>
