@@ -88,9 +88,11 @@ internal sealed partial class SandboxServices(
             var gone = old.Endpoints.Values.SelectMany(TableServices.Addresses).ToHashSet();
             gone.ExceptWith(table.Endpoints.Values.SelectMany(TableServices.Addresses));
             var members = sandboxes.On(id).Select(sandbox => sandboxes.NamespacePath(sandbox.ContainerId)).ToList();
-            if (gone.Count > 0 && members.Count > 0)
+            var avoided = TableServices.Avoided(table);
+            avoided.ExceptWith(TableServices.Avoided(old));
+            if (gone.Count + avoided.Count > 0 && members.Count > 0)
             {
-                sweeper.QueueGone(gone, members);
+                sweeper.Queue(gone, avoided, members);
             }
         }
     }

@@ -49,6 +49,17 @@ public sealed class FlowSocket : IDisposable
         }
     }
 
+    /// <summary>
+    /// Deletes the flows to these addresses that another server can take over. Otherwise a repeated SYN would follow the first one.
+    /// </summary>
+    internal void DeleteUnconnected(IReadOnlySet<IPAddress> addresses)
+    {
+        if (addresses.Count > 0)
+        {
+            Delete(flow => !flow.IsConnected && addresses.Contains(flow.AnsweredBy));
+        }
+    }
+
     /// <returns>False if the kernel cannot filter this deletion, as none before 6.12 can.</returns>
     private bool TryDeleteAnsweredBy(IPAddress address)
     {
@@ -115,7 +126,7 @@ public sealed class FlowSocket : IDisposable
     {
         byte[] tuple = [],
             id = [];
-        var isClosed = false;
+        byte? tcpState = null;
         var original = default(Tuple);
         var reply = default(Tuple);
         var attributes = new NetlinkAttributes(payload[NetfilterHeaderBytes..]);
@@ -131,7 +142,7 @@ public sealed class FlowSocket : IDisposable
                     reply = ParseTuple(attributes.Value);
                     break;
                 case FlowProtocol:
-                    isClosed = IsClosed(attributes.Value);
+                    tcpState = TcpStateOf(attributes.Value);
                     break;
                 case FlowId:
                     id = attributes.Value.ToArray();
@@ -139,12 +150,12 @@ public sealed class FlowSocket : IDisposable
             }
         }
 
-        return !isClosed && reply.Source is { } answeredBy
-            ? new Flow(original.Protocol, original.DestinationPort, answeredBy, tuple, id)
+        return tcpState != TcpTimeWait && reply.Source is { } answeredBy
+            ? new Flow(original.Protocol, original.DestinationPort, answeredBy, tuple, id) { IsConnected = tcpState > TcpSynSent }
             : null;
     }
 
-    private static bool IsClosed(ReadOnlySpan<byte> bytes)
+    private static byte? TcpStateOf(ReadOnlySpan<byte> bytes)
     {
         var protocols = new NetlinkAttributes(bytes);
         while (protocols.Next())
@@ -154,12 +165,12 @@ public sealed class FlowSocket : IDisposable
             {
                 if (fields.Type == FlowTcpState)
                 {
-                    return fields.Value[0] == TcpTimeWait;
+                    return fields.Value[0];
                 }
             }
         }
 
-        return false;
+        return null;
     }
 
     private readonly record struct Tuple(IPAddress? Source, ProtocolType Protocol, int DestinationPort);
@@ -200,4 +211,8 @@ public sealed class FlowSocket : IDisposable
 /// <summary>A connection as the kernel tracks it.</summary>
 /// <param name="Port">The port that the client sends to; 0 for protocols without ports.</param>
 /// <param name="AnsweredBy">The address that receives the client's packets after translation.</param>
-public sealed record Flow(ProtocolType Protocol, int Port, IPAddress AnsweredBy, byte[] Tuple, byte[] Id);
+public sealed record Flow(ProtocolType Protocol, int Port, IPAddress AnsweredBy, byte[] Tuple, byte[] Id)
+{
+    /// <summary>Whether it is a TCP connection that the server has answered, and that therefore cannot move to another.</summary>
+    internal bool IsConnected { get; init; }
+}

@@ -45,6 +45,7 @@ internal static class RouteConstants
     public const int FilterSource = 1; // compares only the source address of the tuple
     public const ushort FlowTcp = 1,
         FlowTcpState = 1; // CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE
+    public const byte TcpSynSent = 1; // TCP_CONNTRACK_SYN_SENT
     public const byte TcpTimeWait = 7; // TCP_CONNTRACK_TIME_WAIT
     public const ushort TupleAddresses = 1,
         TupleProtocol = 2;

@@ -20,15 +20,14 @@ internal sealed partial class EndpointSweeper : IAsyncDisposable
     private const int QueuedSweeps = 1024;
 
     private readonly ILogger _logger;
-    private readonly Channel<(IReadOnlyCollection<IPAddress> Gone, IReadOnlyCollection<string> Namespaces)> _sweeps =
-        Channel.CreateBounded<(IReadOnlyCollection<IPAddress>, IReadOnlyCollection<string>)>(
-            new BoundedChannelOptions(QueuedSweeps)
-            {
-                SingleReader = true,
-                FullMode = BoundedChannelFullMode.DropOldest,
-                AllowSynchronousContinuations = true,
-            }
-        );
+    private readonly Channel<Request> _sweeps = Channel.CreateBounded<Request>(
+        new BoundedChannelOptions(QueuedSweeps)
+        {
+            SingleReader = true,
+            FullMode = BoundedChannelFullMode.DropOldest,
+            AllowSynchronousContinuations = true,
+        }
+    );
 
     private readonly Task _loop;
 
@@ -38,10 +37,12 @@ internal sealed partial class EndpointSweeper : IAsyncDisposable
         _loop = Task.Factory.StartNew(Loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    /// <summary>Queues the addresses of endpoints that are gone.</summary>
+    private sealed record Request(HashSet<IPAddress> Gone, HashSet<IPAddress> Avoided, IReadOnlyCollection<string> Namespaces);
+
+    /// <summary>Queues the addresses of endpoints that are gone, and of those that this node has begun to avoid.</summary>
     /// <param name="namespaces">Paths of the namespaces that may have connections to them.</param>
-    public void QueueGone(IReadOnlyCollection<IPAddress> gone, IReadOnlyCollection<string> namespaces) =>
-        _sweeps.Writer.TryWrite((gone, namespaces));
+    public void Queue(HashSet<IPAddress> gone, HashSet<IPAddress> avoided, IReadOnlyCollection<string> namespaces) =>
+        _sweeps.Writer.TryWrite(new Request(gone, avoided, namespaces));
 
     public async ValueTask DisposeAsync()
     {
@@ -53,28 +54,29 @@ internal sealed partial class EndpointSweeper : IAsyncDisposable
     {
         while (_sweeps.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
-            var gathered = new Dictionary<string, HashSet<IPAddress>>();
+            var gathered = new Dictionary<string, (HashSet<IPAddress> Gone, HashSet<IPAddress> Avoided)>();
             while (_sweeps.Reader.TryRead(out var sweep))
             {
                 foreach (var path in sweep.Namespaces)
                 {
-                    if (!gathered.TryGetValue(path, out var gone))
+                    if (!gathered.TryGetValue(path, out var addresses))
                     {
-                        gathered[path] = gone = [];
+                        gathered[path] = addresses = ([], []);
                     }
 
-                    gone.UnionWith(sweep.Gone);
+                    addresses.Gone.UnionWith(sweep.Gone);
+                    addresses.Avoided.UnionWith(sweep.Avoided);
                 }
             }
 
-            foreach (var (path, gone) in gathered)
+            foreach (var (path, (gone, avoided)) in gathered)
             {
-                Sweep(path, gone);
+                Sweep(path, gone, avoided);
             }
         }
     }
 
-    private void Sweep(string path, HashSet<IPAddress> gone)
+    private void Sweep(string path, HashSet<IPAddress> gone, HashSet<IPAddress> avoided)
     {
         try
         {
@@ -83,6 +85,7 @@ internal sealed partial class EndpointSweeper : IAsyncDisposable
             if (flows.Count() > 0)
             {
                 flows.DeleteAnsweredBy(gone);
+                flows.DeleteUnconnected(avoided);
             }
         }
         catch (IOException) when (!NetworkNamespace.IsNamespace(path))

@@ -38,6 +38,7 @@ internal sealed partial class Ingress(
     private readonly IngressRouting _routing = new(route, new IngressRules(bridge, LinkOf(bridge)));
     private readonly HashSet<IngressPort> _claimed = [];
     private readonly HashSet<IngressPort> _refused = [];
+    private HashSet<IPAddress> _avoided = [];
     private State? _applied;
     private (string NetworkId, PhysicalAddress Mac)? _local;
 
@@ -99,6 +100,9 @@ internal sealed partial class Ingress(
         route.Remove([.. gone.Select(address => RouteTo(address, index))], []);
         route.Remove([.. gone.Select(address => new LinkEntry(LinkEntryKind.Neighbour, index, MacAddresses.Of(address), address))]);
         flows.QueueGone(gone);
+        var avoided = TableServices.Avoided(table);
+        flows.QueueAvoided(avoided.Except(_avoided));
+        _avoided = avoided;
     }
 
     /// <summary>

@@ -39,5 +39,9 @@ internal static class TableServices
         return virtuals;
     }
 
+    /// <summary>Returns the addresses of the endpoints that this node has found dead. They may return.</summary>
+    public static HashSet<IPAddress> Avoided(NetworkTable table) =>
+        [.. table.Endpoints.Values.Where(endpoint => endpoint.IsAvoided).SelectMany(Addresses)];
+
     public static IEnumerable<IPAddress> Addresses(NetworkEndpoint endpoint) => endpoint.Addresses.Select(IpAddresses.ParseCidr);
 }

@@ -42,7 +42,7 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
 
     /// <param name="Gone">An address that no longer serves a published port.</param>
     /// <param name="UdpPort">A port of the host that now leads to <paramref name="Now"/>.</param>
-    private readonly record struct Sweep(IPAddress? Gone, int UdpPort, IPAddress? Now);
+    private readonly record struct Sweep(IPAddress? Gone, int UdpPort, IPAddress? Now, IPAddress? Avoided = null);
 
     /// <summary>Resets the connections to ports that are no longer published.</summary>
     public void QueueWithdrawn(IReadOnlyCollection<PortForward> ports) => QueueGone(ports.Select(target => target.Address).Distinct());
@@ -68,6 +68,15 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="FlowSocket.DeleteUnconnected"/>
+    public void QueueAvoided(IEnumerable<IPAddress> addresses)
+    {
+        foreach (var address in addresses)
+        {
+            _sweeps.Writer.TryWrite(new Sweep(null, 0, null, address));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _sweeps.Writer.TryComplete();
@@ -80,12 +89,17 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
         while (_sweeps.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
             var gone = new HashSet<IPAddress>();
+            var avoided = new HashSet<IPAddress>();
             var ports = new Dictionary<(int, AddressFamily), HashSet<IPAddress>>();
             while (_sweeps.Reader.TryRead(out var sweep))
             {
                 if (sweep.Gone is not null)
                 {
                     gone.Add(sweep.Gone);
+                }
+                else if (sweep.Avoided is not null)
+                {
+                    avoided.Add(sweep.Avoided);
                 }
                 else if (!ports.TryAdd((sweep.UdpPort, sweep.Now!.AddressFamily), [sweep.Now]))
                 {
@@ -96,6 +110,7 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
             try
             {
                 _flows.DeleteAnsweredBy(gone);
+                _flows.DeleteUnconnected(avoided);
                 if (ports.Count > 0)
                 {
                     _flows.Delete(flow =>

@@ -114,6 +114,37 @@ public sealed class OverlayTrafficTests : IAsyncLifetime
         Assert.Null(await held.StandardOutput.ReadLineAsync(deadline.Token));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Unanswered_connection_leaves_an_avoided_backend_and_an_open_one_stays(bool isPublished)
+    {
+        var vip = _net.Tables.AddService("web", new PortConfig { PublishedPort = Port, TargetPort = 80 });
+        await _net.RunAsync("h1", "client");
+        await WebAsync("h2", "web-1");
+        var (address, port) = isPublished ? ("192.0.2.1", Port) : (vip, 80);
+        var open = _net.Hold("h1", "client", address, port);
+        Assert.StartsWith("web-1", await open.StandardOutput.ReadLineAsync());
+        using var backend = _net.Open("h2", "web-1");
+        Assert.Empty(Cluster.Shell(backend, "nft 'table ip deaf { chain c { type filter hook input priority 0; tcp flags syn drop; }; }'"));
+        using var client = _net.Open("h1", "client");
+        using var socket = client.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+        var connecting = socket.ConnectAsync(IPAddress.Parse(address), port);
+        await WebAsync("h3", "web-2");
+
+        _net.Tables.Change(isPublished ? TableMaker.Ingress : TableMaker.App, table =>
+            table with
+            {
+                Endpoints = table.Endpoints.SetItem("web-1", table.Endpoints["web-1"] with { IsServing = false, IsAvoided = true }),
+            }
+        );
+        await _net.ApplyAsync("h1");
+
+        await connecting.WaitAsync(TimeSpan.FromSeconds(40));
+        await open.StandardInput.WriteLineAsync("still");
+        Assert.Equal("still", await open.StandardOutput.ReadLineAsync());
+    }
+
     [Fact]
     public async Task Names_resolve_to_virtual_ips_and_tasks_in_both_directions()
     {
