@@ -143,7 +143,11 @@ public sealed class FakeNode(MemoryStore store) : INodeLifecycle
 
     public NodeSwarmState State { get; set; } = Inactive;
 
-    public IObjectStore? Store => State is { LocalState: LocalNodeState.Active, ControlAvailable: true } ? store : null;
+    /// <summary>The node is no manager while its store meets this condition.</summary>
+    public Func<StoreView, bool> IsDemoted { get; set; } = _ => false;
+
+    public IObjectStore? Store =>
+        State is { LocalState: LocalNodeState.Active, ControlAvailable: true } && !IsDemoted(store.View) ? store : null;
 
     public NodeTaskAccess? Tasks { get; set; }
 

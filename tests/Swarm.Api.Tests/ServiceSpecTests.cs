@@ -16,6 +16,20 @@ public sealed class ServiceSpecTests
         "Resources":{"Limits":{"Pids":9}},"Placement":{"MaxReplicas":3}}}
         """;
 
+    /// <summary>The scenario membership-storm found this with the seeds 101 and 102.</summary>
+    [Fact]
+    public async Task Stored_update_succeeds_although_the_manager_is_demoted_before_it_answers()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/services/create", Full, HttpStatusCode.Created);
+        var version = host.Store.View.Services.Single().Meta.Version;
+        host.Node.IsDemoted = view => view.Services.Single().Meta.Version > version;
+
+        await host.PostAsync($"/services/web/update?version={version}", Full.Replace("busybox", "next", StringComparison.Ordinal));
+
+        Assert.Null(host.Node.Store);
+    }
+
     [Fact]
     public async Task All_mount_options_are_returned()
     {

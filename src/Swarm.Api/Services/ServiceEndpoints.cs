@@ -152,12 +152,14 @@ public static class ServiceEndpoints
         switch (context.QueryString("rollback"))
         {
             case "" or "none":
-                var services = access.Store.View.Services;
+                // Asking for the store after the commit would report a refusal if this manager has been demoted meanwhile.
+                var store = access.Store;
+                var services = store.View.Services;
                 var before = services.Find(id) ?? services.FindByName(id);
                 (var complete, warnings) = await CompleteAsync(ServiceSpecReader.Read(spec, networks), before?.Spec, context, access);
                 var fromPrevious = context.QueryString("registryAuthFrom") == "previous-spec";
                 await control.UpdateAsync(id, version, complete, context.RequestAborted, fromPrevious);
-                if (before is not null && SiteConsent.Warnings(access.Store.View, before.Id) is { Count: > 0 } lacking)
+                if (before is not null && SiteConsent.Warnings(store.View, before.Id) is { Count: > 0 } lacking)
                 {
                     warnings = [.. warnings ?? [], .. lacking];
                 }
