@@ -53,6 +53,27 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
 
     public void Delete(NetworkRecord record) => route.TryDeleteLink(LinkNameOf(record));
 
+    /// <summary>Restores bridges that are down or lack their address. Those that the host had before are left to their owner.</summary>
+    public void KeepUp(IEnumerable<LiveNetwork> bridges)
+    {
+        var addresses = route.Addresses().ToLookup(one => one.LinkIndex, one => one.Address);
+        foreach (var network in bridges.Where(network => !network.Record.LinkIsTheHosts))
+        {
+            var gateways = network
+                .Record.Pools.Where(pool => !pool.Subnet.IsIPv6() && network.Settings.HasAddress(ipv6: false))
+                .Select(pool => pool.Gateway)
+                .OfType<IPAddress>();
+            if (route.FindLink(network.Link.Index) is { } link && (!link.IsUp || gateways.Except(addresses[link.Index]).Any()))
+            {
+                var message = $"another program took the bridge {link.Name} down or removed its address, and it was restored";
+                options.Conditions.RaiseIncident(Model.Condition.Warning("bridge", link.Name, message, "tell it to leave this link alone"));
+
+                // A link that was down has also lost its IPv6 addresses.
+                BridgeLink.Ensure(host, route, network.Record, network.Settings, network.Link.Mtu, forwards: false);
+            }
+        }
+    }
+
     /// <summary>Reports forwarding that was switched off. That may be the operator's wish, so it stays off.</summary>
     public void CheckForwarding(bool isNeeded)
     {

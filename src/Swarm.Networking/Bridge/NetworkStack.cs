@@ -169,6 +169,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
                 await RestoreRemovedAsync();
             }
 
+            _links.KeepUp(Networks.Bridges);
             _links.CheckForwarding(isNeeded: Networks.Bridges.Any());
             _links.CheckSubnets(Networks.Bridges);
             _ingress.Check();

@@ -31,6 +31,19 @@ public sealed class OverlayConditionTests : IAsyncLifetime
         Assert.Empty(Board.Current);
     }
 
+    [Theory]
+    [InlineData("ip link set docker_gwbridge down")]
+    [InlineData("ip address flush docker_gwbridge")]
+    public async Task Bridge_that_another_program_broke_is_restored_and_reported(string command)
+    {
+        await _net.RunAsync("h1", "client");
+
+        Run(command);
+
+        await Waiting.UntilAsync("it is up", () => Cluster.Shell(_net.Hosts["h1"], "ip -4 address show docker_gwbridge up").Length > 0);
+        Assert.Equal([("bridge", "docker_gwbridge")], Reported().Select(condition => (condition.Topic, condition.Subject)));
+    }
+
     [Fact]
     public async Task Network_that_cannot_be_set_up_is_reported_until_the_cause_is_gone()
     {
