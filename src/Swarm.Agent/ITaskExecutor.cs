@@ -54,6 +54,9 @@ public interface ITaskExecutor
     /// <summary>Returns the last lines of a container that has ended, or of its health check if that has failed.</summary>
     Task<string> LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
 
+    /// <summary>Removes a container that has ended, so that the next preparation of its task creates a new one.</summary>
+    Task DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
+
     /// <summary>Removes what is left of a stopped task: container, anonymous volumes and files.</summary>
     Task RemoveAsync(string taskId, CancellationToken cancellation);
 

@@ -209,7 +209,8 @@ public sealed partial class NodeAgent(
 
     private void NoteFailure(Exception error)
     {
-        _lastError = error.Message;
+        // A manager's refusal calls that manager "this node".
+        _lastError = error is RpcFault { Status: RpcStatus.NotLeader } ? "the managers that it reaches do not lead" : error.Message;
         if (error is RpcFault { Status: RpcStatus.FailedPrecondition })
         {
             _isClone = true;

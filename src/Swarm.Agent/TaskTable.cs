@@ -11,9 +11,6 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
     /// <summary>Time that a leaving node waits for its tasks beyond their grace periods.</summary>
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Docker's grace period for a container that names none.</summary>
-    private static readonly TimeSpan DefaultGracePeriod = TimeSpan.FromSeconds(10);
-
     /// <summary>A longer grace period is not awaited by a leaving node.</summary>
     private static readonly TimeSpan MaxGracePeriod = TimeSpan.FromHours(1);
 
@@ -69,7 +66,10 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         lock (_applying)
         {
             _leaving = true;
-            grace = Known().Select(id => Find(id)?.Task.Spec.Container.StopGracePeriod ?? DefaultGracePeriod).Append(TimeSpan.Zero).Max();
+            grace = Known()
+                .Select(id => Find(id)?.Task.Spec.Container.StopGracePeriod ?? TaskDefaults.StopGracePeriod)
+                .Append(TimeSpan.Zero)
+                .Max();
             foreach (var id in Known())
             {
                 Forget(id, _daemonStopping);

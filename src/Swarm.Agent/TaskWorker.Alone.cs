@@ -5,9 +5,6 @@ namespace Swarm.Agent;
 /// <summary>Restarts the task's container while no leader can replace the task. The task stays Running meanwhile.</summary>
 internal sealed partial class TaskWorker
 {
-    /// <summary>Docker's delay for a policy that names none.</summary>
-    private static readonly TimeSpan DefaultDelay = TimeSpan.FromSeconds(5);
-
     /// <summary>Longer than an ordinary election, after which the leader decides.</summary>
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(2);
 
@@ -28,7 +25,14 @@ internal sealed partial class TaskWorker
                 break;
             }
 
-            exit = await RunAgainAsync(secrets, $"started again by its node without a leader (restart {restarts})", cancellation);
+            // The log goes with the old container, so the message keeps its end.
+            var cause = new Model.TaskStatus
+            {
+                Error = $"status {exit.Container.ExitCode}",
+                Output = await OutputAsync(!exit.Succeeded),
+            }.Cause;
+            var message = $"started again by its node without a leader (restart {restarts}) after {cause}";
+            exit = await RunAgainAsync(secrets, message, cancellation);
         }
 
         return exit;
@@ -69,7 +73,7 @@ internal sealed partial class TaskWorker
         using var either = CancellationTokenSource.CreateLinkedTokenSource(alone, cancellation);
         try
         {
-            var delay = _task.Spec.Restart.Delay ?? DefaultDelay;
+            var delay = _task.Spec.Restart.Delay ?? TaskDefaults.RestartDelay;
             await System.Threading.Tasks.Task.Delay(delay > MinDelay ? delay : MinDelay, _context.Time, either.Token);
             return await _context.Secrets.ForAsync(_task, either.Token);
         }
@@ -86,6 +90,8 @@ internal sealed partial class TaskWorker
         var executor = _context.Executor;
         try
         {
+            // Programs in tasks expect new files at each start, without the locks of an earlier run.
+            await executor.DiscardAsync(_task.Id, cancellation);
             await executor.PrepareAsync(_task, secrets, progress: _ => { }, cancellation);
             var container = await executor.StartAsync(_task, cancellation);
             await executor.BecomeHealthyAsync(_task, cancellation);

@@ -54,6 +54,16 @@ public sealed class WithoutLeaderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Restart_gets_a_new_container()
+    {
+        await CrashAloneAsync(Plain);
+
+        await _node.UntilAsync("it runs again", () => _node.Containers.Running.Contains("plain"));
+
+        Assert.Equal(["remove plain", "prepare plain", "start plain"], _node.Containers.Calls.TakeLast(3));
+    }
+
+    [Fact]
     public async Task Leader_that_returns_during_the_delay_learns_of_the_failure()
     {
         await CrashAloneAsync(Plain with { Spec = Plain.Spec with { Restart = new() { Delay = TimeSpan.FromHours(1) } } });

@@ -1,7 +1,8 @@
 services:
   web:
     image: busybox
-    command: httpd -f -h /etc
+    # Like many servers, it does not start beside the lock of an earlier run.
+    command: sh -c 'mkdir /lock && exec httpd -f -h /etc'
     ports: ["8080:80"]
     stop_grace_period: 1s
     deploy:

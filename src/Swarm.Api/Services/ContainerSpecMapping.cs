@@ -10,9 +10,6 @@ internal static class ContainerSpecMapping
     /// <summary>Default mode of the files of secrets and configs: r--r--r--.</summary>
     private const uint DefaultFileMode = 0b100_100_100;
 
-    /// <summary>Docker's default time between the stop signal and SIGKILL.</summary>
-    private static readonly TimeSpan DefaultStopGracePeriod = TimeSpan.FromSeconds(10);
-
     internal static ContainerSpec Read(Wire.ContainerSpec spec) =>
         new()
         {
@@ -69,7 +66,9 @@ internal static class ContainerSpecMapping
             OpenStdin = NullIfDefault(spec.OpenStdin),
             ReadOnly = NullIfDefault(spec.ReadOnly),
             Mounts = NullIfEmpty(spec.Mounts, MountMapping.Write),
-            StopGracePeriod = (spec.StopGracePeriod ?? (defaults ? DefaultStopGracePeriod : null)) is { } grace ? Nanoseconds(grace) : null,
+            StopGracePeriod = (spec.StopGracePeriod ?? (defaults ? TaskDefaults.StopGracePeriod : null)) is { } grace
+                ? Nanoseconds(grace)
+                : null,
             Healthcheck = Health(spec.Healthcheck),
             Hosts = NullIfEmpty(spec.Hosts),
             DNSConfig = Dns(spec.Dns ?? (defaults ? new DnsConfig() : null)),

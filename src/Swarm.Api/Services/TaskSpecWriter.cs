@@ -5,9 +5,6 @@ namespace Swarm.Api.Services;
 
 internal static class TaskSpecWriter
 {
-    /// <summary>Docker's default delay before a failed task is replaced.</summary>
-    private static readonly TimeSpan DefaultRestartDelay = TimeSpan.FromSeconds(5);
-
     internal static Wire.TaskSpec Write(TaskSpec task, bool defaults) =>
         new()
         {
@@ -75,7 +72,7 @@ internal static class TaskSpecWriter
                 RestartCondition.OnFailure => "on-failure",
                 _ => "any",
             },
-            Delay = (policy.Delay ?? (defaults ? DefaultRestartDelay : null)) is { } delay ? Nanoseconds(delay) : null,
+            Delay = (policy.Delay ?? (defaults ? TaskDefaults.RestartDelay : null)) is { } delay ? Nanoseconds(delay) : null,
             MaxAttempts = policy.MaxAttempts,
             Window = Nanoseconds(policy.Window),
         };

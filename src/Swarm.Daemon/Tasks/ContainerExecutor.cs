@@ -27,6 +27,9 @@ internal sealed class ContainerExecutor(
     /// <summary>More lines than a status shows, because some may be empty.</summary>
     private const int LastLines = 10;
 
+    /// <summary>A shorter run is taken for part of a crash loop, whose anonymous volumes would fill the disk.</summary>
+    private static readonly TimeSpan UsefulRun = TimeSpan.FromMinutes(1);
+
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) => Task.FromResult(description);
 
     /// <summary>A volume that an operator has removed may begin anew.</summary>
@@ -181,6 +184,15 @@ internal sealed class ContainerExecutor(
         }
     }
 
+    public async Task DiscardAsync(string taskId, CancellationToken cancellation)
+    {
+        if (Find(taskId) is { } container)
+        {
+            var mayHaveData = container.State.FinishedAt - container.State.StartedAt >= UsefulRun;
+            await engine.RemoveAsync(container, force: true, removeVolumes: !mayHaveData, cancellation);
+        }
+    }
+
     public async Task RemoveAsync(string taskId, CancellationToken cancellation)
     {
         if (Find(taskId) is { } container)
@@ -227,11 +239,14 @@ internal sealed class ContainerExecutor(
     private static TaskExit ExitOf(Container container)
     {
         var state = container.State;
-        var error =
-            state.Error.Length > 0 ? state.Error
-            : state.OomKilled ? $"task: out of memory, killed by the kernel ({state.ExitCode})"
-            : state.ExitCode != 0 ? $"task: non-zero exit ({state.ExitCode})"
-            : "";
+        var error = state switch
+        {
+            { Error.Length: > 0 } => state.Error,
+            { OomKilled: true } => $"task: out of memory, killed by the kernel ({state.ExitCode})",
+            { ExitCode: 0 } => "",
+            { EndUnseen: true } => $"the node restarted, or lost the container ({state.ExitCode})",
+            _ => $"task: non-zero exit ({state.ExitCode})",
+        };
         return new TaskExit(StatusOf(container), error, state.EndUnseen);
     }
 }

@@ -128,7 +128,7 @@ internal static class SlotClassifier
             return (SlotCondition.Excluded, StopReasons.Excluded);
         }
 
-        if (IsOutOfReach(pass, slot.Key.NodeId))
+        if (HasUnusableNode(pass, slot.Key))
         {
             return (SlotCondition.Steady, StopReasons.Superseded);
         }
@@ -159,7 +159,7 @@ internal static class SlotClassifier
             SlotCondition.Outdated when isStuck && (IsOutOfReach(pass, holder.NodeId) || pass.IsUnplaceable(holder)) =>
                 SlotProgress.Unavailable,
             SlotCondition.Outdated when slot.Successor is not null => SlotProgress.Preparing,
-            _ when IsOutOfReach(pass, slot.Key.NodeId) && (pass.IsStale(holder) || !pass.Serves(holder)) => SlotProgress.Unavailable,
+            _ when HasUnusableNode(pass, slot.Key) && (pass.IsStale(holder) || !pass.Serves(holder)) => SlotProgress.Unavailable,
             _ when pass.IsStale(holder) => SlotProgress.Outdated,
             _ when pass.IsUnplaceable(holder) => SlotProgress.Unavailable,
             _ when holder.Status.State != TaskState.Running => SlotProgress.Starting,
@@ -170,6 +170,10 @@ internal static class SlotClassifier
     /// <summary>Once an update has completed, its failure only matters to a slot that still has its earlier spec.</summary>
     private static bool HasFailed(ServicePass pass, Slot slot, SwarmTask holder) =>
         pass.Update.HasFailedIn(slot.Key) && (pass.Update.IsActive || pass.Update.IsPaused || pass.HasDrifted(holder));
+
+    /// <summary>Returns whether the slot belongs to one node, which cannot start a task now.</summary>
+    private static bool HasUnusableNode(ServicePass pass, SlotKey slot) =>
+        IsOutOfReach(pass, slot.NodeId) || NodeHealth.IsSick(pass.View.Nodes.Find(slot.NodeId));
 
     /// <summary>A suspect node does not count, because all nodes are suspect for a moment after an election.</summary>
     private static bool IsOutOfReach(ServicePass pass, string nodeId) =>

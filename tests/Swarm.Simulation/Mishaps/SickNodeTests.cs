@@ -44,6 +44,36 @@ public sealed class SickNodeTests : MishapTest
     }
 
     [Fact]
+    public void Update_of_a_global_service_passes_a_full_disk_and_returns_when_there_is_room()
+    {
+        Deploy(Single with { Mode = ServiceMode.Global, Update = OneByOne });
+        Workers[0].Executor.IsDiskFull = true;
+        UpdateTo("next");
+        Run(2);
+        Assert.Contains(Tasks, task => task.Status.State == TaskState.Rejected);
+        Report();
+        Run(60);
+        Assert.Equal(["quick", "next", "next"], Serving.Select(task => task.Spec.Container.Image));
+        Assert.Equal(UpdateState.Completed, Status.State);
+
+        Workers[0].Executor.IsDiskFull = false;
+        Workers[0].Conditions.Replace("storage", []);
+        Run(30);
+        AssertServing(3, "next");
+    }
+
+    [Fact]
+    public void Update_of_a_global_service_pauses_if_it_does_not_fit_on_a_sound_disk()
+    {
+        Deploy(Single with { Mode = ServiceMode.Global, Update = OneByOne });
+        Workers[0].Executor.IsDiskFull = true;
+        UpdateTo("next");
+        Run(90);
+        Assert.Equal(UpdateState.Paused, Status.State);
+        AssertUntouched();
+    }
+
+    [Fact]
     public void Task_leaves_a_disk_that_hangs_before_it_has_started()
     {
         Workers[0].Executor.IsDiskHanging = true;

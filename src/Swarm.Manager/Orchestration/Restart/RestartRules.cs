@@ -10,12 +10,6 @@ namespace Swarm.Manager.Restart;
 internal static class RestartRules
 {
     /// <summary>
-    /// Docker's default. It applies only to tasks that ended by themselves, not to those whose node was lost or
-    /// drained.
-    /// </summary>
-    internal static readonly TimeSpan DefaultDelay = TimeSpan.FromSeconds(5);
-
-    /// <summary>
     /// Minimum delay after a node rejected a task, since an immediate retry would probably be rejected too.
     /// </summary>
     internal static readonly TimeSpan RejectionDelay = TimeSpan.FromSeconds(1);
@@ -39,10 +33,14 @@ internal static class RestartRules
     /// <param name="slot">The previous tasks of the slot, oldest first.</param>
     internal static TimeSpan DelayAfter(RestartPolicy policy, IEnumerable<SwarmTask> slot)
     {
-        var delay = policy.Delay ?? DefaultDelay;
-        var rejections = slot.Reverse().TakeWhile(task => task.Status.State == TaskState.Rejected).Count();
+        var delay = policy.Delay ?? TaskDefaults.RestartDelay;
+        var rejections = RejectionsInRow(slot);
         return rejections == 0 ? delay : (delay > RejectionDelay ? delay : RejectionDelay) * (1 << Math.Min(rejections - 1, MaxDoublings));
     }
+
+    /// <param name="slot">The tasks of the slot, oldest first.</param>
+    internal static int RejectionsInRow(IEnumerable<SwarmTask> slot) =>
+        slot.Reverse().TakeWhile(task => task.Status.State == TaskState.Rejected).Count();
 
     /// <param name="ended">A task that ended by itself.</param>
     /// <param name="slot">All tasks of its slot.</param>

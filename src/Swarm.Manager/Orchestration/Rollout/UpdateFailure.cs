@@ -14,6 +14,9 @@ internal static class UpdateFailure
     /// <summary>Limits the size of the messages, which are part of the service's record.</summary>
     private const int MaxErrorLength = 300;
 
+    /// <summary>These attempts give a node the time to report a full disk. If it does not, the new image is too large for it.</summary>
+    private const int MaxRejectionsForSpace = 3;
+
     /// <summary>Returns the service with its new failures and what follows from them, or <c>null</c> if there are none.</summary>
     internal static Service? Record(ServicePass pass, List<SlotState> slots)
     {
@@ -62,10 +65,18 @@ internal static class UpdateFailure
     }
 
     /// <summary>A full disk says nothing about the new spec. The node may not have reported it yet.</summary>
-    private static bool IsFaultOfNode(ServicePass pass, Slot slot, SwarmTask task) =>
-        task is { Slot: > 0, Status.State: TaskState.Rejected }
-        && (NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) || task.Status.Error.Contains("no space left", StringComparison.Ordinal))
-        && RestartRules.MayTryElsewhere(slot.Tasks, nextNodeId: null);
+    private static bool IsFaultOfNode(ServicePass pass, Slot slot, SwarmTask task)
+    {
+        var isSick = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId));
+        if (task.Status.State != TaskState.Rejected || !(isSick || task.Status.Error.Contains("no space left", StringComparison.Ordinal)))
+        {
+            return false;
+        }
+
+        return pass.Service.Spec.Mode.IsPerNode()
+            ? isSick || RestartRules.RejectionsInRow(slot.Tasks) <= MaxRejectionsForSpace
+            : RestartRules.MayTryElsewhere(slot.Tasks, nextNodeId: null);
+    }
 
     private static ImageUpdate? AutomaticOf(ServicePass pass) => pass.Update.IsRollingBack ? null : ImageHistory.Current(pass.Service);
 

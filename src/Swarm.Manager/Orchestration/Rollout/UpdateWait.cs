@@ -1,4 +1,5 @@
 using Swarm.Manager.Dependencies;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -68,6 +69,9 @@ internal sealed record UpdateWait(string Text, bool IsOrdinary = false)
             ({ Condition: SlotCondition.Excluded }, _) => new("waiting for a new task that keeps running", IsOrdinary: true),
             (_, { State: < TaskState.Ready, Error: var error }) when error.StartsWith("waiting", StringComparison.Ordinal) => new(error),
             (_, { State: < TaskState.Assigned, Error: { Length: > 0 } error }) => new($"waiting for a node: {error}"),
+            ({ Progress: SlotProgress.Unavailable }, _) when NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) => new(
+                $"waiting for node {node}, whose disk has failed"
+            ),
             ({ Progress: SlotProgress.Unavailable }, _) => new($"waiting for node {node}, which is down or paused"),
             (_, { State: TaskState.Preparing }) => new(
                 $"waiting for node {node} to prepare task {task.Id}: {task.Status.Message}",

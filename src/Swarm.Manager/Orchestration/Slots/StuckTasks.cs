@@ -7,9 +7,6 @@ namespace Swarm.Manager.Slots;
 /// <summary>Decides when a slot stops waiting for a task whose node responds, but does not get on with it.</summary>
 internal static class StuckTasks
 {
-    /// <summary>Docker's grace period for a container that names none.</summary>
-    private static readonly TimeSpan DefaultGracePeriod = TimeSpan.FromSeconds(10);
-
     /// <summary>How long a node that reports no problem may need beyond the grace period, as in SwarmKit.</summary>
     private static readonly TimeSpan StopTime = TimeSpan.FromMinutes(1);
 
@@ -24,7 +21,8 @@ internal static class StuckTasks
             return false;
         }
 
-        var grace = task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? DefaultGracePeriod;
+        var grace =
+            task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? TaskDefaults.StopGracePeriod;
         var margin = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
         return grace >= TimeSpan.Zero && pass.HasExpired(task.Meta.UpdatedAt, grace + margin);
     }
