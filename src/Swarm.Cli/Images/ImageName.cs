@@ -20,6 +20,9 @@ internal static class ImageName
         return Engine.Images.ImageReference.TryParse(name, out _) is null ? name : WithTag(isOfficial ? path[library.Length..] : path);
     }
 
+    /// <summary>Returns whether the text looks like an id as `image ls` prints it. A tag would turn it into a name.</summary>
+    public static bool IsShortId(string text) => text.Length == 12 && text.All(char.IsAsciiHexDigitLower);
+
     /// <summary>Adds ":latest" to a name without tag or digest.</summary>
     public static string WithTag(string name) =>
         name.Contains('@', StringComparison.Ordinal) || Split(name).Tag.Length > 0 ? name : name + ":latest";

@@ -16,8 +16,15 @@ internal sealed class DrainWait(Session session, string nodeId)
     private readonly HashSet<string> _moved = [];
     private readonly HashSet<string> _printed = [];
 
+    /// <summary>The tasks that had been given up before the drain. Their errors say nothing about it.</summary>
+    private readonly HashSet<string> _earlier = [];
+
     /// <summary>Notes the node's tasks before the drain, which may end some of them at once.</summary>
-    public Task BeginAsync(CancellationToken cancellation) => TasksAsync(cancellation);
+    public async Task BeginAsync(CancellationToken cancellation)
+    {
+        var tasks = await TasksAsync(cancellation);
+        _earlier.UnionWith(tasks.Where(task => task.DesiredState == "shutdown").Select(task => task.ID));
+    }
 
     /// <exception cref="CommandException">The drain was taken back, or a task that has left does not run elsewhere.</exception>
     public async Task RunAsync(CancellationToken cancellation)
@@ -66,8 +73,9 @@ internal sealed class DrainWait(Session session, string nodeId)
     private static string SlotOf(TaskInspect task) => string.Join('.', (task.Name ?? $"{task.ServiceID}.{task.Slot}").Split('.').Take(2));
 
     /// <summary>Returns the error of the newest task, or of the one before if the newest only waits for its restart.</summary>
-    private static string ProblemOf(IEnumerable<TaskInspect> slot) =>
+    private string ProblemOf(IEnumerable<TaskInspect> slot) =>
         slot.Take(slot.First().DesiredState == "ready" ? 2 : 1)
+            .Where(task => !_earlier.Contains(task.ID))
             .FirstOrDefault(task => task.Status is { State: "new" or "pending" or "failed" or "rejected", Err.Length: > 0 })
             is { } troubled
             ? $": {troubled.Status!.Err}"

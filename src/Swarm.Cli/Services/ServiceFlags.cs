@@ -57,7 +57,8 @@ internal sealed class ServiceFlags
         if (image != spec.TaskTemplate?.ContainerSpec?.Image)
         {
             // The platforms belong to the earlier image.
-            spec = spec.Container(c => c with { Image = ImageName.Familiar(image) }).Placement(p => p with { Platforms = null });
+            var name = ImageName.IsShortId(image) ? image : ImageName.Familiar(image);
+            spec = spec.Container(c => c with { Image = name }).Placement(p => p with { Platforms = null });
         }
 
         if (!_keepsTag.Value)

@@ -1,0 +1,21 @@
+namespace Swarm.Cli.Tests;
+
+public sealed class ServiceImageTests
+{
+    [Theory]
+    [InlineData("0123456789ab", "0123456789ab")]
+    [InlineData("db", "db:latest")]
+    public async Task Name_gets_a_tag_but_a_short_id_does_not(string image, string sent)
+    {
+        await using var engine = await FakeEngine.AnsweringAsync(201, """{"ID":"id1"}""");
+
+        var command = $"--config /nonexistent -H {engine.Client.Endpoint.Text} service create --detach --no-resolve-image {image}";
+        await ClientRun.OfAsync("swarm", command.Split(' '));
+
+        Assert.Contains(
+            $"\"Image\":\"{sent}\"",
+            engine.Requests.Single(request => request.Method == "POST").Body,
+            StringComparison.Ordinal
+        );
+    }
+}
