@@ -144,6 +144,29 @@ public sealed class MachineChecksTests
         Assert.Equal(command + "ip6tables -I INPUT -p tcp --dport 2377 -j ACCEPT", finding.Advice);
     }
 
+    [Theory]
+    [InlineData(GiB)]
+    [InlineData(GiB / 4)]
+    public void Small_disk_that_is_empty_has_no_problem(long bytes) =>
+        Assert.Empty(Problems(Good with { Disk = new Disk("/data", bytes, bytes / 10 * 9, 0, 0) }));
+
+    [Theory]
+    [InlineData("tcp dport 8080 drop", true)]
+    [InlineData("meta l4proto tcp tcp dport 8080 counter packets 0 bytes 0 drop", true)]
+    [InlineData("tcp dport { 23, 8000-8100 } reject", true)]
+    [InlineData("tcp dport 22 accept\n\t\ttcp dport 8080 drop", true)]
+    [InlineData("udp dport 8080 drop", false)]
+    [InlineData("tcp dport 18080 drop", false)]
+    [InlineData("ip saddr 192.0.2.9 tcp dport 8080 drop", false)]
+    [InlineData("ip saddr 192.0.2.9 tcp dport 8080 accept\n\t\ttcp dport 8080 drop", false)]
+    public void Rule_that_closes_a_published_port_for_all_is_reported(string rule, bool isReported)
+    {
+        var rules = $"table ip own {{\n\tchain c {{\n\t\ttype filter hook prerouting priority raw; policy accept;\n\t\t{rule}\n\t}}\n}}\n";
+
+        Assert.Equal(isReported, FirewallChecks.OfPublished(rules, ["8080/tcp"], []).Any());
+        Assert.Equal(isReported, FirewallChecks.OfPublished(rules.Replace("prerouting", "forward"), [], ["8080/tcp"]).Any());
+    }
+
     [Fact]
     public void Only_listening_sockets_take_a_port() =>
         Assert.Equal(

@@ -18,8 +18,11 @@ public sealed class DoctorTests : IAsyncLifetime
         Assert.Equal(("", ""), (await daemon.DockerOkAsync("ps", "-aq"), await daemon.DockerOkAsync("images", "-aq")));
 
         await _environment.InsideAsync("nft", "table ip wall { chain out { type filter hook output priority 0; tcp dport 80 reject; }; }");
+        await _environment.InsideAsync("ip", "link", "add", "closed0", "type", "bridge");
+        await _environment.InsideAsync("sysctl", "-w", "net.ipv4.conf.closed0.forwarding=0");
         var failed = await DoctorAsync(daemon);
         Assert.Matches(@"published port +failure +does not lead from this machine to a trial container", failed.Output);
+        Assert.Matches("forwarding +warning +link closed0 does not forward", failed.Output);
         Assert.Equal(1, failed.ExitCode);
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using Swarm.Rpc.Work;
@@ -13,6 +14,9 @@ internal static partial class FirewallChecks
     private const string Topic = "firewall",
         Firewalld = "inet firewalld";
 
+    private const string PortsPattern = @"(?<protocol>tcp|udp|sctp) dport (\{ )?((?<range>[0-9]{1,5}(-[0-9]{1,5})?),? )+(\} )?",
+        RefusalPattern = @"(counter (packets \d+ bytes \d+ )?)?(drop|reject|(# )?xt[ _](target ""?)?REJECT)\b";
+
     /// <param name="rules">Output of `nft list ruleset`, or `null` if it cannot be read.</param>
     /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
     /// <param name="bridge">Name of the default bridge.</param>
@@ -25,9 +29,8 @@ internal static partial class FirewallChecks
             yield break;
         }
 
-        foreach (var table in ("\n" + rules).Split("\ntable ").Skip(1))
+        foreach (var (name, table) in TablesOf(rules))
         {
-            var name = table.Split(" {")[0];
             if (DroppingChain(name, table, "forward") is { } forward && !table.Contains(bridge, StringComparison.Ordinal))
             {
                 yield return Finding.Warning(
@@ -51,6 +54,39 @@ internal static partial class FirewallChecks
                 );
             }
         }
+    }
+
+    /// <summary>
+    /// Finds rules that refuse the port of a service. One with further conditions, or after a rule that accepts the port, is taken for a
+    /// restriction that the owner wants. The result is a warning, because other rules may still let some clients through.
+    /// </summary>
+    /// <param name="published">The ports before their translation, such as 8080/tcp.</param>
+    /// <param name="targets">The ports after it.</param>
+    public static IEnumerable<Finding> OfPublished(string rules, IReadOnlyList<string> published, IReadOnlyList<string> targets) =>
+        from table in TablesOf(rules)
+        from chain in BaseChain().Matches(table.Text)
+        let hook = chain.Groups["hook"].Value
+        where hook is "prerouting" or "forward"
+        let place = $"{table.Name} {chain.Groups["name"].Value}"
+        let verdicts = VerdictOnPorts().Matches(chain.Groups["rules"].Value)
+        from port in hook == "forward" ? targets : published
+        where verdicts.FirstOrDefault(rule => Covers(rule, port))?.Groups["accepts"].Success == false
+        select Finding.Warning(
+            Topic,
+            $"a rule in chain {place} drops the packets for port {port} of a published service",
+            $"delete that rule; nft --handle list chain {place} shows it"
+        );
+
+    private static IEnumerable<(string Name, string Text)> TablesOf(string rules) =>
+        ("\n" + rules).Split("\ntable ").Skip(1).Select(table => (table.Split(" {")[0], table));
+
+    private static bool Covers(Match rule, string port)
+    {
+        var number = int.Parse(port.Split('/')[0], CultureInfo.InvariantCulture);
+        return rule.Groups["protocol"].Value == port.Split('/')[1]
+            && rule.Groups["range"]
+                .Captures.Select(range => Array.ConvertAll(range.Value.Split('-'), end => int.Parse(end, CultureInfo.InvariantCulture)))
+                .Any(ends => ends[0] <= number && number <= ends[^1]);
     }
 
     /// <summary>The chains of firewalld accept by policy, and end with a rule that rejects.</summary>
@@ -125,8 +161,12 @@ internal static partial class FirewallChecks
     private static partial Regex BaseChain();
 
     /// <summary>Matches a rule without a condition that drops or rejects. Without libxtables, nft prints the target of iptables.</summary>
-    [GeneratedRegex(@"^\s*(counter (packets \d+ bytes \d+ )?)?(drop|reject|(# )?xt[ _](target ""?)?REJECT)\b", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\s*" + RefusalPattern, RegexOptions.Multiline)]
     private static partial Regex RefusalOfAll();
+
+    /// <summary>Matches a rule that refuses ports without a further condition, or that accepts them with any.</summary>
+    [GeneratedRegex($@"^\s*(meta l4proto \w+ )?{PortsPattern}{RefusalPattern}|{PortsPattern}.*(?<accepts>accept)", RegexOptions.Multiline)]
+    private static partial Regex VerdictOnPorts();
 
     /// <summary>Matches numbers, except the values of counters.</summary>
     [GeneratedRegex(@"(?<!packets |bytes )\b\d+\b")]

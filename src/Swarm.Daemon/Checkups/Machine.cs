@@ -38,6 +38,9 @@ internal sealed partial record Machine
     /// <summary>Output of `nft list ruleset`, or `null` if it cannot be read.</summary>
     public required string? Firewall { get; init; }
 
+    /// <summary>The links that forward no IPv4 packets, although the machine does.</summary>
+    public IReadOnlyList<string> ClosedLinks { get; init; } = [];
+
     /// <param name="runtime">Name or path of the OCI runtime.</param>
     /// <param name="limit">Ends the wait for nft.</param>
     public static async Task<Machine> ReadAsync(string dataRoot, string runtime, CancellationToken limit)
@@ -59,6 +62,7 @@ internal sealed partial record Machine
             IsClockSynchronized = adjtimex(new ulong[StructWords]) != TimeError,
             Disk = DiskOf(dataRoot),
             TakenPorts = OthersPorts(),
+            ClosedLinks = ReadClosedLinks(),
             Firewall = await NftAsync(["--terse", "list", "ruleset"], limit),
             NftVersion = await ReadNftVersionAsync(limit),
         };
@@ -76,6 +80,24 @@ internal sealed partial record Machine
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(fields => fields[3] == "0A")
             .Select(fields => (int.Parse(fields[1].Split(':')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture), fields[9]));
+
+    private static List<string> ReadClosedLinks()
+    {
+        var links = new DirectoryInfo("/proc/sys/net/ipv4/conf").GetDirectories().Where(IsClosed).Select(link => link.Name).ToList();
+        return links.Contains("all") ? [] : [.. links.Except(["default", "lo"])];
+
+        static bool IsClosed(DirectoryInfo link)
+        {
+            try
+            {
+                return File.ReadAllText(Path.Combine(link.FullName, "forwarding")).Trim() == "0";
+            }
+            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return false; // the link has just been deleted
+            }
+        }
+    }
 
     private static HashSet<string> OthersPorts()
     {

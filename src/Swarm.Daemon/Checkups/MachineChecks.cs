@@ -11,6 +11,10 @@ internal static class MachineChecks
 
     private const int LowPercent = 5;
 
+    /// <summary>On a small disk, these shares replace the sizes above.</summary>
+    private const int SmallFullPercent = 10,
+        SmallLowPercent = 25;
+
     private const string KernelAdvice = "install a kernel with these modules";
 
     /// <summary>eng/preflight.sh has the same list.</summary>
@@ -40,6 +44,7 @@ internal static class MachineChecks
             ControlGroups(machine),
             .. OrOk(Programs(machine), "programs", "the runtime and nft are installed"),
             Space(machine.Disk),
+            .. machine.ClosedLinks.Select(ClosedLink),
             machine.IsClockSynchronized
                 ? Finding.Ok("time service", "keeps the clock")
                 : Finding.Warning("time service", "nothing keeps the clock", "install systemd-timesyncd or chrony"),
@@ -106,16 +111,32 @@ internal static class MachineChecks
             _ => Finding.Failure("programs", $"{name} is missing", $"install the package {Path.GetFileName(name)}"),
         };
 
+    /// <summary>Only a warning, because the owner may keep a link away from containers on purpose.</summary>
+    private static Finding ClosedLink(string link) =>
+        Finding.Warning(
+            "forwarding",
+            $"link {link} does not forward, so containers and published ports lose the packets that arrive on it",
+            $"sysctl -w net/ipv4/conf/{link}/forwarding=1"
+        );
+
     private static Finding Space(Disk disk)
     {
         const string advice = "remove what is unused (swarm system prune --all), or enlarge the disk";
         var text = $"{HumanSize.Format(disk.FreeBytes)} of {HumanSize.Format(disk.Bytes)} are free in {disk.Folder}";
         var inodes = $"{disk.FreeInodes} of {disk.Inodes} inodes are free in {disk.Folder}";
-        return disk.FreeBytes < FullDisk ? Finding.Failure("disk", text, advice)
-            : disk is { Inodes: > 0, FreeInodes: 0 } ? Finding.Failure("disk", inodes, advice)
-            : disk.FreeBytes < LowDisk || disk.FreeBytes < disk.Bytes / 100 * LowPercent ? Finding.Warning("disk", text, advice)
-            : disk.FreeInodes < disk.Inodes / 100 * LowPercent ? Finding.Warning("disk", inodes, advice)
-            : Finding.Ok("disk", text);
+        var percent = disk.Bytes / 100;
+        return disk switch
+        {
+            _ when disk.FreeBytes < Math.Min(FullDisk, percent * SmallFullPercent) => Finding.Failure("disk", text, advice),
+            { Inodes: > 0, FreeInodes: 0 } => Finding.Failure("disk", inodes, advice),
+            _ when disk.FreeBytes < Math.Clamp(LowDisk, percent * LowPercent, percent * SmallLowPercent) => Finding.Warning(
+                "disk",
+                text,
+                advice
+            ),
+            _ when disk.FreeInodes < disk.Inodes / 100 * LowPercent => Finding.Warning("disk", inodes, advice),
+            _ => Finding.Ok("disk", text),
+        };
     }
 
     private static IEnumerable<Finding> Ports(IReadOnlySet<string> taken) =>

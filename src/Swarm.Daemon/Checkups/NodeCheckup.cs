@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net.Sockets;
+using Swarm.Engine.Records;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Overlay;
@@ -26,6 +27,9 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
     /// <inheritdoc cref="DataPath"/>
     public DiskUse? Use { get; init; }
 
+    /// <summary>Lists the node's containers, each with the id of its task if it has one.</summary>
+    public Func<IEnumerable<(string? TaskId, ContainerState State)>> Containers { get; init; } = () => [];
+
     private bool HasFailedDisk => Conditions.Current.Any(condition => condition is { Topic: Condition.StorageTopic, IsWarning: false });
 
     public async Task<CheckupResponse> RunAsync(CheckupRequest request, CancellationToken cancellation)
@@ -35,6 +39,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var connecting = Task.WhenAll(request.Peers.Select(peer => ConnectAsync(peer, limit.Token)));
         var (small, large) = (ProbeAsync(isFullSize: false, cancellation), ProbeAsync(isFullSize: true, cancellation));
+        var lossy = DataPath?.FindLossyAsync(cancellation) ?? Task.FromResult<ImmutableArray<string>?>(null);
         var machine = await Machine.ReadAsync(dataRoot, runtime, limit.Token);
         var tried = await TryContainerAsync(cancellation);
         var refused = request
@@ -43,6 +48,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             .ToList();
         var findings = MachineChecks
             .Of(machine, PortsOf(request), bridge, request.DataPathSources)
+            .Concat(FirewallChecks.OfPublished(machine.Firewall ?? "", request.PublishedPorts, request.TargetPorts))
             .Select(finding =>
                 finding is { Topic: "disk", Level: not FindingLevel.Ok } ? Use?.Explain(finding, machine.Disk) ?? finding : finding
             )
@@ -65,9 +71,15 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             Unconnected = [.. refused.Select(one => one.NodeId)],
             Silent = await small,
             SilentAtFullSize = await large,
+            Lossy = await lossy,
+            LiveTasks = TasksWhere(state => state.IsRunning),
+            PausedTasks = TasksWhere(state => state.Status == Engine.Records.ContainerStatus.Paused),
             Finished = time.GetUtcNow(),
         };
     }
+
+    private ImmutableArray<string> TasksWhere(Func<ContainerState, bool> matches) =>
+        [.. Containers().Where(container => matches(container.State)).Select(container => container.TaskId).OfType<string>()];
 
     private static bool IsAboutSpace(Finding finding) =>
         finding.Text == DiskWatch.Full.Message

@@ -32,6 +32,15 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
 
     /// <summary>So many attempts in two seconds tell a lossy link from a broken one.</summary>
     private const int Attempts = 10;
+
+    /// <summary>A path is lossy if it loses a tenth of a series of questions.</summary>
+    private const int Series = 40,
+        NoticeableLoss = Series / 10;
+
+    /// <summary>A node sends a series only to the next few nodes, so that none gets more in a large cluster.</summary>
+    private const int SeriesPeers = 4;
+
+    private static readonly TimeSpan SeriesPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly ConcurrentDictionary<long, TaskCompletionSource> _asked = [];
@@ -89,21 +98,57 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
     /// <param name="isFullSize">Whether the questions are as large as the network allows.</param>
     public async Task<ImmutableArray<string>?> FindSilentAsync(bool isFullSize, CancellationToken cancellation)
     {
+        if (FindPeers() is not var (peers, mtu))
+        {
+            return null;
+        }
+
+        var answers = await Task.WhenAll(
+            peers.Select(peer => AskAsync(peer.Address, isFullSize ? mtu : FrameBytes, Attempts, cancellation))
+        );
+        return [.. peers.Where((_, index) => !answers[index]).Select(peer => peer.Id)];
+    }
+
+    /// <summary>Returns the ids of nodes that answer only some questions, or <c>null</c> as <see cref="FindSilentAsync"/> does.</summary>
+    public async Task<ImmutableArray<string>?> FindLossyAsync(CancellationToken cancellation)
+    {
+        if (FindPeers() is not var (peers, _))
+        {
+            return null;
+        }
+
+        var next = peers.Take(SeriesPeers).ToList();
+        var losses = await Task.WhenAll(next.Select(peer => CountLostAsync(peer.Address, cancellation)));
+        return [.. next.Where((_, index) => losses[index] is >= NoticeableLoss and < Series).Select(peer => peer.Id)];
+    }
+
+    /// <summary>Returns the other nodes as a ring that begins after this one.</summary>
+    private (List<(string Id, SocketAddress Address)> Peers, int Mtu)? FindPeers()
+    {
         if (_socket is null || tables().Values.FirstOrDefault(one => one.Network.Ingress) is not { } table || FindLink() is not { } link)
         {
             return null;
         }
 
-        var peers = table
+        var nodes = table
             .Peers.Where(peer => !peer.Value.Addresses.IsEmpty)
             .Select(peer => (Id: peer.Key, Mac: MacAddresses.Of(IngressPorts.Own(peer.Key, table)[0])))
-            .Where(peer => !peer.Mac.Equals(link.Mac))
             .ToList();
-        var bytes = isFullSize ? link.Mtu : FrameBytes;
-        var answers = await Task.WhenAll(
-            peers.Select(peer => AskAsync(AddressOf(link.Index, peer.Mac.GetAddressBytes()), bytes, cancellation))
-        );
-        return [.. peers.Where((_, index) => !answers[index]).Select(peer => peer.Id)];
+        var own = nodes.FindIndex(node => node.Mac.Equals(link.Mac));
+        var ring = nodes.Skip(own + 1).Concat(nodes.Take(own));
+        return ([.. ring.Select(peer => (peer.Id, AddressOf(link.Index, peer.Mac.GetAddressBytes())))], link.Mtu);
+    }
+
+    private async Task<int> CountLostAsync(SocketAddress peer, CancellationToken cancellation)
+    {
+        List<Task<bool>> questions = [];
+        while (questions.Count < Series)
+        {
+            questions.Add(AskAsync(peer, FrameBytes, copies: 1, cancellation));
+            await Task.Delay(SeriesPause, time, cancellation);
+        }
+
+        return (await Task.WhenAll(questions)).Count(isAnswered => !isAnswered);
     }
 
     private Link? FindLink()
@@ -112,14 +157,19 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
         return route.FindLink(_link);
     }
 
-    private async Task<bool> AskAsync(SocketAddress peer, int bytes, CancellationToken cancellation)
+    /// <param name="copies">How often the question is sent at most. The time for the answer is always the same.</param>
+    private async Task<bool> AskAsync(SocketAddress peer, int bytes, int copies, CancellationToken cancellation)
     {
         var number = Interlocked.Increment(ref _number);
         byte[] frame = [Question, .. BitConverter.GetBytes(number), .. new byte[bytes - FrameBytes]];
         var answered = _asked[number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         for (var attempt = 0; attempt < Attempts && !answered.Task.IsCompleted && !cancellation.IsCancellationRequested; attempt++)
         {
-            Send(frame, peer);
+            if (attempt < copies)
+            {
+                Send(frame, peer);
+            }
+
             await Task.WhenAny(answered.Task, Task.Delay(Pause, time, cancellation));
         }
 

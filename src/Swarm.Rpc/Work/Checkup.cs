@@ -22,6 +22,14 @@ public sealed record CheckupRequest
     /// <summary>The addresses from which other nodes send the packets of overlay networks.</summary>
     [Key(3)]
     public ImmutableArray<string> DataPathSources { get; init; } = [];
+
+    /// <summary>The ports that services publish, such as 8080/tcp.</summary>
+    [Key(4)]
+    public ImmutableArray<string> PublishedPorts { get; init; } = [];
+
+    /// <summary>The ports of tasks to which those lead, such as 80/tcp.</summary>
+    [Key(5)]
+    public ImmutableArray<string> TargetPorts { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -67,6 +75,18 @@ public sealed record CheckupResponse
     /// <summary>The same for probes of the largest size.</summary>
     [Key(6)]
     public ImmutableArray<string>? SilentAtFullSize { get; init; }
+
+    /// <summary>The ids of the nodes that answer only some probes. <c>null</c> if this node cannot send any.</summary>
+    [Key(7)]
+    public ImmutableArray<string>? Lossy { get; init; }
+
+    /// <summary>The ids of the tasks whose containers run or are paused. <c>null</c> from earlier versions.</summary>
+    [Key(8)]
+    public ImmutableArray<string>? LiveTasks { get; init; }
+
+    /// <summary>The ids of those that are paused.</summary>
+    [Key(9)]
+    public ImmutableArray<string>? PausedTasks { get; init; }
 }
 
 public enum FindingLevel : byte

@@ -24,12 +24,15 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     private static readonly TimeSpan NoticeableOffset = TimeSpan.FromSeconds(1),
         HarmfulOffset = TimeSpan.FromMinutes(1);
 
+    private bool HasLeader => store.Leadership.LeaderId is not null;
+
     public async Task<IReadOnlyList<NodeFindings>> RunAsync(CancellationToken cancellation)
     {
         var view = store.View;
         var nodes = view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         var peers = nodes.OrderBy(node => (node.Role != NodeRole.Manager, node.Status.State == NodeState.Ready)).Take(MaxPeers).ToList();
         var asking = new FloatingControl(store, client, time).StatusAsync(view, cancellation);
+        var (published, targets) = (ServicePorts(view, port => port.PublishedPort), ServicePorts(view, port => port.TargetPort));
         var answers = await Task.WhenAll(
             nodes.Select(node =>
                 AskAsync(
@@ -39,6 +42,8 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Peers = PeersOf(node, peers),
                         DataPathPort = view.Cluster?.DataPathPort ?? 0,
                         Ports = [.. PortsOf(node, view)],
+                        PublishedPorts = published,
+                        TargetPorts = targets,
                         DataPathSources = [.. nodes.Where(other => other.Id != node.Id).Select(Dispatch.NetworkTableParts.AddressOf)],
                     },
                     cancellation
@@ -58,10 +63,12 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .Concat(KeptTasks.Crowded(view, time.GetUtcNow()))
             .ToList();
         var now = store.View;
+        var sightings = new TaskSightings(now, answers.ToDictionary(answer => answer.Node.Id, answer => answer.Response), HasLeader);
         var troubles = now
-            .Services.OrderBy(service => service.UniqueName, StringComparer.Ordinal)
-            .Select(service => ServiceTrouble.Of(now, service, time.GetUtcNow()))
-            .OfType<Finding>();
+            .Services.Where(service => !service.PendingDelete)
+            .OrderBy(service => service.UniqueName, StringComparer.Ordinal)
+            .SelectMany(service => ServiceTrouble.AllOf(now, service, time.GetUtcNow()).Concat(sightings.Of(service)));
+        var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld);
         var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, view.Cluster?.DataPathPort ?? 0);
         var ofPaths = paths.Judge();
         var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
@@ -78,14 +85,23 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
                         .. ofPaths.Contains(answer.Node.Id) ? ofPaths[answer.Node.Id] : Membership(answer.Node),
+                        .. isAlone ? new[] { Isolation(answers) } : [],
                         .. ReferenceEquals(answer, firstManager) ? MissingLeader(answers) : [],
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
                         .. ofServices.Where(_ => ReferenceEquals(answer, answered[0])),
                     ]
-                    : [Silence(answer.Node, answer.Fault!, paths)]
+                    : Silence(answer, paths, isAlone)
             )),
         ];
     }
+
+    private static ImmutableArray<string> ServicePorts(StoreView view, Func<PortConfig, int> numberOf) =>
+        [
+            .. view
+                .Services.SelectMany(service => service.Endpoint.Ports)
+                .Select(port => $"{numberOf(port)}/{port.Protocol}".ToLowerInvariant())
+                .Distinct(),
+        ];
 
     private static IEnumerable<string> PortsOf(Node node, StoreView view)
     {
@@ -169,7 +185,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
 
     private Finding[] MissingLeader(Answer[] answers)
     {
-        if (store.Leadership.LeaderId is not null)
+        if (HasLeader)
         {
             return [];
         }
@@ -189,19 +205,37 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         return [Finding.Failure("leader", text, advice)];
     }
 
-    /// <summary>A node that does not know the call answers with gRPC's "Method is unimplemented".</summary>
-    private Finding Silence(Node node, RpcFault fault, NodePaths paths) =>
-        fault.Message.Contains("unimplemented", StringComparison.OrdinalIgnoreCase)
-            ? Finding.Warning("version", $"{node.Description.EngineVersion} is too old to be checked", "swarm machine init --upgrade")
-            : paths.Silence(
-                node,
-                fault,
-                store.Leadership.LeaderId is not null && store.View.Nodes.Find(node.Id)?.Status.State == NodeState.Ready
-            );
+    private static Finding Isolation(Answer[] answers)
+    {
+        var others = answers.Where(answer => answer.Response is null).Select(answer => answer.Node.Description.Hostname);
+        return Finding.Failure(
+            "network",
+            $"reaches no other node ({string.Join(", ", others)}): either it is cut off, or they are all down",
+            "if their machines and daemons run, repair this node's network or firewall"
+        );
+    }
+
+    /// <param name="isAlone">Whether this manager reaches nobody, and so knows nothing about a single node.</param>
+    private Finding[] Silence(Answer answer, NodePaths paths, bool isAlone)
+    {
+        var node = store.View.Nodes.Find(answer.Node.Id) ?? answer.Node;
+        if (answer.IsTooOld)
+        {
+            return
+            [
+                Finding.Warning("version", $"{node.Description.EngineVersion} is too old to be checked", "swarm machine init --upgrade"),
+            ];
+        }
+
+        return isAlone ? [] : [paths.Silence(node, answer.Fault!, HasLeader)];
+    }
 
     private sealed record Answer(Node Node, CheckupResponse? Response, RpcFault? Fault)
     {
         public TimeSpan Offset { get; init; }
         public TimeSpan Uncertainty { get; init; }
+
+        /// <summary>A node that does not know the call answers with gRPC's "Method is unimplemented".</summary>
+        public bool IsTooOld => Fault?.Message.Contains("unimplemented", StringComparison.OrdinalIgnoreCase) == true;
     }
 }

@@ -18,6 +18,14 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
         var large = Broken(response => response.SilentAtFullSize);
         large.ExceptWith(data);
         data.ExceptWith(control);
+
+        // Any other test of a node that loses packets fails by chance.
+        var lossy = Blame(Broken(response => response.Lossy), (_, others) => Loss(others)).ToList();
+        foreach (var paths in new[] { control, data, large })
+        {
+            paths.RemoveWhere(path => lossy.Exists(blamed => blamed.NodeId == path.From || blamed.NodeId == path.To));
+        }
+
         return Blame(control, (node, others) =>
                 Finding.Failure(
                     "network",
@@ -43,13 +51,20 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
                     )
                 )
             )
+            .Concat(lossy)
             .ToLookup(one => one.NodeId, one => one.Finding);
     }
 
     /// <summary>Explains why a node has not answered.</summary>
-    /// <param name="sendsHeartbeats">Whether a leader hears from it.</param>
-    internal Finding Silence(Node node, RpcFault fault, bool sendsHeartbeats)
+    /// <param name="hasLeader">Whether the node's state is current, and the node could be removed.</param>
+    internal Finding Silence(Node node, RpcFault fault, bool hasLeader)
     {
+        var losing = answers.Where(answer => answer.Response.Lossy?.Contains(node.Id) == true).Select(answer => answer.Node).ToList();
+        if (losing.Count > 0)
+        {
+            return Loss(NamesOf(losing));
+        }
+
         var text = $"does not answer: {fault.Message}";
         var witnesses = answers
             .Where(answer => answer.Response.Unconnected is not null && asked.Any(peer => peer.Id == node.Id))
@@ -66,14 +81,21 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
             return Finding.Failure("daemon", $"accepts connections, but {text}", "it may be frozen or overloaded; run swarm doctor there");
         }
 
-        return sendsHeartbeats || AnswersProbes(node)
-            ? Finding.Failure("daemon", text, $"let the other nodes connect to {TaskExecs.AddressOf(node)} by TCP")
-            : Finding.Failure(
-                "daemon",
-                text,
-                $"start the machine and its daemon (systemctl start swarm), repair its network, or remove it: swarm node rm {node.Id}"
-            );
+        if ((hasLeader && node.Status.State == NodeState.Ready) || AnswersProbes(node))
+        {
+            return Finding.Failure("daemon", text, $"let the other nodes connect to {TaskExecs.AddressOf(node)} by TCP");
+        }
+
+        var removal = hasLeader ? $"; if it is lost for good: swarm node rm {node.Id}" : "";
+        return Finding.Failure("daemon", text, $"start the machine and its daemon (systemctl start swarm), or repair its network{removal}");
     }
+
+    private static Finding Loss(string others) =>
+        Finding.Failure(
+            "network",
+            $"a tenth or more of the packets are lost between this node and {others}",
+            "look for a faulty or overloaded link between them; ip -s link and tc -s qdisc count dropped packets"
+        );
 
     private bool AnswersProbes(Node node) =>
         !node.Networks.IsEmpty && answers.Any(answer => answer.Response.Silent?.Contains(node.Id) == false);

@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
@@ -8,13 +9,20 @@ namespace Swarm.Manager.Checkups;
 /// <summary>Explains why a service lacks tasks, for `doctor` and `service ls`.</summary>
 internal static class ServiceTrouble
 {
-    private const string Topic = "service";
+    internal const string Topic = "service";
 
     /// <summary>This many restarts in a row are a crash loop, if the last task has not settled.</summary>
     private const int LoopRestarts = 2;
 
     /// <summary>A task is no news while it starts for this long, or once it has run for this long.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>An update can wait for these before it has made any task.</summary>
+    private static readonly string[] Obstacles = ["waiting for a node", "waiting for service"];
+
+    /// <summary>Also covers jobs, schedules and updates.</summary>
+    internal static IEnumerable<Finding> AllOf(StoreView view, Service service, DateTimeOffset now) =>
+        new[] { Of(view, service, now), OfSchedule(service) ?? OfJob(view, service, now), OfUpdate(view, service, now) }.OfType<Finding>();
 
     /// <summary>Returns <c>null</c> for a job, and for a service whose tasks run or have only just been created.</summary>
     internal static Finding? Of(StoreView view, Service service, DateTimeOffset now)
@@ -26,12 +34,7 @@ internal static class ServiceTrouble
 
         var name = service.UniqueName;
         var isGlobal = service.Spec.Mode.IsPerNode();
-        var slots = view.TasksOfService(service.Id)
-            .Where(task => task is { IsWithdrawn: false, DesiredState: not TaskState.Remove } && !(isGlobal && HasLeft(view, task)))
-            .OrderByDescending(task => task.Meta.CreatedAt)
-            .GroupBy(task => (task.Slot, isGlobal ? task.NodeId : ""), (_, tasks) => tasks.ToList())
-            .Where(slot => !isGlobal || slot[0].DesiredState <= TaskState.Running || NodeHealth.EndedByItself(slot[0]))
-            .ToList();
+        var slots = SlotsOf(view, service);
         if (isGlobal && slots.Count == 0 && service.Spec.Task.Placement.Constraints is { IsDefaultOrEmpty: false } constraints)
         {
             var none = $"service {name} has no task: no available node meets {string.Join(" and ", constraints)}";
@@ -48,6 +51,71 @@ internal static class ServiceTrouble
     }
 
     internal static string? TextOf(StoreView view, Service service, DateTimeOffset now) => Of(view, service, now)?.Text;
+
+    private static Finding? OfJob(StoreView view, Service service, DateTimeOffset now)
+    {
+        if (service.Job is not { IsHeld: false })
+        {
+            return null;
+        }
+
+        var cause = SlotsOf(view, service)
+            .Where(slot => !slot.Exists(task => task.Status.State == TaskState.Complete))
+            .Select(slot => CauseOf(view, slot, now))
+            .OfType<Finding>()
+            .MaxBy(finding => finding.Level);
+        return cause is null ? null : cause with { Text = $"job {service.UniqueName} has not completed: {cause.Text}" };
+    }
+
+    private static Finding? OfSchedule(Service service)
+    {
+        var name = service.UniqueName;
+        if (service.Cron is { Problem: { Length: > 0 } problem })
+        {
+            return Finding.Failure(Topic, $"the schedule of {name} is not followed: {problem}", "remove that cause, or correct its labels");
+        }
+
+        var last = service.Cron?.Runs.LastOrDefault(run => run.State is CronRunState.Succeeded or CronRunState.Failed);
+        var advice = $"read swarm service logs {name}, remove the cause, and try again: swarm cron run {name}";
+        return last?.State == CronRunState.Failed ? Finding.Failure(Topic, $"the last run of {name} failed: {last.Message}", advice) : null;
+    }
+
+    /// <summary>Gives only warnings, because the earlier tasks keep running.</summary>
+    private static Finding? OfUpdate(StoreView view, Service service, DateTimeOffset now)
+    {
+        var name = service.UniqueName;
+        var advice = service.UpdateStatus switch
+        {
+            { State: UpdateState.Paused } => $"update it again with a correction, or go back: swarm service rollback {name}",
+            { State: UpdateState.RollbackPaused } => $"give it settings that work: swarm service update {name}",
+            { State: UpdateState.Updating or UpdateState.RollbackStarted } status when RollingUpdate.IsWaiting(status) && IsStuck() =>
+                AdviceToWaiting(name),
+            _ => null,
+        };
+        return advice is null ? null : Finding.Warning(Topic, $"service {name}: {service.UpdateStatus!.Message}", advice);
+
+        bool IsStuck() =>
+            now - service.Meta.UpdatedAt >= SettleTime
+            || Obstacles.Any(words => service.UpdateStatus!.Message.Contains(words, StringComparison.Ordinal))
+            || view.TasksOfService(service.Id).Any(task => task is { DesiredState: <= TaskState.Running, Status.Error.Length: > 0 });
+    }
+
+    private static string AdviceToWaiting(string? name) => $"provide what it waits for, or change the service: swarm service update {name}";
+
+    /// <summary>Returns the tasks of each slot, newest first. Those of a job are from its current run.</summary>
+    private static List<List<SwarmTask>> SlotsOf(StoreView view, Service service)
+    {
+        var isGlobal = service.Spec.Mode.IsPerNode();
+        return
+        [
+            .. view.TasksOfService(service.Id)
+                .Where(task => task.JobIteration == service.Job?.Iteration)
+                .Where(task => task is { IsWithdrawn: false, DesiredState: not TaskState.Remove } && !(isGlobal && HasLeft(view, task)))
+                .OrderByDescending(task => task.Meta.CreatedAt)
+                .GroupBy(task => (task.Slot, isGlobal ? task.NodeId : ""), (_, tasks) => tasks.ToList())
+                .Where(slot => !isGlobal || slot[0].DesiredState <= TaskState.Running || NodeHealth.EndedByItself(slot[0])),
+        ];
+    }
 
     /// <param name="slot">The tasks of a slot, newest first.</param>
     private static Finding? CauseOf(StoreView view, List<SwarmTask> slot, DateTimeOffset now)
@@ -67,7 +135,7 @@ internal static class ServiceTrouble
 
         if (task.Status is { State: < TaskState.Running, Error: { Length: > 0 } obstacle })
         {
-            return Finding.Failure(Topic, obstacle, $"provide what it waits for, or change the service: swarm service update {name}");
+            return Finding.Failure(Topic, obstacle, AdviceToWaiting(name));
         }
 
         if (!task.Status.State.IsTerminal() && view.Nodes.Find(task.NodeId) is { Status.State: NodeState.Down } down)
@@ -92,16 +160,12 @@ internal static class ServiceTrouble
 
     private static Finding Ending(StoreView view, SwarmTask current, SwarmTask ended)
     {
-        var name = ended.ServiceName;
         var count = current.Restarts > 0 ? $" (restart {current.Restarts})" : "";
         if (ended.Status.State == TaskState.Rejected)
         {
             var node = view.Nodes.Find(ended.NodeId)?.Description.Hostname ?? ended.NodeId;
-            return Finding.Failure(
-                Topic,
-                $"node {node} rejected a task{count}: {ended.Status.Cause}",
-                $"remove that cause, or correct service {name}"
-            );
+            var what = TaskRemedy.LacksImage(ended) ? $"cannot get the image {ended.Spec.Container.Image}" : "rejected a task";
+            return Finding.Failure(Topic, $"node {node} {what}{count}: {ended.Status.Cause}", TaskRemedy.Of(ended));
         }
 
         if (ended.Status.State == TaskState.Complete)
@@ -111,7 +175,7 @@ internal static class ServiceTrouble
 
         var again =
             current.DesiredState > TaskState.Running ? "; its restart policy allows no further attempt until service update --force" : "";
-        return Finding.Failure(Topic, ended.Status.Cause + count, $"read its log: swarm service logs {name}{again}");
+        return Finding.Failure(Topic, ended.Status.Cause + count, TaskRemedy.Of(ended) + again);
     }
 
     private static bool HasLeft(StoreView view, SwarmTask task) =>

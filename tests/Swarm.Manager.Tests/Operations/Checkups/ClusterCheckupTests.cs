@@ -103,6 +103,37 @@ public sealed class ClusterCheckupTests
         Assert.EndsWith("between this node and a, b", finding.Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Loss_is_blamed_on_its_node_and_not_on_one_whose_test_has_failed_by_chance()
+    {
+        _nodes.Checkup = (node, _) => Answer() with { Lossy = node == "c" ? ["a", "b"] : ["c"], Unconnected = node == "a" ? ["c"] : [] };
+
+        var (name, finding) = Assert.Single(await FindAsync("network", "a", "b", "c"));
+
+        Assert.Equal(("c", "a tenth or more of the packets are lost between this node and a, b"), (name, finding.Text));
+    }
+
+    [Fact]
+    public async Task Manager_that_reaches_nobody_does_not_call_the_others_dead()
+    {
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "a" => Answer(),
+                _ => throw new RpcFault(RpcStatus.Unavailable, "no route"),
+            };
+
+        Assert.Empty(await FindAsync("daemon", "a", "b", "down"));
+        Assert.StartsWith("reaches no other node (b, down)", (await FindAsync("network", "a", "b", "down"))["a"].Text);
+    }
+
+    [Fact]
+    public void Removal_of_a_node_is_not_advised_without_a_leader() =>
+        Assert.DoesNotContain(
+            "node rm",
+            new NodePaths([], [], 0).Silence(new Node(), new(RpcStatus.Unavailable, ""), hasLeader: false).Advice
+        );
+
     private CheckupResponse Answer(double offset = 0) =>
         new() { Started = _time.GetUtcNow().AddSeconds(offset), Finished = _time.GetUtcNow().AddSeconds(offset) };
 
