@@ -13,7 +13,13 @@ public sealed class DiskWatchTests
     [InlineData("refuses writes", false)]
     [InlineData("hangs", false)]
     [InlineData("is slow", true)]
-    public async Task Bad_disk_is_a_condition_until_it_is_repaired(string fault, bool isWarning)
+    [InlineData("is slow", true, 3000, 2)]
+    public async Task Bad_disk_is_a_condition_until_it_is_repaired(
+        string fault,
+        bool isWarning,
+        int slowMilliseconds = 200,
+        int writesLeft = int.MaxValue
+    )
     {
         var board = new ConditionBoard(_time);
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -40,8 +46,8 @@ public sealed class DiskWatchTests
                 throw new IOException("Read-only file system");
             }
 
-            _time.Advance(TimeSpan.FromMilliseconds(Has("is slow") ? 200 : 0));
-            repaired.Wait(Has("hangs") ? Timeout.Infinite : 0);
+            repaired.Wait(Has("hangs") || writesLeft-- <= 0 ? Timeout.Infinite : 0);
+            _time.Advance(TimeSpan.FromMilliseconds(Has("is slow") ? slowMilliseconds : 0));
         }
 
         async Task UntilAsync(Func<bool> condition)

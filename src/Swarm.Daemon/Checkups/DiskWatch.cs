@@ -12,7 +12,7 @@ internal sealed class DiskWatch(Func<Disk> measure, Action write, ConditionBoard
     private const long FullBytes = 64L << 20;
     private const int FullPercent = 2;
 
-    /// <summary>A disk is slow if this many writes in a row were.</summary>
+    /// <summary>A disk is slow if this many writes in a row were, or if fewer took as long together as one that hangs.</summary>
     private const int SlowWrites = 5;
 
     /// <summary>A throttled disk is quick for the first sync after a pause, so a write makes two.</summary>
@@ -27,6 +27,7 @@ internal sealed class DiskWatch(Func<Disk> measure, Action write, ConditionBoard
     internal static readonly Condition Full = Failure("is full", "make room on it; swarm doctor names what is large");
 
     private int _slowWrites;
+    private TimeSpan _slowTotal;
 
     internal static void WriteIn(string folder)
     {
@@ -79,7 +80,8 @@ internal sealed class DiskWatch(Func<Disk> measure, Action write, ConditionBoard
 
             var started = time.GetTimestamp();
             write();
-            _slowWrites = time.GetElapsedTime(started) >= SlowTime ? _slowWrites + 1 : 0;
+            var taken = time.GetElapsedTime(started);
+            (_slowWrites, _slowTotal) = taken >= SlowTime ? (_slowWrites + 1, _slowTotal + taken) : (0, TimeSpan.Zero);
         }
         catch (IOException e) when (LinuxError.IsNoSpace(e))
         {
@@ -94,7 +96,7 @@ internal sealed class DiskWatch(Func<Disk> measure, Action write, ConditionBoard
             $"is slow: two small writes take more than {SlowTime.TotalMilliseconds} ms",
             "reduce its load, or use a faster disk"
         );
-        return _slowWrites >= SlowWrites ? slow with { IsWarning = true } : null;
+        return _slowWrites >= SlowWrites || _slowTotal >= HangTime ? slow with { IsWarning = true } : null;
     }
 
     private static Condition Failure(string state, string remedy) =>
