@@ -24,6 +24,12 @@ internal sealed class LabContent
 
     private ComposeMap Network(string name, ComposeMap network)
     {
+        if (Text(network, "driver") == "bridge")
+        {
+            Note($"networks.{name}", "the lab uses an overlay network instead of a bridge, which connects containers of one node only");
+            network = network.With("driver", null).With("driver_opts", null);
+        }
+
         var isExternal = network["external"] is not (null or ComposeScalar { IsNull: true } or ComposeScalar { Text: "false" });
         if (isExternal && !PredefinedNetworks.Contains(NameOf(name, network)))
         {

@@ -35,6 +35,7 @@ public sealed class LabContentTests : IDisposable
         Assert.Equal(["app_inner", "proxy"], stack.Networks.Select(n => n.Name).Order(StringComparer.Ordinal));
         Assert.Equal(
             [
+                "networks.inner: the lab uses an overlay network instead of a bridge, which connects containers of one node only",
                 "networks.proxy: the lab creates this external network",
                 "services.web.ports, services.api.ports: the lab publishes them on all addresses of its nodes",
                 "services.web.tmpfs, services.api.tmpfs: the lab ignores all options but size and mode",
