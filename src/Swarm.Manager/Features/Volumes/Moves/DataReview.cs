@@ -5,7 +5,7 @@ namespace Swarm.Manager.Volumes.Moves;
 
 /// <summary>
 /// Decides from a survey of the nodes which copy is the data of a volume:
-/// 1. The copy that the record names is the data, unless a later generation of it exists.
+/// 1. The copy that the record names is the data, unless a later generation exists.
 /// 2. Only a removal by an operator lets a volume begin anew.
 /// 3. A record without a node takes a copy only if it is the only one, and of the same data.
 /// 4. Everything else is a doubt, which an operator resolves. No time decides anything.
@@ -165,7 +165,7 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
         {
             // A record can be ahead of its own copy, and a standby has the record's generation.
             var generation = copy.Id == data?.CopyId ? Math.Max(data.Generation, copy.Generation) : copy.Generation;
-            return other.DataId == copy.DataId && (generation == 0 ? other.TakenAt is not null : other.Generation > generation);
+            return MayFollow(volume, copy.DataId, other) && (generation == 0 ? other.TakenAt is not null : other.Generation > generation);
         }
     }
 
@@ -179,7 +179,13 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
     private bool HasLaterCopy(ServiceVolume volume) =>
         volume.Identity is { } data
         && (
-            CopiesOf(volume).Any(copy => copy.DataId == data.Id && copy.Generation > data.Generation)
-            || Unreached(volume).Any(other => other.DataId == data.Id && other.Generation > data.Generation)
+            CopiesOf(volume).Any(copy => MayFollow(volume, data.Id, copy) && copy.Generation > data.Generation)
+            || Unreached(volume).Any(other => (other.DataId == data.Id || IsAlone(volume)) && other.Generation > data.Generation)
         );
+
+    /// <summary>Generations go on counting when an operator replaces the data, which managers that were set back do not know.</summary>
+    private bool MayFollow(ServiceVolume volume, string dataId, VolumeCopy copy) =>
+        copy.DataId == dataId || (IsAlone(volume) && !copy.IsEmpty);
+
+    private bool IsAlone(ServiceVolume volume) => map.Named(volume.Name).All(other => other.Id == volume.Id);
 }
