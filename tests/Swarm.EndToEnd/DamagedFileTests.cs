@@ -33,8 +33,8 @@ public sealed class DamagedFileTests
         );
         await daemon.UntilAsync("the damage is reported", async () =>
         {
-            var info = await daemon.DockerAsync("info");
-            return $"{info}".Contains("cannot read the record", StringComparison.Ordinal) ? info : null;
+            var report = (await environment.InsideAsync(LabFixture.Binary, "-H", daemon.Host, "doctor")).Output;
+            return report.Contains("cannot read the record", StringComparison.Ordinal) ? report : null;
         });
         await daemon.DockerOkAsync("rm", "-f", running);
     }

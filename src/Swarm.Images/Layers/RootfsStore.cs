@@ -107,7 +107,8 @@ public sealed class RootfsStore : IRootfsStore
         var merged = Path.Combine(folder, "merged");
         lock (_gate)
         {
-            if (!_containers.TryGetValue(containerId, out var chain))
+            // A container that runs needs no record of its layers, which may be damaged.
+            if (!_containers.TryGetValue(containerId, out var chain) && !(Directory.Exists(merged) && OverlayMount.IsMountPoint(merged)))
             {
                 throw EngineException.NotFound($"No such container: {containerId}");
             }
