@@ -19,7 +19,7 @@ internal sealed class StandbyBenchmark(LabApi lab, string binary, string folder)
         runs() { swarm service ps -f desired-state=running --format '{{.CurrentState}}' db | grep Running; }
         answers() { swarm exec db psql -U postgres -h 127.0.0.1 -c 'select 1'; }
         work() {
-            swarm exec -d db pgbench -U postgres -n -c 2 -T 600
+            swarm exec db pgbench -U postgres -n -c 2 -T 600 2>&1 &
             yes "insert into orders values (1); select count(*), extract(epoch from clock_timestamp()), pg_sleep(0.02) from orders;" |
                 timeout 600 "$0" exec -i db psql -U postgres -qtA >orders 2>&1 &
         }
