@@ -102,7 +102,8 @@ internal sealed class StandbyBenchmark(LabApi lab, string binary, string folder)
             [ "$found" -ge "$promised" ]
             [ "$(sql 'select sum(abalance) = (select sum(delta) from pgbench_history) from pgbench_accounts')" = t ]
             rm orders
-            swarm lab rejoin "$(<home)" 2>&1
+            swarm lab restart "$(<home)"
+            swarm lab rejoin "$(<home)"
             """
         );
         return seconds;
