@@ -32,7 +32,7 @@ internal sealed class ContainerExecutor(
 
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) => Task.FromResult(description);
 
-    /// <summary>A volume that an operator has removed may begin anew.</summary>
+    /// <summary>A volume that an operator has removed may be created again.</summary>
     public string? MissingDataOf(SwarmTask task)
     {
         var removed = engine.Volumes.Ledger.Current.Removed;

@@ -6,7 +6,7 @@ namespace Swarm.Manager.Volumes.Moves;
 /// <summary>
 /// Decides from a survey of the nodes which copy is the data of a volume:
 /// 1. The copy that the record names is the data, unless a later generation exists.
-/// 2. Only a removal by an operator lets a volume begin anew.
+/// 2. Only a removal by an operator lets a volume start empty.
 /// 3. A record without a node takes a copy only if it is the only one, and of the same data.
 /// 4. Everything else is a doubt, which an operator resolves. No time decides anything.
 /// </summary>
