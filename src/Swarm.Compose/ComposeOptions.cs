@@ -31,4 +31,7 @@ public sealed record ComposeOptions
 
     /// <summary>The base of relative paths in the options.</summary>
     public required string WorkingFolder { get; init; }
+
+    /// <summary>Leaves the project's `.env` unread.</summary>
+    internal bool SkipsDotEnv { get; init; }
 }

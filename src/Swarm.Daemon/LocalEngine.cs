@@ -70,6 +70,8 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
 
     internal required NodeTasks Tasks { get; init; }
 
+    internal required ProjectFiles Projects { get; init; }
+
     internal required ImageBuilder Builder { get; init; }
 
     internal required BuildKitApi BuildKit { get; init; }
@@ -136,12 +138,14 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         await steps.CleanUpAsync(cancellation);
         containers.RestartWanted();
         var taskFiles = new TaskFiles(new PrivateFolders(Path.Combine(options.ExecRoot, "task-files"), options.Ids));
-        taskFiles.Sweep(
-            containers
-                .Containers.Select(container => TaskContainer.TaskIdOf(container.Record))
-                .OfType<string>()
-                .ToHashSet(StringComparer.Ordinal)
-        );
+        var projects = new ProjectFiles(Path.Combine(options.DataRoot, "project-files"), containers, peers, options.Ids);
+        var withContainer = containers
+            .Containers.Select(container => TaskContainer.TaskIdOf(container.Record))
+            .OfType<string>()
+            .ToHashSet();
+        taskFiles.Sweep(withContainer);
+        projects.Sweep(withContainer);
+        var survey = new MountSurvey(containers, engineOptions.DockerPaths!);
         var networks = new NodeOverlays(bridge, attachments);
         var images = new NodeImages(
             local.Images,
@@ -163,6 +167,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             Id = id,
             Host = facts,
             Builder = builder,
+            Projects = projects,
             BuildKit = new BuildKitApi(
                 builder,
                 local.Images,
@@ -171,7 +176,15 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 loggers
             ),
             Tasks = new NodeTasks(
-                new ContainerExecutor(containers, local.Images, taskImages, taskFiles, EngineDescription.Of(facts, options)),
+                new ContainerExecutor(
+                    containers,
+                    local.Images,
+                    taskImages,
+                    taskFiles,
+                    projects,
+                    survey,
+                    EngineDescription.Of(facts, options)
+                ),
                 new NodeWork(
                     containers,
                     networks,
@@ -188,6 +201,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                         Conditions = conditions,
                     },
                     Floating = floating,
+                    Mounts = survey,
                     Audit = audit,
                 },
                 events,
@@ -307,6 +321,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             Ids = options.Ids,
             CdiFolders = options.CdiFolders,
             BindFolders = options.BindFolders,
+            DockerPaths = ContainerSocket.PathsOf(options),
             Conditions = conditions,
         };
 

@@ -49,6 +49,7 @@ internal static partial class NodeDaemon
                 options.Network.RequiresBridge,
                 Path.Combine(options.ExecRoot, "network", "link")
             );
+            listen = ContainerSocket.Listen(listen, options.ExecRoot);
             var configuration = new RunningConfiguration(options);
             await using var engine = await LocalEngine.StartAsync(configuration, bridge.Name, time, loggers, stop);
             var fatal = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -85,6 +86,7 @@ internal static partial class NodeDaemon
             await (metrics?.StartAsync(stop) ?? Task.CompletedTask);
             engine.Tasks.Cluster.SetReady();
             await api.StartAsync(stop);
+            ContainerSocket.Renew(ContainerSocket.PathsOf(options), engine.Engine, engine.Tasks.Conditions);
             supervisor.Ready();
             LogReady(logger, string.Join(", ", options.Hosts));
             await using var background = new BackgroundLoops(engine.Tasks.Conditions, time, logger);
@@ -93,6 +95,7 @@ internal static partial class NodeDaemon
             FreezeConditions.Follow(engine.Engine.VolumeMoments, engine.Tasks.Conditions);
             var unknownFiles = new UnknownFiles(options.DataRoot, options.ExecRoot, engine.Engine, engine.Tasks.Conditions, time);
             background.Run("unknown files", unknownFiles.WatchAsync);
+            background.Run("files of projects", cancellation => engine.Projects.WatchAsync(engine.Tasks.Conditions, time, cancellation));
             var failed = await WaitForStopAsync(stop, fatal.Task);
             supervisor.Stopping();
             var shutdown = new MachineShutdown(supervisor, time, logger);
@@ -163,6 +166,7 @@ internal static partial class NodeDaemon
             new RootRotationPolicy(new CfsslClient(() => membership.Certificate, time), time)
         );
         engine.Map(routes, time);
+        ProjectArchives.Map(routes, access, engine.Tasks.Images!.Registry, time);
         Checkups.CheckupEndpoint.Map(routes, membership, ((NodeWork)engine.Tasks.Work).Checkup);
         new ClusterApi(membership, access, facts, engine, engine.Networks, time) { Audit = engine.Tasks.Audit }.Map(routes);
     }

@@ -244,6 +244,7 @@ public sealed partial class Lab
             DiskBytes = options.DiskBytes,
             Ports = [.. options.Ports],
             Folders = [.. options.Folders],
+            SeparateDisks = options.SeparateDisks,
             Online = !options.Offline,
             Internet = options.Internet,
             SudoUser = options.SudoUser,

@@ -45,6 +45,9 @@ public sealed record LabOptions
     /// <summary>Folders of this machine that bind mounts on all nodes find at another path.</summary>
     public IReadOnlyList<Engine.Configuration.BindFolder> Folders { get; init; } = [];
 
+    /// <summary>Whether bind mounts find files of their node alone, as on servers, instead of those of this machine.</summary>
+    public bool SeparateDisks { get; init; }
+
     /// <summary>Keeps the nodes from pulling images through this machine, so that nothing leaves the lab.</summary>
     public bool Offline { get; init; }
 

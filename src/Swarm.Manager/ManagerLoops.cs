@@ -96,6 +96,7 @@ public sealed partial class ManagerLoops(
             term.RunAsync(new OrchestrationLoop(random)),
             term.RunAsync(new AllocationLoop(random)),
             term.RunAsync(new SchedulingLoop()),
+            term.RunAsync(new BindHomeLoop()),
             term.RunAsync(new ReapingLoop()),
             term.RunAsync(new KeyRotationLoop()),
             dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using MessagePack;
 
 namespace Swarm.Model;
@@ -71,6 +72,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(9)]
     public DateTimeOffset? DrainedAt { get; init; }
 
+    /// <summary>The bind mounts on this node's own disks to which tasks return, as SERVICE.SLOT:SOURCE. The newest comes last.</summary>
+    [Key(10)]
+    public ImmutableArray<string> BindData { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -141,6 +146,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>MTU of the link that carries the overlay networks, or 0 if it is unknown.</summary>
     [Key(12)]
     public int Mtu { get; init; }
+
+    /// <summary>Whether the node unpacks the files of compose projects, and keeps their ports at 127.0.0.1 private.</summary>
+    [Key(13)]
+    public bool RunsProjects { get; init; }
 }
 
 [MessagePackObject]

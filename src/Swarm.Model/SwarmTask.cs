@@ -188,4 +188,8 @@ public sealed record ContainerStatus : VersionedRecord
 
     [Key(2)]
     public int ExitCode { get; init; }
+
+    /// <summary>While it runs: the targets of its writable bind mounts that are on the node's own disks, one in each line.</summary>
+    [Key(3)]
+    public string LocalBinds { get; init; } = "";
 }

@@ -4,12 +4,15 @@ using Swarm.Model;
 namespace Swarm.Store;
 
 /// <summary>
-/// A store within one process that is always the leader. Used by the simulator and the tests of the control loops.
+/// A store within one process that is always the leader. Used by dry runs, the simulator and the tests of the control loops.
 /// </summary>
 public sealed class MemoryStore(TimeProvider time) : IObjectStore
 {
     private readonly ObjectTables _tables = new();
     private readonly Lock _commit = new();
+
+    internal MemoryStore(TimeProvider time, StoreView start)
+        : this(time) => _tables.Restore(start);
 
     public StoreView View => _tables.View;
 

@@ -24,6 +24,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["containers"] = OnEach(ContainerBenchmark.MeasureAsync),
     ["node"] = OnEach(OneNodeBenchmark.MeasureAsync),
     ["services"] = OnEach(ServiceBenchmark.MeasureAsync),
+    ["stack"] = OnEach(StackBenchmark.MeasureAsync),
     ["orchestration"] = OnEach(OrchestrationBenchmark.MeasureAsync),
     ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
     ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),

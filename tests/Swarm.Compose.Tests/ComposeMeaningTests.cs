@@ -54,7 +54,7 @@ public sealed class ComposeMeaningTests : IDisposable
     public void One_run_lists_all_refused_keys()
     {
         var error = Files.ErrorOf(() =>
-            Convert("services:\n  a: {image: x, pid: host, ports: ['127.0.0.1:1:1']}\n  b: {image: x, typo: 1}")
+            Convert("services:\n  a: {image: x, pid: host, ports: ['10.0.0.1:1:1']}\n  b: {image: x, typo: 1}")
         );
 
         Assert.Matches(@"^.*:2: services.a.pid: .*\n.*:2: services.a.ports.*\n.*:3: services.b.typo: unknown key$", error);
@@ -69,5 +69,5 @@ public sealed class ComposeMeaningTests : IDisposable
         );
 
     private Stack Convert(string compose, bool buildsAll = false) =>
-        StackConversion.ConvertWithBuilds(_files.With("compose.yaml", compose).Load(), buildsAll);
+        StackConversion.ConvertWithBuilds(_files.With("compose.yaml", compose).Load(), _ => buildsAll);
 }

@@ -76,7 +76,7 @@ public sealed class ConversionTests : IDisposable
             json
         );
         Assert.Empty(stack.Networks);
-        Assert.Equal(["services.web: ignoring build", "services.web: ignoring container_name"], stack.Warnings.Order());
+        Assert.Equal(["ignoring build", "ignoring container_name"], stack.Warnings.Select(warning => warning.Split(": ")[2]).Order());
     }
 
     [Fact]

@@ -78,6 +78,7 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
     [Fact]
     public async Task Service_waits_for_completed_and_healthy_dependencies()
     {
+        File.WriteAllText(Path.Combine(_folder.FullName, ".env"), $"GATE={_folder.FullName}/gate");
         Write(
             """
             services:
@@ -86,7 +87,7 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
                 image: busybox
                 command: sh -c "while [ ! -e /gate/open ]; do sleep 0.1; done"
                 network_mode: none
-                volumes: ["./gate:/gate"]
+                volumes: ["$GATE:/gate"]
                 deploy: {mode: replicated-job, placement: {constraints: [node.hostname==w1]}}
                 depends_on: {db: {condition: service_healthy}}
               db:
@@ -94,7 +95,7 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
                 command: sleep infinity
                 stop_signal: SIGKILL
                 network_mode: none
-                volumes: ["./gate:/gate"]
+                volumes: ["$GATE:/gate"]
                 healthcheck: {test: ["CMD", "test", "-e", "/gate/healthy"], interval: 1s, start_period: 60s, start_interval: 100ms}
                 deploy: {placement: {constraints: [node.hostname==w1]}}
             """

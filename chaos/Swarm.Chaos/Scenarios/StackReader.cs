@@ -56,16 +56,14 @@ public static class StackReader
     /// <summary>Loads compose files, of which each overrides those before it.</summary>
     /// <exception cref="ComposeException">A file is invalid or does not exist.</exception>
     public static ComposeProject Merge(IReadOnlyList<string> files) =>
-        LabContent.Adapt(
-            ComposeLoader.Load(
-                new ComposeOptions
-                {
-                    Files = files,
-                    StackName = "app",
-                    Variables = Environment.GetEnvironmentVariable,
-                    WorkingFolder = Path.GetDirectoryName(files[0])!,
-                }
-            )
+        ComposeLoader.Load(
+            new ComposeOptions
+            {
+                Files = files,
+                StackName = "app",
+                Variables = Environment.GetEnvironmentVariable,
+                WorkingFolder = Path.GetDirectoryName(files[0])!,
+            }
         );
 
     private static Stack Compose(YamlMap map, IReadOnlyList<string> files)

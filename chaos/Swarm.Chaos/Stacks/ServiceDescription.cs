@@ -39,6 +39,7 @@ internal static class ServiceDescription
             [
                 .. (template.ContainerSpec.Mounts ?? [])
                     .Where(mount => IsLocalData(mount) && mount.Type == "bind")
+                    .Where(mount => !service.Binds.Any(bind => bind.IsRelative && bind.Target == mount.Target))
                     .Select(mount => mount.Target!),
             ],
             Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],

@@ -33,7 +33,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
                 await new Membership(cluster).ChangeAsync(node.Name, spec => spec with { Labels = labels }, cancellation);
             }
 
-            await DeployAsync(manager, stack with { Services = [] }, cancellation);
+            await DeployAsync(manager, stack with { Services = [], Networks = [.. stack.Networks.Select(Provided)] }, cancellation);
             var network = await PlaceClientAsync(manager, cancellation);
             var ids = await DeployAsync(manager, stack, cancellation);
             var groups = MemberGroups.Of(stack);
@@ -61,6 +61,13 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             throw new RunException($"cannot deploy the stack: {e.Message}", e);
         }
     }
+
+    /// <summary>The lab stands for the cluster, so it has the networks that the stack expects there.</summary>
+    private static StackNetwork Provided(StackNetwork network) =>
+        network with
+        {
+            Request = network.Request ?? new() { Name = network.Name, Driver = "overlay" },
+        };
 
     private async Task<IReadOnlyList<string>> DeployAsync(EngineClient manager, Stack part, CancellationToken cancellation) =>
         await new StackDeployment(

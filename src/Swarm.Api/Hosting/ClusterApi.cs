@@ -36,6 +36,7 @@ public sealed record ClusterApi(
         ConsensusEndpoint.Map(routes, Node, Access);
         Overview.OverviewEndpoint.Map(routes, Access, Time);
         ServiceEndpoints.Map(routes, Access, Networks);
+        Stacks.StackEndpoints.Map(routes, Access, Networks);
         NodeEndpoints.Map(routes, Access);
         TaskEndpoints.Map(routes, Access);
         TaskLogEndpoints.Map(routes, Access, Time);

@@ -36,7 +36,7 @@ public sealed class ManagerAccess(
         "This node is not a swarm manager. Manager is being prepared or has trouble connecting to the cluster.";
 
     /// <exception cref="EngineException">503: this node is not a manager.</exception>
-    public IObjectStore Store => node.Store ?? throw new EngineException(503, NoManagerText(node.State));
+    public IObjectStore Store => Copy ?? node.Store ?? throw new EngineException(503, NoManagerText(node.State));
 
     /// <inheritdoc cref="INodeLifecycle.Tasks"/>
     /// <exception cref="EngineException">503: this node is not a manager.</exception>
@@ -74,6 +74,12 @@ public sealed class ManagerAccess(
     public ClusterControl Cluster => new(Store, newToken, roots);
 
     internal TimeProvider Time => time;
+
+    private MemoryStore? Copy { get; init; }
+
+    /// <summary>Returns an access whose changes go to a copy of the cluster's state, which is then discarded.</summary>
+    internal async Task<ManagerAccess> RehearseAsync(CancellationToken cancellation) =>
+        new(node, ids, validation, time, newToken, roots) { Copy = new MemoryStore(time, await ReadAsync(cancellation)) };
 
     /// <inheritdoc cref="ServedPort.WaitAsync(string, int, TimeProvider, CancellationToken)"/>
     internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>

@@ -65,8 +65,7 @@ public static class SecretEndpoints
         routes.MapPost(path + "/create", async context =>
         {
             var request = read(await context.ReadJsonAsync(specType) ?? new TSpec());
-            var spec = new PayloadSpec(request.Annotations, request.Data ?? [], request.Driver, request.Templating);
-            var id = await access.Payloads(kind).CreateAsync(spec, context.RequestAborted);
+            var id = await access.Payloads(kind).CreateAsync(request.Spec, context.RequestAborted);
             await context.WriteJsonAsync(new IDResponse { ID = id }, SwarmJson.Default.IDResponse, StatusCodes.Status201Created);
         });
         routes.MapGet(path + "/{id}", async context =>
@@ -106,7 +105,7 @@ public static class SecretEndpoints
         return matchesName && filters.Labels("label", payload.Annotations.Labels);
     }
 
-    private static PayloadRequest ReadSecret(SecretSpec spec) =>
+    internal static PayloadRequest ReadSecret(SecretSpec spec) =>
         new(
             new Annotations { Name = spec.Name ?? "", Labels = WireValues.Map(spec.Labels) },
             spec.Data,
@@ -114,7 +113,7 @@ public static class SecretEndpoints
             TaskSpecReader.Driver(spec.Templating)
         );
 
-    private static PayloadRequest ReadConfig(ConfigSpec spec) =>
+    internal static PayloadRequest ReadConfig(ConfigSpec spec) =>
         new(
             new Annotations { Name = spec.Name ?? "", Labels = WireValues.Map(spec.Labels) },
             spec.Data,
@@ -153,8 +152,10 @@ public static class SecretEndpoints
             },
         };
 
-    private sealed record PayloadRequest(Annotations Annotations, byte[]? Data, string? Driver, DriverConfig? Templating)
+    internal sealed record PayloadRequest(Annotations Annotations, byte[]? Data, string? Driver, DriverConfig? Templating)
     {
+        public PayloadSpec Spec => new(Annotations, Data ?? [], Driver, Templating);
+
         public override string ToString() => Annotations.Name;
     }
 }

@@ -98,10 +98,15 @@ public static class ServiceEndpoints
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
-        var risks = DataRisks.Of(access.Store.View, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}");
-        string[] warnings = [.. LabelFeatures.Warnings(spec, before).Prepend(warning).OfType<string>(), .. risks];
+        string[] warnings = [.. WarningsOf(access.Store.View, spec, before).Prepend(warning).OfType<string>()];
         return (spec, warnings.Length > 0 ? warnings : null);
     }
+
+    internal static IEnumerable<string> WarningsOf(Store.StoreView view, Model.ServiceSpec spec, Model.ServiceSpec? before) =>
+        LabelFeatures
+            .Warnings(spec, before)
+            .OfType<string>()
+            .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 
     /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>
     private static async Task FindImageAsync(HttpContext context, ManagerAccess access)

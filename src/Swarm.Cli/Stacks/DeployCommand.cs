@@ -1,4 +1,6 @@
+using Swarm.Cli.Flags;
 using Swarm.Cli.Services;
+using Swarm.Cli.Sessions;
 using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;
@@ -23,6 +25,7 @@ internal static class DeployCommand
         );
         var withAuth = flags.Switch("with-registry-auth", null, "Send the credentials of the registry to the nodes");
         var build = flags.Switch("build", null, "Also build the services that name an image");
+        var dryRun = flags.Switch("dry-run", null, "Only show what would be built, sent, created, changed and removed");
         var wait = new WaitFlags(flags, detaches: true);
         return new Command("STACK", "Create or update a stack from compose files", flags, ArgumentCount.Exactly(1), async call =>
         {
@@ -32,20 +35,39 @@ internal static class DeployCommand
                 throw new CommandException($"Invalid option {resolve.Value} for flag --resolve-image");
             }
 
-            var stack = Convert(session, files.Load(session, call.Arguments[0]), build.Value);
+            var project = files.Load(session, call.Arguments[0]);
+            var stack = Convert(session, project, build.Value);
+            if (when != ResolveImage.Never && await StackBuilds.MissingAsync(call, stack) is { Count: > 0 } missing)
+            {
+                stack = StackConversion.ConvertWithBuilds(project, missing.Contains);
+            }
+
             foreach (var remark in stack.Warnings)
             {
                 await session.Error.WriteLineAsync(remark);
             }
 
-            var built = await StackBuilds.RunAsync(call, stack.Builds, wait.IsQuiet);
+            var built = await StackBuilds.CurrentAsync(call, stack.Builds);
             var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value);
             var progress = wait.IsQuiet ? TextWriter.Null : session.Out;
-            var services = await new StackDeployment(session.Engine, stack, options, progress.WriteLine, session.Error.WriteLine)
+            var deployment = new StackDeployment(session.Engine, stack, options, Say, session.Error.WriteLine)
             {
                 Built = built,
-            }.DeployAsync(call.Cancellation);
-            return await wait.WaitAsync(session, services, call.Cancellation);
+                Build = () => StackBuilds.RunAsync(call, stack.Builds, built, wait.IsQuiet),
+            };
+            if (dryRun.Value)
+            {
+                await deployment.DescribeAsync(call.Cancellation);
+                return 0;
+            }
+
+            return await wait.WaitAsync(session, await deployment.DeployAsync(call.Cancellation), call.Cancellation);
+
+            void Say(string line)
+            {
+                progress.WriteLine(line);
+                progress.Flush();
+            }
         });
     }
 
@@ -82,15 +104,12 @@ internal static class DeployCommand
             throw new CommandException("docker's stacks are not built: use `swarm stack deploy --build`");
         }
 
-        return session.IsDocker ? StackConversion.Convert(project) : StackConversion.ConvertWithBuilds(project, buildsAll);
+        return session.IsDocker ? StackConversion.Convert(project) : StackConversion.ConvertWithBuilds(project, _ => buildsAll);
     }
 
     /// <summary>Flags that select the compose files, variables and profiles.</summary>
     private sealed class ComposeFlags(FlagSet flags)
     {
-        /// <summary>Default names of the compose file, in order of preference.</summary>
-        private static readonly string[] DefaultFiles = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
-
         private readonly Flag<IReadOnlyList<string>> _files = flags.List(
             "compose-file",
             'c',
@@ -108,26 +127,34 @@ internal static class DeployCommand
             "Include the services of a profile; * for all"
         );
 
-        public ComposeProject Load(Session session, string stack, bool skipsInterpolation = false) =>
-            ComposeLoader.Load(
-                new ComposeOptions
-                {
-                    Files = _files.Value.Any(file => file.Trim(',').Length > 0)
-                        ? [.. _files.Value.SelectMany(file => file.Split(',', StringSplitOptions.RemoveEmptyEntries))]
-                        :
-                        [
-                            DefaultFiles.FirstOrDefault(File.Exists)
-                                ?? throw new CommandException("no compose file found: name one with --compose-file"),
-                        ],
-                    StackName = stack,
-                    EnvironmentFiles = _environment.Value,
-                    Profiles = _profiles.Value.ToHashSet(StringComparer.Ordinal),
-                    Variables = Environment.GetEnvironmentVariable,
-                    InputBytes = session.Streams.Input,
-                    SkipsInterpolation = skipsInterpolation,
-                    HasRawEnvironmentFiles = session.IsDocker,
-                    WorkingFolder = Directory.GetCurrentDirectory(),
-                }
-            );
+        public ComposeProject Load(Session session, string stack, bool skipsInterpolation = false)
+        {
+            string[] named = [.. _files.Value.SelectMany(file => file.Split(',', StringSplitOptions.RemoveEmptyEntries))];
+            var options = new ComposeOptions
+            {
+                Files = named is [] && session.IsDocker ? [.. ComposeFiles.Names.Where(File.Exists).Take(1)] : named,
+                StackName = stack,
+                EnvironmentFiles = _environment.Value,
+                Profiles = _profiles.Value.ToHashSet(StringComparer.Ordinal),
+                Variables = Environment.GetEnvironmentVariable,
+                InputBytes = session.Streams.Input,
+                SkipsInterpolation = skipsInterpolation,
+                HasRawEnvironmentFiles = session.IsDocker,
+                WorkingFolder = Directory.GetCurrentDirectory(),
+            };
+            options = session.IsDocker ? options : ComposeFiles.Complete(options);
+            if (options.Files.Count == 0)
+            {
+                throw new CommandException("no compose file found: name one with --compose-file");
+            }
+
+            var found = string.Join(", ", options.Files.Select(file => Path.GetRelativePath(options.WorkingFolder, file)));
+            if (named is [] && !ComposeFiles.Names.Contains(found))
+            {
+                session.Error.WriteLine($"Using {found}");
+            }
+
+            return ComposeLoader.Load(options);
+        }
     }
 }

@@ -1,5 +1,8 @@
+using System.Net;
 using System.Text;
+using Swarm.Api.Client;
 using Swarm.Cli.Builds;
+using Swarm.Cli.Sessions;
 using Swarm.Compose.Conversion;
 
 namespace Swarm.Cli.Stacks;
@@ -7,17 +10,49 @@ namespace Swarm.Cli.Stacks;
 /// <summary>Builds the images of a stack on the manager, from which the other nodes get them.</summary>
 internal static class StackBuilds
 {
-    /// <summary>Returns the ids of the images by their tags.</summary>
-    public static async Task<Dictionary<string, string>> RunAsync(Invocation call, IReadOnlyList<StackBuild> builds, bool isQuiet)
+    /// <summary>Returns the images of new services that exist nowhere, and can be built. Compose builds those too.</summary>
+    public static async Task<HashSet<string>> MissingAsync(Invocation call, Stack stack)
     {
         var engine = call.Session.Engine;
-        if (builds.Count > 0)
+        HashSet<string> missing = [];
+        foreach (var image in stack.Services.Where(one => one.CanBeBuilt).Select(one => one.Spec.TaskTemplate!.ContainerSpec!.Image!))
         {
-            // An engine that is no manager says so before the builds.
-            await engine.JsonAsync(HttpMethod.Get, "/swarm", call.Cancellation);
+            var users = await engine.ServicesAsync(call.Cancellation, KeyValuePair.Create("label", $"{StackLabels.Image}={image}"));
+            if (users.Count > 0 || await IdOfAsync(call, image) != "" || await engine.IsClusterImageAsync(image, call.Cancellation))
+            {
+                continue;
+            }
+
+            try
+            {
+                await engine.RemoteImageAsync(image, call.Session.Configuration.Credentials.For(image), call.Cancellation);
+            }
+            catch (EngineClientException e)
+            {
+                await call.Session.Error.WriteLineAsync($"{image} is built, because it cannot be pulled: {e.Message}");
+                missing.Add(image);
+            }
         }
 
+        return missing;
+    }
+
+    /// <summary>Returns the ids of the images by their tags. That of an image which was never built is empty.</summary>
+    public static async Task<Dictionary<string, string>> CurrentAsync(Invocation call, IReadOnlyList<StackBuild> builds)
+    {
         Dictionary<string, string> ids = [];
+        foreach (var build in builds)
+        {
+            ids[build.Image] = await IdOfAsync(call, build.Image);
+        }
+
+        return ids;
+    }
+
+    /// <param name="ids">Receives the ids of the images.</param>
+    public static async Task RunAsync(Invocation call, IReadOnlyList<StackBuild> builds, Dictionary<string, string> ids, bool isQuiet)
+    {
+        var engine = call.Session.Engine;
         foreach (var build in builds.DistinctBy(build => build.Image))
         {
             if (await BuildAsync(call, build, isQuiet) != 0)
@@ -33,11 +68,21 @@ internal static class StackBuilds
                 );
             }
 
-            var image = await engine.JsonAsync(HttpMethod.Get, $"/images/{build.Image}/json", call.Cancellation);
-            ids[build.Image] = image.GetProperty("Id").GetString()!;
+            ids[build.Image] = await IdOfAsync(call, build.Image);
         }
+    }
 
-        return ids;
+    private static async Task<string> IdOfAsync(Invocation call, string tag)
+    {
+        try
+        {
+            var image = await call.Session.Engine.JsonAsync(HttpMethod.Get, $"/images/{ApiPath.Segments(tag)}/json", call.Cancellation);
+            return image.GetProperty("Id").GetString()!;
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return "";
+        }
     }
 
     private static async Task<int> BuildAsync(Invocation call, StackBuild build, bool isQuiet)

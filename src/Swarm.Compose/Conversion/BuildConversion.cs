@@ -6,17 +6,14 @@ namespace Swarm.Compose.Conversion;
 /// <summary>Converts the `build` of a service to a call of `swarm build`.</summary>
 internal static class BuildConversion
 {
-    /// <summary>Keys that are ignored, because the image only runs in this cluster.</summary>
     private static readonly string[] IgnoredKeys = ["cache_from", "cache_to", "platforms", "tags", "provenance", "sbom", "isolation"];
 
-    private static readonly string[] UnsupportedKeys = ["privileged", "entitlements", "ulimits", "extra_hosts"];
+    private static readonly string[] UnsupportedKeys = ["privileged", "entitlements", "ulimits", "extra_hosts", "no_cache_filter"];
 
     internal static StackBuild Convert(string image, Section build, ConversionContext context)
     {
-        build.Ignore(IgnoredKeys);
-        Array.ForEach(UnsupportedKeys, key =>
-            context.Attempt(() => build.Reject(key, "not supported here: run `swarm build` yourself, and name the image"))
-        );
+        build.Ignore(IgnoredKeys, "the image only runs in this cluster");
+        Array.ForEach(UnsupportedKeys, key => build.Reject(key, "not supported here: run `swarm build` yourself, and name the image"));
         var folder = build.Text("context") ?? context.Folder;
         var (file, inline) = (build.Text("dockerfile"), build.Text("dockerfile_inline"));
         if (file is not null && inline is not null)

@@ -19,7 +19,7 @@ internal static class ContainerConversion
         {
             Image = image,
             Labels = Labels(service, context),
-            Command = Command(service, "entrypoint"),
+            Command = Entrypoint(service, context),
             Args = Command(service, "command"),
             Hostname = service.Text("hostname"),
             Env = Environment(service, context),
@@ -148,6 +148,13 @@ internal static class ContainerConversion
         return entries.Count == 0 ? null : entries;
     }
 
+    /// <summary>Under Compose, an empty entrypoint removes the image's. The engine's spelling for that is one empty word.</summary>
+    private static IReadOnlyList<string>? Entrypoint(Section service, ConversionContext context)
+    {
+        var words = Command(service, "entrypoint");
+        return words is [] && context.Meaning is not null ? [""] : words;
+    }
+
     /// <summary>Reads a command, which is either a list or a line that is split like in a shell.</summary>
     private static IReadOnlyList<string>? Command(Section service, string key)
     {
@@ -252,11 +259,18 @@ internal static class ContainerConversion
                 },
                 ("apparmor", "unconfined") => (privileges ?? new()) with { AppArmor = new AppArmorOpts { Mode = "disabled" } },
                 ("label", "disable") => (privileges ?? new()) with { SELinuxContext = new Api.Wire.SELinuxContext { Disable = true } },
-                _ => throw service.Error("security_opt", $"'{option}' is not supported for services"),
+                _ => Refuse(option),
             };
         }
 
         return privileges;
+
+        Privileges? Refuse(string option)
+        {
+            const string supported = "no-new-privileges, seccomp, apparmor=unconfined or label=disable";
+            service.Reject("security_opt", $"'{option}' is not supported for services: use {supported}");
+            return null;
+        }
 
         byte[] Profile(string file)
         {

@@ -5,7 +5,7 @@ namespace Swarm.Compose.Conversion;
 /// <summary>The state that is shared by all parts of a conversion.</summary>
 internal sealed class ConversionContext(ComposeProject project)
 {
-    private const int MaxProblems = 20;
+    private const int MaxProblems = 100;
 
     private readonly List<string> _problems = [];
     private readonly HashSet<string> _networks = new(StringComparer.Ordinal);
@@ -24,7 +24,7 @@ internal sealed class ConversionContext(ComposeProject project)
     internal List<StackBuild>? Builds { get; init; }
 
     /// <summary>Whether a service that names its image is built too.</summary>
-    internal bool BuildsAll { get; init; }
+    internal Func<string, bool> BuildsImage { get; init; } = _ => false;
 
     /// <summary>Set if keys mean what they do under Compose. Without it, the rules of docker's stacks apply.</summary>
     internal ComposeMeaning? Meaning { get; init; }
@@ -34,7 +34,7 @@ internal sealed class ConversionContext(ComposeProject project)
     /// <summary>Keys of the networks that services are attached to.</summary>
     internal IReadOnlySet<string> UsedNetworks => _networks;
 
-    internal Section Root => field ??= new Section(project.Root, "", Remarks);
+    internal Section Root => field ??= new Section(project.Root, "", Remarks, Report);
 
     /// <summary>
     /// Returns an entry of a top-level element, such as networks or volumes, or <c>null</c> if it does not exist. An entry
@@ -42,7 +42,7 @@ internal sealed class ConversionContext(ComposeProject project)
     /// </summary>
     internal Section? Find(string kind, string key) =>
         project.Root[kind] is ComposeMap map && map.Entries.TryGetValue(key, out var value)
-            ? new Section(value as ComposeMap ?? ComposeMap.Empty(value.At), $"{kind}.{key}", Remarks)
+            ? new Section(value as ComposeMap ?? ComposeMap.Empty(value.At), $"{kind}.{key}", Remarks, Report)
             : null;
 
     /// <summary>Finds an entry whose settings are copied into a service, and pays for the copy.</summary>
@@ -118,7 +118,7 @@ internal sealed class ConversionContext(ComposeProject project)
         }
         catch (ComposeException e)
         {
-            _problems.Add(e.Message);
+            Report(e);
         }
     }
 
@@ -128,6 +128,14 @@ internal sealed class ConversionContext(ComposeProject project)
         if (_problems.Count > 0)
         {
             throw new ComposeException(string.Join('\n', _problems.Distinct()));
+        }
+    }
+
+    private void Report(ComposeException problem)
+    {
+        if (_problems.Count < MaxProblems)
+        {
+            _problems.Add(problem.Message);
         }
     }
 }

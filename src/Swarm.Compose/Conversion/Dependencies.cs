@@ -21,7 +21,7 @@ internal static class Dependencies
             {
                 var condition = one.Section.Word("condition", DependencyLabel.Conditions) ?? DependencyLabel.Conditions[0];
                 var isOptional = one.Section.Flag("required") == false;
-                one.Section.Ignore("restart");
+                one.Section.Ignore(["restart"], "use `swarm service update --force`");
                 one.Section.End();
                 if (context.Find("services", one.Name) is null && !isOptional)
                 {

@@ -62,8 +62,8 @@ internal static class FileConversion
     private static StackFile One(string kind, string key, Section section, ConversionContext context)
     {
         var (name, isExternal) = context.NameOf(key, section);
-        section.Reject("driver", "secret drivers are not supported");
-        section.Reject("driver_opts", "secret drivers are not supported");
+        section.Reject("driver", "secret drivers are not supported: use file or environment");
+        section.Reject("driver_opts", "secret drivers are not supported: use file or environment");
         var labels = StackLabels.With(context.Stack, NetworkConversion.LabelsOf(section));
         labels[StackLabels.Key] = key;
         var templating = section.Text("template_driver") is { } driver ? new Driver { Name = driver } : null;

@@ -9,8 +9,19 @@ internal static class MountConversion
 {
     internal static IReadOnlyList<Mount>? Convert(Section service, ConversionContext context)
     {
-        var mounts = service.Maps("volumes").Select(volume => One(volume, context)).ToList();
-        mounts.AddRange((service.Texts("tmpfs") ?? []).Select(text => Tmpfs(text, service)));
+        List<Mount> mounts = [];
+        foreach (var volume in service.Maps("volumes"))
+        {
+            context.Attempt(() => mounts.Add(One(volume, context)));
+        }
+
+        // Under Compose, the last mount of a target counts.
+        mounts = context.Meaning is null ? mounts : [.. mounts.GroupBy(mount => mount.Target, (_, same) => same.Last())];
+        foreach (var text in service.Texts("tmpfs") ?? [])
+        {
+            context.Attempt(() => mounts.Add(Tmpfs(text, service)));
+        }
+
         if (service.Bytes("shm_size") is { } size)
         {
             mounts.Add(
@@ -25,6 +36,11 @@ internal static class MountConversion
 
         return mounts.Count == 0 ? null : mounts;
     }
+
+    internal static IEnumerable<StackBind> BindsOf(Section service) =>
+        from volume in service.Maps("volumes")
+        where volume.Text("type") == "bind"
+        select new StackBind(volume.Text("target") ?? "", volume.Value("source") is ComposeScalar { WasRelative: true }, volume.Place);
 
     /// <summary>Validates a volume, including those that no service uses.</summary>
     internal static void Check(string key, Section section, ConversionContext context) => Volume(key, section, context);
@@ -108,7 +124,7 @@ internal static class MountConversion
             CreateMountpoint = bind.Flag("create_host_path"),
             NonRecursive = bind.Word("recursive", "enabled", "disabled", "writable", "readonly") == "disabled" ? true : null,
         };
-        bind.Ignore("selinux");
+        bind.Value("selinux"); // containers have no SELinux labels, so none is needed
         bind.End();
         return options;
     }
@@ -152,7 +168,9 @@ internal static class MountConversion
                     Mode = System.Convert.ToUInt32(mode, 8),
                 },
                 ["rw" or "noexec" or "nosuid" or "nodev"] => options, // the defaults
-                ["exec"] or ["uid" or "gid", _] => (options ?? new TmpfsOptions()) with
+                ["exec" or "suid" or "dev" or "noatime" or "nodiratime" or "relatime"] or ["nr_inodes" or "uid" or "gid", _] => (
+                    options ?? new TmpfsOptions()
+                ) with
                 {
                     Options = [.. options?.Options ?? [], option.Split('=', 2)],
                 },

@@ -47,7 +47,7 @@ internal static class NetworkConversion
         // `bridge` spells out Compose's default, which connects all containers of a project.
         var isBridge = context.Meaning is not null && section.Text("driver") == "bridge";
         var driver = isBridge ? null : section.Text("driver");
-        section.Ignore(isBridge ? ["driver_opts"] : []);
+        section.Ignore(isBridge ? ["driver_opts"] : [], "the network is an overlay, which connects all nodes");
         var request = new NetworkCreateRequest
         {
             Name = name,

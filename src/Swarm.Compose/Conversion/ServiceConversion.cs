@@ -10,32 +10,21 @@ internal static class ServiceConversion
     private const string NoAddress = "the tasks of a service cannot share one address: remove it, and use the service's name";
 
     /// <summary>Keys that are ignored, because they only affect development, single machines or terminals.</summary>
-    private static readonly string[] IgnoredKeys =
+    private static readonly (string[] Keys, string Reason)[] IgnoredKeys =
     [
-        "develop",
-        "pull_policy",
-        "pull_refresh_after",
-        "attach",
-        "expose",
-        "annotations",
-        "external_links",
-        "cgroup_parent",
-        "mac_address",
-        "domainname",
-        "storage_opt",
-        "driver_opts",
-        "mem_swappiness",
-        "memswap_limit",
-        "oom_kill_disable",
-        "cpuset",
-        "cpu_shares",
-        "cpu_quota",
-        "cpu_period",
-        "cpu_percent",
-        "cpu_rt_period",
-        "cpu_rt_runtime",
-        "blkio_config",
-        "use_api_socket",
+        (["develop"], "deploy again to send changes"),
+        (["pull_refresh_after"], "use the label swarm.update"),
+        (["attach"], "use `swarm service logs`"),
+        (["annotations"], "use labels"),
+        (["external_links"], "share an external network, and use the service's name"),
+        (["cgroup_parent"], "set --cgroup-parent on the nodes"),
+        (["mac_address"], "each task has its own"),
+        (["domainname"], "put the whole name into hostname"),
+        (["storage_opt", "blkio_config"], "tasks have no limits on disks"),
+        (["driver_opts"], "put them under the service's networks"),
+        (["mem_swappiness", "memswap_limit", "oom_kill_disable"], "use mem_limit and oom_score_adj"),
+        (["cpuset", "cpu_count", "cpu_shares", "cpu_quota", "cpu_period", "cpu_percent", "cpu_rt_period", "cpu_rt_runtime"], "use cpus"),
+        (["use_api_socket"], "mount /var/run/docker.sock"),
     ];
 
     /// <summary>Keys that are rejected, because the service would behave differently without them.</summary>
@@ -60,13 +49,11 @@ internal static class ServiceConversion
     internal static StackService Convert(string key, Section section, ConversionContext context)
     {
         var image = Image(key, section, context);
-        section.Ignore(IgnoredKeys);
-        section.Ignore(context.Meaning is null ? ["container_name", "links"] : []);
+        Array.ForEach(IgnoredKeys, ignored => section.Ignore(ignored.Keys, ignored.Reason));
+        Array.ForEach(UnsupportedKeys, one => section.Reject(one.Key, $"not supported for services: {one.Instead}"));
+        section.Ignore(context.Meaning is null ? ["container_name", "links"] : [], "use aliases of networks");
         section.Value("profiles");
-        foreach (var (unsupported, instead) in UnsupportedKeys)
-        {
-            context.Attempt(() => section.Reject(unsupported, $"not supported for services: {instead}"));
-        }
+        section.Value("expose"); // all ports are open to the service's networks
 
         var deploy = section.Map("deploy") ?? new Section(ComposeMap.Empty(new Origin("", 0)), $"{section.Path}.deploy", context.Remarks);
         var labels = StackLabels.With(context.Stack, deploy.Pairs("labels"));
@@ -79,6 +66,15 @@ internal static class ServiceConversion
         var runsOnce = context.Meaning?.RunsOnce(key, section, deploy) == true;
         var deployment = DeployConversion.Convert(deploy, section, runsOnce);
         var container = ContainerConversion.Convert(section, image, context);
+        var ports = new PortConversion(section, context);
+        if (ports.Addresses is { Length: > 0 } addresses)
+        {
+            container = container with
+            {
+                Labels = new Dictionary<string, string?>(container.Labels!) { [Model.ProjectLabels.Ports] = addresses },
+            };
+        }
+
         List<string> names = [key, .. context.Meaning?.NamesOf(key, section) ?? []];
 
         // A container's own host name leads to itself in any case.
@@ -103,16 +99,28 @@ internal static class ServiceConversion
             },
             UpdateConfig = deployment.Update,
             RollbackConfig = deployment.Rollback,
-            EndpointSpec = new EndpointSpec { Mode = deployment.EndpointMode, Ports = Ports(section, context) },
+            EndpointSpec = new EndpointSpec { Mode = deployment.EndpointMode, Ports = ports.Ports },
         };
         section.End();
-        return new StackService(key, spec) { IsImpliedJob = runsOnce };
+        return new StackService(key, spec)
+        {
+            IsImpliedJob = runsOnce,
+            CanBeBuilt = section.Has("build") && context.Builds?.Exists(build => build.Image == image) == false,
+            Place = section.Place,
+            Binds = [.. MountConversion.BindsOf(section)],
+        };
     }
 
     private static string Image(string key, Section service, ConversionContext context)
     {
         var image = service.Text("image");
-        if (context.Builds is { } builds && (image is null || context.BuildsAll) && service.Map("build") is { } build)
+        var policy = service.Text("pull_policy");
+        service.Ignore(policy is "always" or "build" ? [] : ["pull_policy"], "use --resolve-image, or the label swarm.update");
+        if (
+            context.Builds is { } builds
+            && (image is null || policy == "build" || context.BuildsImage(image))
+            && service.Map("build") is { } build
+        )
         {
             image ??= $"{context.Stack}-{key}".ToLowerInvariant();
             builds.Add(BuildConversion.Convert(image, build, context));
@@ -121,7 +129,7 @@ internal static class ServiceConversion
 
         if (context.Builds is null)
         {
-            service.Ignore("build");
+            service.Ignore(["build"], "`swarm stack deploy` builds it");
         }
         else if (service.Value("build") is not null)
         {
@@ -133,11 +141,14 @@ internal static class ServiceConversion
 
     private static List<NetworkAttachmentConfig> Networks(List<string> names, Section service, ConversionContext context)
     {
-        if (service.Text("network_mode") is { } mode)
+        if (service.Text("network_mode") is { } mode && NetworkConversion.IsPredefined(mode) && !service.Has("networks"))
         {
-            return NetworkConversion.IsPredefined(mode) && !service.Has("networks")
-                ? [new NetworkAttachmentConfig { Target = mode }]
-                : throw service.Error("network_mode", "use networks, or one of the network modes host, none and bridge");
+            return [new NetworkAttachmentConfig { Target = mode }];
+        }
+
+        if (service.Text("network_mode") is not ("" or "default"))
+        {
+            service.Reject("network_mode", "use networks, or one of the network modes host, none and bridge");
         }
 
         if (service.Map("networks") is not { } networks || !networks.Keys.Any())
@@ -159,9 +170,12 @@ internal static class ServiceConversion
                 .Select(one =>
                 {
                     var name = context.UseNetwork(one.Name, one.Section);
-                    one.Section.Ignore("priority", "gw_priority", "link_local_ips", "mac_address", "interface_name");
-                    context.Attempt(() => one.Section.Reject("ipv4_address", NoAddress));
-                    context.Attempt(() => one.Section.Reject("ipv6_address", NoAddress));
+                    one.Section.Ignore(
+                        ["priority", "gw_priority", "link_local_ips", "mac_address", "interface_name"],
+                        "the node chooses it"
+                    );
+                    one.Section.Reject("ipv4_address", NoAddress);
+                    one.Section.Reject("ipv6_address", NoAddress);
                     var (aliases, options) = (one.Section.Texts("aliases") ?? [], one.Section.Pairs("driver_opts"));
                     one.Section.End();
                     return NetworkConversion.IsPredefined(name)
@@ -182,44 +196,4 @@ internal static class ServiceConversion
         logging.End();
         return driver;
     }
-
-    private static IReadOnlyList<PortConfig>? Ports(Section service, ConversionContext context)
-    {
-        List<PortConfig> ports = [];
-        foreach (var port in service.Maps("ports"))
-        {
-            context.Attempt(() => ports.Add(Port(port)));
-        }
-
-        return ports.Count == 0 ? null : ports;
-    }
-
-    private static PortConfig Port(Section port)
-    {
-        if (port.Text("host_ip") != "0.0.0.0")
-        {
-            port.Reject(
-                "host_ip",
-                "services are published on all addresses of a node, whatever its firewall allows: remove the port if it is private, "
-                    + "since other services reach it without one. Otherwise remove the address"
-            );
-        }
-
-        port.Ignore("app_protocol");
-        var config = new PortConfig
-        {
-            Name = port.Text("name"),
-            TargetPort = Number(port, "target") ?? throw port.Error("target is missing"),
-            PublishedPort = Number(port, "published"),
-            Protocol = port.Word("protocol", "tcp", "udp", "sctp") ?? "tcp",
-            PublishMode = port.Word("mode", "host", "ingress") ?? "ingress",
-        };
-        port.End();
-        return config;
-    }
-
-    private static uint? Number(Section port, string key) =>
-        port.Text(key) is not { } text ? null
-        : ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
-        : throw port.Error(key, "must be a port number");
 }

@@ -15,6 +15,9 @@ public sealed record Stack(
 {
     /// <summary>The images to build first. Empty unless <see cref="StackConversion.ConvertWithBuilds"/> made the stack.</summary>
     public IReadOnlyList<StackBuild> Builds { get; init; } = [];
+
+    /// <summary>The project's directory, or <c>null</c> if the rules of docker's stacks apply.</summary>
+    internal string? Folder { get; init; }
 }
 
 /// <summary>A call of `swarm build`.</summary>
@@ -30,7 +33,18 @@ public sealed record StackService(string Key, ServiceSpec Spec)
 
     /// <summary>Whether the service is a job only because others wait for its end.</summary>
     internal bool IsImpliedJob { get; init; }
+
+    /// <summary>Whether it has a `build` that is not among the stack's builds.</summary>
+    internal bool CanBeBuilt { get; init; }
+
+    /// <summary>Its file, line and path, for messages.</summary>
+    internal string? Place { get; init; }
+
+    internal IReadOnlyList<StackBind> Binds { get; init; } = [];
 }
+
+/// <summary>What only the compose file knows of a bind mount.</summary>
+internal sealed record StackBind(string Target, bool IsRelative, string Place);
 
 /// <param name="Request">The network to create, or <c>null</c> for an external network.</param>
 public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request);

@@ -12,16 +12,16 @@ public static class StackConversion
     /// Gives keys the meaning that they have under Compose, and reads `build`. The image of a service that names none is STACK-SERVICE.
     /// </summary>
     /// <inheritdoc cref="Convert(ComposeProject)"/>
-    public static Stack ConvertWithBuilds(ComposeProject project) => ConvertWithBuilds(project, buildsAll: true);
+    public static Stack ConvertWithBuilds(ComposeProject project) => ConvertWithBuilds(project, builds: _ => true);
 
-    /// <param name="buildsAll">False builds only the services that name no image.</param>
-    internal static Stack ConvertWithBuilds(ComposeProject project, bool buildsAll) =>
+    /// <param name="builds">Returns whether to build an image that its service names.</param>
+    internal static Stack ConvertWithBuilds(ComposeProject project, Func<string, bool> builds) =>
         Convert(
             project,
             new ConversionContext(project)
             {
                 Builds = [],
-                BuildsAll = buildsAll,
+                BuildsImage = builds,
                 Meaning = new ComposeMeaning(project.Root),
             }
         );
@@ -31,7 +31,7 @@ public static class StackConversion
         var root = context.Root;
         root.Text("version");
         root.Text("name");
-        context.Attempt(() => root.Reject("models", "models are not supported"));
+        root.Reject("models", "not supported: run the model's server as a service");
         List<StackService> services = [];
         foreach (var (key, service) in context.All("services"))
         {
@@ -49,11 +49,18 @@ public static class StackConversion
         context.Attempt(() => networks = NetworkConversion.Convert(context));
         context.Attempt(() => secrets = FileConversion.Convert("secrets", context));
         context.Attempt(() => configs = FileConversion.Convert("configs", context));
-        context.Attempt(root.End);
+        root.End();
         context.ThrowProblems();
         var ordered = Dependencies.InOrder(services, root);
-        return services.Count == 0
-            ? throw new ComposeException($"{project.Root.At.File}: no service is defined in the active profiles")
-            : new Stack(project.Name, ordered, networks, secrets, configs, context.Remarks) { Builds = context.Builds ?? [] };
+        if (services.Count == 0)
+        {
+            throw new ComposeException($"{project.Root.At.File}: no service is defined in the active profiles");
+        }
+
+        return new Stack(project.Name, ordered, networks, secrets, configs, context.Remarks)
+        {
+            Builds = context.Builds ?? [],
+            Folder = context.Meaning is null ? null : project.Folder,
+        };
     }
 }

@@ -1,10 +1,18 @@
 using System.Globalization;
+using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 
 namespace Swarm.Compose.Deployment;
 
 /// <summary>A secret or config that exists in the cluster.</summary>
-internal sealed record DeployedFile(string Id, string Name, IReadOnlyDictionary<string, string?> Labels, byte[]? Content);
+internal sealed record DeployedFile(string Id, string Name, IReadOnlyDictionary<string, string?> Labels, byte[]? Content)
+{
+    internal static DeployedFile Of(SecretInspect secret) =>
+        new(secret.ID, secret.Spec?.Name ?? "", secret.Spec?.Labels ?? new Dictionary<string, string?>(), null);
+
+    internal static DeployedFile Of(ConfigInspect config) =>
+        new(config.ID, config.Spec?.Name ?? "", config.Spec?.Labels ?? new Dictionary<string, string?>(), config.Spec?.Data ?? []);
+}
 
 /// <summary>
 /// The versions of a stack's secrets or configs. Their content is immutable in a cluster, so changed content becomes a new
@@ -19,15 +27,15 @@ internal sealed class VersionedFiles(string stack, IReadOnlyList<DeployedFile> d
     /// <summary>Returns the version with the same content, or <c>null</c> if there is none.</summary>
     internal DeployedFile? FindSame(StackFile file) =>
         VersionsOf(file)
-            .Where(one =>
+            .OrderByDescending(one => NumberOf(file, one))
+            .FirstOrDefault(one =>
                 BelongsToStack(one)
                 && (
                     one.Content is { } content
                         ? content.AsSpan().SequenceEqual(file.Content)
                         : ContentMark.Matches(one.Labels.GetValueOrDefault(StackLabels.Mark), file.Content)
                 )
-            )
-            .MaxBy(one => NumberOf(file, one));
+            );
 
     /// <summary>Returns the name for new content.</summary>
     /// <exception cref="ComposeException">The name is too long, or used by an object outside the stack.</exception>

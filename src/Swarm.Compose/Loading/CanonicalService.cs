@@ -198,10 +198,7 @@ internal sealed class CanonicalService(string folder, string path, ComposeBudget
             ComposeScalar scalar => ShortVolume.Read(scalar.Text, folder, scalar.At),
             ComposeMap map when map["type"] is ComposeScalar { Text: "bind" } && map["source"] is ComposeScalar source => map.With(
                 "source",
-                source with
-                {
-                    Text = ComposePaths.Absolute(folder, source.Text),
-                }
+                ComposePaths.BindSource(folder, source)
             ),
             _ => item,
         };

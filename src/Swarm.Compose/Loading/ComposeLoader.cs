@@ -29,14 +29,21 @@ public sealed class ComposeLoader
     /// <exception cref="ComposeException">A file is invalid or does not exist.</exception>
     public static ComposeProject Load(ComposeOptions options) => new ComposeLoader(options).Load();
 
+    /// <summary>Returns the variables of the working directory, which may name the compose files.</summary>
+    internal static Func<string, string?> VariablesOf(ComposeOptions options) =>
+        new ComposeLoader(options).VariablesIn(options.WorkingFolder);
+
+    private Func<string, string?> VariablesIn(string folder) =>
+        Combine(
+            EnvironmentFiles(folder, _options.EnvironmentFiles, _options.WorkingFolder, _options.Variables),
+            WithName(_options.Variables)
+        );
+
     private ComposeProject Load()
     {
         var files = _options.Files.Select(file => file == "-" ? file : Path.GetFullPath(file, _options.WorkingFolder)).ToList();
         var folder = files[0] == "-" ? _options.WorkingFolder : Path.GetDirectoryName(files[0])!;
-        var variables = Combine(
-            EnvironmentFiles(folder, _options.EnvironmentFiles, _options.WorkingFolder, _options.Variables),
-            WithName(_options.Variables)
-        );
+        var variables = VariablesIn(folder);
         var root = Profiles.Filter(LoadProject(files, folder, variables, MaxNesting), ActiveProfiles(variables));
         _remarks.AddRange(_unset.Select(name => $"variable {name} is not set: using an empty string"));
         return new ComposeProject(_options.StackName, root, folder, variables, _remarks)
@@ -233,7 +240,7 @@ public sealed class ComposeLoader
     {
         var found = new OrderedDictionary<string, string?>(StringComparer.Ordinal);
         var files = named.Select(file => ComposePaths.Absolute(namedFrom, file)).DefaultIfEmpty(Path.Combine(folder, ".env"));
-        foreach (var file in files.Where(file => named.Count > 0 || File.Exists(file)))
+        foreach (var file in files.Where(file => named.Count > 0 || (!_options.SkipsDotEnv && File.Exists(file))))
         {
             var read = EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add, _budget);
             foreach (var (name, value) in read)

@@ -1,3 +1,5 @@
+using Swarm.Compose.Tree;
+
 namespace Swarm.Compose.Loading;
 
 /// <summary>
@@ -25,4 +27,11 @@ internal static class ComposePaths
     /// Returns whether the source in a volume's short syntax is a path, as opposed to the name of a volume.
     /// </summary>
     internal static bool IsPath(string source) => source.StartsWith('.') || source.StartsWith('/') || source.StartsWith('~');
+
+    internal static ComposeScalar BindSource(string folder, ComposeScalar source) =>
+        source with
+        {
+            Text = Absolute(folder, source.Text),
+            WasRelative = source.Text is not ['/' or '~', ..],
+        };
 }

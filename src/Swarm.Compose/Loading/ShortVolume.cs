@@ -20,7 +20,7 @@ internal static class ShortVolume
         var entries = new OrderedDictionary<string, ComposeValue>(StringComparer.Ordinal) { ["type"] = Scalar(isBind ? "bind" : "volume") };
         if (source.Length > 0)
         {
-            entries["source"] = Scalar(isBind ? ComposePaths.Absolute(folder, source) : source);
+            entries["source"] = isBind ? ComposePaths.BindSource(folder, Scalar(source)) : Scalar(source);
         }
 
         entries["target"] = Scalar(target);

@@ -15,6 +15,9 @@ public abstract record ComposeValue(Origin At)
 public sealed record ComposeScalar(string Text, bool IsQuoted, Origin At) : ComposeValue(At)
 {
     public bool IsNull => !IsQuoted && Text is "" or "~" or "null" or "Null" or "NULL";
+
+    /// <summary>Whether this is an absolute path that the file has as a relative one.</summary>
+    internal bool WasRelative { get; init; }
 }
 
 public sealed record ComposeList(IReadOnlyList<ComposeValue> Items, Origin At) : ComposeValue(At);

@@ -7,13 +7,16 @@ namespace Swarm.Compose.Tree;
 /// <summary>
 /// Reads a map key by key. <see cref="End"/> rejects keys that have not been read. Extensions (`x-...`) are ignored.
 /// </summary>
-internal sealed class Section(ComposeMap map, string path, ICollection<string> warnings)
+/// <param name="problems">Collects unknown and rejected keys, which are otherwise thrown.</param>
+internal sealed class Section(ComposeMap map, string path, ICollection<string> warnings, Action<ComposeException>? problems = null)
 {
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
 
     internal string Path => path;
 
     internal Origin At => map.At;
+
+    internal string Place => $"{map.KeyAt ?? map.At}: {path}";
 
     internal IEnumerable<string> Keys => map.Entries.Keys.Where(key => !IsExtension(key));
 
@@ -125,7 +128,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         Value(key) switch
         {
             null => null,
-            ComposeMap inner => new Section(inner, PathOf(key), warnings),
+            ComposeMap inner => new Section(inner, PathOf(key), warnings, problems),
             var other => throw Error(other, key, "must be a mapping"),
         };
 
@@ -137,7 +140,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
             ComposeList list => list.Items.Select(
                 (item, index) =>
                     item is ComposeMap inner
-                        ? new Section(inner, PathOf($"{key}[{index}]"), warnings)
+                        ? new Section(inner, PathOf($"{key}[{index}]"), warnings, problems)
                         : throw Error(item, $"{key}[{index}]", "must be a mapping")
             ),
             var other => throw Error(other, key, "must be a list"),
@@ -148,27 +151,31 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     {
         foreach (var name in Keys)
         {
-            yield return (name, Map(name) ?? new Section(ComposeMap.Empty(map.At), PathOf(name), warnings));
+            yield return (name, Map(name) ?? new Section(ComposeMap.Empty(map.At), PathOf(name), warnings, problems));
         }
     }
 
     /// <summary>Ignores keys that have no effect in a cluster, and adds a warning for each.</summary>
-    internal void Ignore(params string[] keys)
+    /// <param name="reason">Why, or what to write instead.</param>
+    internal void Ignore(string[] keys, string reason)
     {
-        foreach (var key in keys.Where(key => Value(key) is not null))
+        foreach (var key in keys)
         {
-            warnings.Add($"{path}: ignoring {key}");
+            if (Value(key) is { } value)
+            {
+                warnings.Add($"{value.KeyAt ?? value.At}: {path}: ignoring {key}: {reason}");
+            }
         }
     }
 
-    internal void Warn(string text) => warnings.Add($"{path}: {text}");
+    internal void Warn(string text) => warnings.Add($"{Place}: {text}");
 
     /// <exception cref="ComposeException">The key is set.</exception>
     internal void Reject(string key, string reason)
     {
         if (Value(key) is { } value and not ComposeList { Items.Count: 0 } and not ComposeScalar { Text: "false" })
         {
-            throw KeyError(value, key, reason);
+            Report(KeyError(value, key, reason));
         }
     }
 
@@ -178,7 +185,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     {
         foreach (var (key, value) in map.Entries.Where(entry => !_read.Contains(entry.Key) && !IsExtension(entry.Key)))
         {
-            throw KeyError(value, key, "unknown key");
+            Report(KeyError(value, key, "unknown key"));
         }
     }
 
@@ -192,6 +199,8 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
 
     private ComposeException KeyError(ComposeValue value, string key, string message) =>
         new($"{value.KeyAt ?? value.At}: {PathOf(key)}: {message}");
+
+    private void Report(ComposeException problem) => (problems ?? throw problem)(problem);
 
     private string PathOf(string key) => path.Length == 0 ? key : $"{path}.{key}";
 

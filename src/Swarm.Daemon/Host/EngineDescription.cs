@@ -23,6 +23,7 @@ internal static class EngineDescription
             },
             EngineVersion = ProgramVersion.Current.Text,
             SharesImages = true,
+            RunsProjects = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -97,6 +97,7 @@ internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEn
             ($"{dataRoot}/build-git", OwnNames.IsHash),
             ($"{dataRoot}/build-history", OwnNames.IsBuildRecord),
             ($"{dataRoot}/build-steps", path => OwnNames.IsUnique(path)),
+            ($"{dataRoot}/project-files", OwnNames.IsPrivateFolder),
             .. ClusterFiles.Layout.Select(place => (Path.Combine(dataRoot, "swarm", place.Folder), place.IsOwn)),
             ($"{execRoot}/shims", OwnNames.IsHash),
             ($"{execRoot}/task-files", OwnNames.IsPrivateFolder),

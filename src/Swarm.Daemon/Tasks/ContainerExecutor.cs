@@ -21,6 +21,8 @@ internal sealed class ContainerExecutor(
     IImageStore images,
     TaskImages taskImages,
     TaskFiles files,
+    ProjectFiles projects,
+    MountSurvey survey,
     NodeDescription description
 ) : ITaskExecutor
 {
@@ -67,6 +69,8 @@ internal sealed class ContainerExecutor(
             }
 
             progress("creating");
+            var copies = await projects.PrepareAsync(task, secrets, cancellation);
+            request = request with { HostConfig = request.HostConfig! with { Mounts = [.. request.HostConfig.Mounts!, .. copies] } };
             await engine.CreateAsync(task.Name, request, cancellation, privateFiles: privateFiles);
         }
         catch (Exception e) when (e is EngineException or TemplateException)
@@ -88,6 +92,7 @@ internal sealed class ContainerExecutor(
                 engine.Volumes.Ledger.Save();
             }
 
+            projects.Start(task, container.Record);
             await engine.Lifecycle.StartAsync(container, cancellation);
             return StatusOf(container);
         }
@@ -150,6 +155,7 @@ internal sealed class ContainerExecutor(
         }
 
         files.Remove(task.Id);
+        projects.Release(task);
         return container is null ? null : StatusOf(container);
     }
 
@@ -201,6 +207,7 @@ internal sealed class ContainerExecutor(
         }
 
         files.Remove(taskId);
+        projects.Remove(taskId);
     }
 
     public Task<IReadOnlyList<RecoveredTask>> ListAsync(CancellationToken cancellation) =>
@@ -228,15 +235,16 @@ internal sealed class ContainerExecutor(
 
     private Container? Find(string taskId) => engine.Containers.FirstOrDefault(c => TaskContainer.TaskIdOf(c.Record) == taskId);
 
-    private static ContainerStatus StatusOf(Container container) =>
+    private ContainerStatus StatusOf(Container container) =>
         new()
         {
             ContainerId = container.Id,
             Pid = container.State.Pid,
             ExitCode = container.State.ExitCode,
+            LocalBinds = survey.LocalBindsOf(container),
         };
 
-    private static TaskExit ExitOf(Container container)
+    private TaskExit ExitOf(Container container)
     {
         var state = container.State;
         var error = state switch

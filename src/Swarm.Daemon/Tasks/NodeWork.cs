@@ -140,6 +140,11 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
     public Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
         Task.FromResult(new FloatingResponse { States = [.. request.Addresses.Select(IPAddress.Parse).Select(Floating.StateOf)] });
 
+    internal required MountSurvey Mounts { get; init; }
+
+    public Task<MountSources> PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation) =>
+        Task.Run(() => Mounts.Describe(request), cancellation);
+
     public Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation) =>
         Task.FromResult(images.Find(request.Reference));
 

@@ -232,14 +232,17 @@ internal static class TaskContainer
                 string.Create(CultureInfo.InvariantCulture, $"{port.TargetPort}/{port.Protocol.ToString().ToLowerInvariant()}")
             )
             .ToDictionary(
-                group => group.Key,
-                group =>
+                same => same.Key,
+                same =>
                     (IReadOnlyList<PortBinding>?)
                         [
-                            .. group.Select(port => new PortBinding
+                            .. from port in same
+                            from address in ProjectLabels.AddressesOf(task.Spec.Container, port)
+                            select new PortBinding
                             {
+                                HostIp = address,
                                 HostPort = port.PublishedPort > 0 ? port.PublishedPort.ToString(CultureInfo.InvariantCulture) : "",
-                            }),
+                            },
                         ]
             );
 

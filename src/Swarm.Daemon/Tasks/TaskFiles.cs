@@ -23,9 +23,9 @@ internal sealed class TaskFiles(PrivateFolders folders)
         var container = task.Spec.Container;
         IReadOnlyList<PrivateContent> files =
         [
-            .. container.Secrets.Select(one =>
-                Content(one, SecretsFolder, template.ExpandPayload(values.Secrets[one.Id], values.Secrets, values.Configs))
-            ),
+            .. container
+                .Secrets.Where(one => !ProjectFiles.IsArchive(values.Secrets[one.Id]))
+                .Select(one => Content(one, SecretsFolder, template.ExpandPayload(values.Secrets[one.Id], values.Secrets, values.Configs))),
             .. container.Configs.Select(one =>
                 Content(one, "/", template.ExpandPayload(values.Configs[one.Id], values.Secrets, values.Configs))
             ),

@@ -8,7 +8,7 @@ public sealed record BindFolder(string Folder, string Path, bool IsReadOnly)
     /// <summary>Parses FOLDER:PATH[:ro]. A relative folder starts at the current directory.</summary>
     /// <exception cref="FormatException">The text has another form, or the path is not absolute.</exception>
     public static BindFolder Parse(string text) =>
-        text.Split(':') is [{ Length: > 0 } folder, ['/', _, ..] path, .. var mode] && mode is [] or ["ro"] or ["rw"]
+        text.Split(':') is [{ Length: > 0 } folder, ['/', ..] path, .. var mode] && mode is [] or ["ro"] or ["rw"]
             ? new BindFolder(Normal(folder), Normal(path), mode is ["ro"])
             : throw new FormatException($"invalid folder '{text}': use FOLDER:/PATH or FOLDER:/PATH:ro");
 

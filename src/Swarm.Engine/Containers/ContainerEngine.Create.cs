@@ -13,6 +13,8 @@ public sealed partial class ContainerEngine
 {
     private const int IdBytes = 32;
 
+    internal BindSources BindSources => new(_options.BindFolders, _options.DockerPaths);
+
     /// <summary>
     /// Creates a container, which is durable when this returns. After a crash, the next daemon removes a partially
     /// created container.
@@ -97,7 +99,7 @@ public sealed partial class ContainerEngine
         PortRequests.Of(config, host);
         ContainerLinks.Check(host, _index);
         var networks = ContainerNetworks.Of(request, host, _network);
-        var mounts = MountResolution.Of(config, BindSources.Apply(_options.BindFolders, host), _options.DataRoot, VolumesFrom);
+        var mounts = BindSources.Cover(MountResolution.Of(config, BindSources.Apply(host), _options.DataRoot, VolumesFrom));
         name = _index.Reserve(isTaken => name.Length > 0 ? ContainerNames.Check(name) : ContainerNames.Generate(_random, isTaken), id);
         try
         {

@@ -100,6 +100,10 @@ public sealed class TreeArchiver
     internal static void WriteAs(SafeFileHandle folder, byte[] name, byte[] asName, Stream output, IdMap ids) =>
         new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids) { _rootPrefix = [(byte)'/'] }.WriteRoot(folder, name, asName);
 
+    /// <summary>Writes one member of a directory under its own name, or the directory itself as ".".</summary>
+    internal static void WriteOne(SafeFileHandle folder, byte[] name, TarWriter writer, Func<byte[], bool, bool> skips) =>
+        new TreeArchiver(writer, WhiteoutForm.Literal, IdMap.None, skips).WriteRoot(folder, name, name);
+
     /// <summary>Writes a directory with its content for a copy on this host: ids as on disk, including ACLs.</summary>
     internal static void WriteExact(SafeFileHandle folder, Stream output) =>
         new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, IdMap.None) { _includeAcls = true }.WriteRoot(

@@ -96,7 +96,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             Paths.Run,
             "--cgroup-parent",
             Paths.CgroupParent,
-            .. lab.Folders.SelectMany(folder => new[] { "--bind-folder", folder.ToString() }),
+            .. NodeFolders.Of(lab, Paths).SelectMany(folder => new[] { "--bind-folder", folder.ToString() }),
             // Also without a gateway, so that running containers find names as soon as there is one.
             .. lab.Online ? ["--dns", InternetGateway.NameServer.ToString()] : Array.Empty<string>(),
         ];

@@ -54,6 +54,9 @@ public sealed record LabRecord
     /// <summary>Folders of this machine that containers find at another path.</summary>
     public ImmutableArray<BindFolder> Folders { get; init; } = [];
 
+    /// <inheritdoc cref="LabOptions.SeparateDisks"/>
+    public bool SeparateDisks { get; init; }
+
     /// <summary>Whether the nodes pull through this machine. Labs of older versions do not.</summary>
     public bool Online { get; init; }
 

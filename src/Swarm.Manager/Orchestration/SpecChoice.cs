@@ -91,7 +91,7 @@ internal static class SpecChoice
 
     private static bool HasNodeFor(ServicePass pass, SwarmTask task)
     {
-        var filters = new FilterPipeline(new TaskNeeds(task));
+        var filters = new FilterPipeline(TaskNeeds.Of(pass.View, task));
         return pass.View.Nodes.Any(node => filters.Accepts(NodeInfo.Of(node, pass.View.TasksOnNode(node.Id))));
     }
 }

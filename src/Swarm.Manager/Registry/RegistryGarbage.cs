@@ -109,7 +109,8 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
                 one.References.Append(one.Digest).Select(digest => RegistryManifest.IdOf(one.Repository, digest))
             )
             .ToHashSet(StringComparer.Ordinal);
-        foreach (var blob in view.RegistryBlobs)
+        var ofStacks = view.Secrets.Select(secret => secret.Annotations.Labels.GetValueOrDefault(ProjectLabels.Blob)).ToHashSet();
+        foreach (var blob in view.RegistryBlobs.Where(blob => !ofStacks.Contains(blob.Id)))
         {
             var unused = blob
                 .Repositories.Where(link =>

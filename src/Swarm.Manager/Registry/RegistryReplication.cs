@@ -26,6 +26,9 @@ public sealed partial class RegistryReplication(
 
     private const int ConcurrentCopies = 4;
 
+    /// <summary>A cluster without a registry still stores the large files of its stacks here.</summary>
+    private static readonly int DefaultReplicas = new ClusterRegistry().Replicas;
+
     private readonly Dictionary<string, long> _downSince = new(StringComparer.Ordinal);
 
     /// <summary>Is told when a copy fails.</summary>
@@ -54,7 +57,7 @@ public sealed partial class RegistryReplication(
     {
         var holders = ImmutableArray.Create(self);
         var others = Ready(view).Where(node => node.Id != self).ToList();
-        var wanted = Math.Min(view.Cluster?.Registry?.Replicas ?? 1, others.Count + 1);
+        var wanted = Math.Min(view.Cluster?.Registry?.Replicas ?? DefaultReplicas, others.Count + 1);
         var known = view.RegistryBlobs.Find(digest)?.Holders ?? [];
         RpcFault? failure = null;
 
@@ -122,15 +125,16 @@ public sealed partial class RegistryReplication(
     internal async Task RepairAsync(CancellationToken cancellation)
     {
         var view = store.View;
-        if (view.Cluster?.Registry is not { } registry || view.RegistryBlobs.Count == 0)
+        if (view.RegistryBlobs.Count == 0)
         {
             return;
         }
 
         var ready = Ready(view).ToList();
         var lost = LostManagers(view);
+        var replicas = view.Cluster?.Registry?.Replicas ?? DefaultReplicas;
         var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentCopies, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(view.RegistryBlobs, options, (blob, token) => RepairAsync(blob, registry.Replicas, ready, lost, token));
+        await Parallel.ForEachAsync(view.RegistryBlobs, options, (blob, token) => RepairAsync(blob, replicas, ready, lost, token));
     }
 
     private async ValueTask RepairAsync(

@@ -17,11 +17,12 @@ internal sealed partial class SchedulingLoop
 
     private void PlaceOneByOne(WaitingGroup group, StoreView view, FilterPipeline filters, ChangeBatch batch, DateTimeOffset now)
     {
-        var placement = new VolumePlacement(view, _nodes, filters, now);
+        var common = new VolumePlacement(view, _nodes, filters, now);
         using var predecessors = new Predecessors(view, _nodes, group.Tasks.First());
         foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
         {
             predecessors.MakeRoomFor(task);
+            var placement = BindHome.Of(view, task) is null ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
             var (node, reason) = NamedVolume.MayBeIn(task.Spec) ? placement.Choose(task) : placement.Best(task, _nodes.CandidatesFor(task));
             var volumes = node is null ? [] : placement.Bind(task, node);
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))

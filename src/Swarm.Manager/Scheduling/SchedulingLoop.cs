@@ -113,7 +113,9 @@ internal sealed partial class SchedulingLoop : ControlLoop
         var first = group.Tasks.First();
         var filters = new FilterPipeline(new TaskNeeds(first));
         if (
-            NamedVolume.MayBeIn(first.Spec) || group.Tasks.Any(task => task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 })
+            NamedVolume.MayBeIn(first.Spec)
+            || (first.NodeId.Length == 0 && BindHome.MayBeIn(first.Spec))
+            || group.Tasks.Any(task => task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 })
         )
         {
             PlaceOneByOne(group, view, filters, batch, now);

@@ -83,4 +83,8 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
                 cancellation
             )
         ).Managers;
+
+    /// <inheritdoc/>
+    public Task<MountSources> PathsAsync(string address, string nodeId, MountSourcesRequest request, CancellationToken cancellation) =>
+        channels.CallNodeAsync(address, nodeId, RpcMethods.Paths, request, RpcLimits.CallTimeout, cancellation);
 }

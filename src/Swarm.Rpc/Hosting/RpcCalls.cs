@@ -148,6 +148,12 @@ internal sealed partial class RpcCalls(
                 )
             )
             .AddMethod(
+                RpcMethods.Paths,
+                Unary(RpcMethods.Paths, CallPolicy.Manager, (caller, request, _, cancellation) =>
+                    Available(services().Work).PathsAsync(caller, request, cancellation)
+                )
+            )
+            .AddMethod(
                 RpcMethods.PruneNode,
                 Unary(RpcMethods.PruneNode, CallPolicy.Manager, (caller, request, _, cancellation) =>
                     Available(services().Work).PruneAsync(caller, request, cancellation)

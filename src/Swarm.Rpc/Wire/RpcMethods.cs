@@ -144,6 +144,11 @@ internal static class RpcMethods
         "Prune"
     );
 
+    internal static readonly Method<MountSourcesRequest, MountSources> Paths = Unary<MountSourcesRequest, MountSources>(
+        "swarm.NodeWork",
+        "Paths"
+    );
+
     internal static readonly Method<NodeLoadRequest, NodeLoad> NodeLoad = Unary<NodeLoadRequest, NodeLoad>("swarm.NodeWork", "Load");
 
     internal static readonly Method<FloatingRequest, FloatingResponse> Floating = Unary<FloatingRequest, FloatingResponse>(

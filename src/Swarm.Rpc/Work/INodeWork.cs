@@ -44,6 +44,10 @@ public interface INodeWork
     /// <summary>Removes what this node does not use.</summary>
     Task<PruneNodeResponse> PruneAsync(NodeIdentity caller, PruneNodeRequest request, CancellationToken cancellation);
 
+    /// <summary>Says which sources of mounts this node has.</summary>
+    Task<MountSources> PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.Unavailable, "this node does not describe its paths");
+
     /// <summary>Returns the processor time and memory of this node and its tasks, and the requests that its proxy has answered.</summary>
     Task<NodeLoad> LoadAsync(NodeIdentity caller, NodeLoadRequest request, CancellationToken cancellation);
 }
@@ -91,6 +95,10 @@ public interface INodeWorkClient
 
     /// <inheritdoc cref="INodeWork.PruneAsync"/>
     Task<PruneNodeResponse> PruneAsync(string address, string nodeId, PruneNodeRequest request, CancellationToken cancellation);
+
+    /// <inheritdoc cref="INodeWork.PathsAsync"/>
+    Task<MountSources> PathsAsync(string address, string nodeId, MountSourcesRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.Unavailable, "this client does not ask for paths");
 
     /// <inheritdoc cref="INodeWork.LoadAsync"/>
     Task<NodeLoad> LoadAsync(string address, string nodeId, NodeLoadRequest request, CancellationToken cancellation);

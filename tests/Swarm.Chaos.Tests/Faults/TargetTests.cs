@@ -34,7 +34,7 @@ public sealed class TargetTests
     [Fact]
     public void Power_cut_does_not_count_for_data_in_a_bind_mount()
     {
-        using var folder = new StackFolder("services: { db: { image: db, volumes: ['./db:/var/lib/db', './conf:/etc/db'] } }");
+        using var folder = new StackFolder("services: { db: { image: db, volumes: ['/db:/var/lib/db', './own:/data'] } }");
         var services = folder.Stack.Services.Select(ServiceDescription.Of).ToList();
         ServiceHit[] hits = [new("db", 1, 1)];
         Assert.Equal("it spared the bind mount /var/lib/db of db: use a volume", FaultReach.Spared(new PowerCutFault(), hits, services));

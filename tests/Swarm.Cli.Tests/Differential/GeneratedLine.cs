@@ -20,6 +20,7 @@ internal sealed record GeneratedLine(
         "service create --privileged",
         "service update --detach",
         "service update --group",
+        "stack deploy --dry-run",
         "stack deploy --build",
         "stack deploy --detach",
         "stack deploy --env-file",

@@ -20,13 +20,13 @@ public sealed class BindSourcesTests
     [InlineData("/srv/data/../other:/x", "/srv/data/../other:/x")]
     [InlineData("srv:/x", "srv:/x")]
     public void Bind_uses_the_folder_of_the_longest_path(string bind, string expected) =>
-        Assert.Equal([expected], BindSources.Apply(Folders, new HostConfig { Binds = [bind] }).Binds!);
+        Assert.Equal([expected], new BindSources(Folders).Apply(new HostConfig { Binds = [bind] }).Binds!);
 
     [Fact]
     public void Mount_of_a_read_only_folder_is_read_only()
     {
         MountRequest[] mounts = [new() { Type = "bind", Source = "/srv/data" }, new() { Type = "volume", Source = "/srv/data" }];
-        var applied = BindSources.Apply(Folders, new HostConfig { Mounts = mounts }).Mounts!;
+        var applied = new BindSources(Folders).Apply(new HostConfig { Mounts = mounts }).Mounts!;
         Assert.Equal(("/home/ann/data", true), (applied[0].Source, applied[0].ReadOnly));
         Assert.Equal(mounts[1], applied[1]);
     }

@@ -63,6 +63,7 @@ internal sealed class RebalancePlan
                 task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
                 && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
                 && (withVolumes || volumes.Of(task).Count == 0)
+                && BindHome.Of(view, task) is null
                 && mayMove?.Invoke(task) != false
             )
             .ToList();

@@ -37,6 +37,8 @@ public sealed class NodeTaskAccess(
 
     public ClusterPrune Prune => new(store, client);
 
+    internal ClusterPaths Paths => new(store, client);
+
     public ClusterImages Images => new(store, client, time, ownImage);
 
     public LoadProbe NewLoadProbe() => new(store, client, time);

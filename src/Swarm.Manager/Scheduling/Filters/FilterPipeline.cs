@@ -15,6 +15,8 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         new PluginFilter(),
         new ConstraintFilter(),
         new PlatformFilter(),
+        new VersionFilter(),
+        new BindHomeFilter(),
         new HostPortFilter(),
         new MaxReplicasFilter(),
     ];
@@ -45,7 +47,8 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
 
         var reasons = Enumerable.Range(0, _filters.Length).Where(i => refusals[i] > 0).OrderByDescending(i => refusals[i]).ThenBy(i => i);
         var text = string.Join("; ", reasons.Select(i => _filters[i].Explain(refusals[i])));
-        return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){UnmetConstraint(nodes)}";
+        var cause = needs.Home is { } home ? $": {home.Explain()}" : UnmetConstraint(nodes);
+        return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){cause}";
     }
 
     private string UnmetConstraint(IEnumerable<NodeInfo> nodes) =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling.Filters;
 
@@ -25,4 +26,9 @@ internal sealed record TaskNeeds(SwarmTask Task)
             .Select(mount => ("Volume", mount.VolumeDriver!.Name)),
         .. Task.Spec.LogDriver is { Name: { Length: > 0 } log } && log != "none" ? [("Log", log)] : ImmutableArray<(string, string)>.Empty,
     ];
+
+    internal BindHome? Home { get; private init; }
+
+    /// <summary>Returns the needs of this very task, which include the node with its data.</summary>
+    internal static TaskNeeds Of(StoreView view, SwarmTask task) => new(task) { Home = BindHome.Of(view, task) };
 }

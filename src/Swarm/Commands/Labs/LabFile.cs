@@ -21,6 +21,7 @@ internal sealed record LabFile
     public IReadOnlyList<string> Managers { get; init; } = Names('m', 3);
     public IReadOnlyList<string> Workers { get; init; } = Names('w', 2);
     public long? DiskBytes { get; init; }
+    public bool SeparateDisks { get; init; }
     public bool Clocks { get; init; }
     public bool Offline { get; init; }
     public bool Internet { get; init; }
@@ -55,6 +56,7 @@ internal sealed record LabFile
             Managers = NodesOf(root, "managers", 'm', 1) ?? Names('m', 3),
             Workers = NodesOf(root, "workers", 'w', 0) ?? Names('w', 2),
             DiskBytes = root.Bytes("disk"),
+            SeparateDisks = root.Flag("separate-disks") ?? false,
             Clocks = root.Flag("clocks") ?? false,
             Offline = root.Flag("offline") ?? false,
             Internet = root.Flag("internet") ?? false,
@@ -88,6 +90,7 @@ internal sealed record LabFile
             Managers = [.. lab.Nodes.Where(n => n.Role == LabRole.Manager).Select(n => n.Name)],
             Workers = [.. lab.Nodes.Where(n => n.Role == LabRole.Worker).Select(n => n.Name)],
             DiskBytes = lab.DiskBytes,
+            SeparateDisks = lab.SeparateDisks,
             Clocks = lab.ClockLibrary is not null,
             Offline = !lab.Online,
             Internet = lab.Internet,
@@ -109,6 +112,7 @@ internal sealed record LabFile
             ("managers", NodesText(Managers, 'm')),
             ("workers", NodesText(Workers, 'w')),
             ("disk", DiskBytes is { } bytes ? Plain(SizeText(bytes)) : null),
+            ("separate-disks", SeparateDisks ? Plain("true") : null),
             ("clocks", Clocks ? Plain("true") : null),
             ("offline", Offline ? Plain("true") : null),
             ("internet", Internet ? Plain("true") : null),

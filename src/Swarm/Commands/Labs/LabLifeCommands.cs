@@ -21,6 +21,7 @@ internal static class LabLifeCommands
             HelpName = "size",
             Description = "Size of a separate disk per node, for example 2g; required by powercut, fill, break and throttle",
         };
+        var separate = new Option<bool>("--separate-disks") { Description = "Give each node its own files for bind mounts, as on servers" };
         var clocks = new Option<bool>("--clocks") { Description = "Allow changing the clocks of nodes; required by clock" };
         var binaries = new Option<string[]>("--binary")
         {
@@ -41,7 +42,7 @@ internal static class LabLifeCommands
         var internet = Internet();
         var keep = new Option<bool>("--keep-on-failure") { Description = "Keep the lab if it fails to start" };
         var file = new Option<string?>("--file", "-f") { HelpName = "lab.yaml", Description = "File that describes the lab" };
-        Option[] settings = [managers, workers, disk, clocks, binaries, ports, mounts];
+        Option[] settings = [managers, workers, disk, separate, clocks, binaries, ports, mounts];
         return context.Local(
             new Command("up", "Create and start a lab")
             {
@@ -51,6 +52,7 @@ internal static class LabLifeCommands
                 workers,
                 busybox,
                 disk,
+                separate,
                 clocks,
                 binaries,
                 ports,
@@ -72,6 +74,7 @@ internal static class LabLifeCommands
                     Managers = LabFile.Names('m', parsed.GetValue(managers)),
                     Workers = LabFile.Names('w', parsed.GetValue(workers)),
                     DiskBytes = LabDiskCommands.Size(parsed.GetValue(disk)),
+                    SeparateDisks = parsed.GetValue(separate),
                     Clocks = parsed.GetValue(clocks),
                     Binaries = BinariesOf(parsed.GetValue(binaries) ?? []),
                     Ports = [.. (parsed.GetValue(ports) ?? []).Select(PublishedPort.Parse).Distinct()],
@@ -87,6 +90,7 @@ internal static class LabLifeCommands
                     Binary = Binary,
                     Busybox = parsed.GetValue(busybox),
                     DiskBytes = described.DiskBytes,
+                    SeparateDisks = described.SeparateDisks,
                     Clocks = described.Clocks,
                     Binaries = described.Binaries,
                     Ports = described.Ports,

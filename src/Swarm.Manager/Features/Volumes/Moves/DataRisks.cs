@@ -14,9 +14,6 @@ internal static class DataRisks
 
     private const string Consent = $"If this is intended, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
 
-    /// <summary>What services mount from these directories belongs to the machine.</summary>
-    private static readonly string[] SystemFolders = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/log/", "/var/run/"];
-
     internal static IEnumerable<Condition> Of(StoreView view) =>
         view.Services.Where(service => !service.PendingDelete).SelectMany(service => Of(view, service.Spec));
 
@@ -80,12 +77,13 @@ internal static class DataRisks
         );
 
     private static IEnumerable<Condition> OfBindMounts(StoreView view, ServiceSpec spec, SwarmTask task) =>
-        from bind in spec.Task.Container.Mounts.Where(HoldsData).Take(1)
-        where spec is { Mode: ServiceMode.Replicated, Replicas: 1 } && !IsIntended(spec, bind) && NodesOf(view, task).Count > 1
+        from bind in BindHome.MountsOf(spec, task).Take(1)
+        where spec.Replicas > 0 && NodesOf(view, task).Count > 1
         select Condition.Warning(
             Topic,
             $"{task.ServiceName} {bind.Source}",
-            $"service {task.ServiceName} can write to the bind mount {bind.Source}, whose files stay behind if its task changes its node",
+            $"service {task.ServiceName} can write to the bind mount {bind.Source}, "
+                + "whose files cannot move: on a local disk, they keep its task on one node",
             $"use a named volume, a read-only mount or a constraint to one node. {Consent}"
         );
 
@@ -94,11 +92,6 @@ internal static class DataRisks
         var (own, others) = (NodesOf(view, task), NodesOf(view, owner));
         return isClaimed ? !own.Intersect(others).Any() : own.Union(others).Count() > 1;
     }
-
-    private static bool HoldsData(Mount mount) =>
-        mount is { Type: MountType.Bind, ReadOnly: false, Source: not "/" }
-        && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
-        && !SystemFolders.Any(folder => (mount.Source + "/").StartsWith(folder, StringComparison.Ordinal));
 
     private static List<string> NodesOf(StoreView view, SwarmTask task)
     {

@@ -1,0 +1,49 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Swarm.Api.Http;
+using Swarm.Api.Membership;
+using Swarm.Api.Networks;
+using Swarm.Api.Wire;
+using Swarm.Engine;
+using Swarm.Rpc.Work;
+
+namespace Swarm.Api.Stacks;
+
+/// <summary>Extensions of Docker's API that answer a client's questions before a deployment. They change nothing.</summary>
+internal static class StackEndpoints
+{
+    internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks)
+    {
+        routes.MapPost("/swarm/stack/paths", context => PathsAsync(context, access));
+        routes.MapPost("/swarm/stack/check", async context =>
+        {
+            var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps)
+                ?? throw EngineException.BadRequest("the steps are missing");
+            var rehearsal = new StackRehearsal(await access.RehearseAsync(context.RequestAborted), networks, context.RequestAborted);
+            await context.WriteJsonAsync(await rehearsal.RunAsync(steps), StackJson.Default.StackCheck);
+        });
+    }
+
+    private static async Task PathsAsync(HttpContext context, ManagerAccess access)
+    {
+        var asked = await context.ReadJsonAsync(StackJson.Default.StackPathsRequest);
+        var request = new MountSourcesRequest { Paths = [.. asked?.Paths ?? []], Volumes = [.. asked?.Volumes ?? []] };
+        var view = await access.ReadAsync(context.RequestAborted);
+        var nodes =
+            from answer in await access.Tasks.Paths.AskAsync(request, context.RequestAborted)
+            let name = Model.TerminalText.Printable(answer.Node.Description.Hostname)
+            let paths = answer.Paths ?? new()
+            orderby name
+            select new PathsOfNode(name, answer.Paths is not null, [.. paths.Existing], [.. paths.WithData], [.. paths.OfDocker]);
+        var recorded = view.Volumes.Where(volume => volume.NodeId.Length > 0).Select(volume => volume.Name).Intersect(request.Volumes);
+        var lost =
+            from secret in view.Secrets
+            let digest = secret.Annotations.Labels.GetValueOrDefault(Model.ProjectLabels.Blob)
+            where digest is not null && view.RegistryBlobs.Find(digest)?.Holders.Any(IsReadyManager) != true
+            select secret.Id;
+        await context.WriteJsonAsync(new StackPaths([.. nodes], [.. recorded], [.. lost]), StackJson.Default.StackPaths);
+
+        bool IsReadyManager(string id) => view.Nodes.Find(id) is { Role: Model.NodeRole.Manager, Status.State: Model.NodeState.Ready };
+    }
+}

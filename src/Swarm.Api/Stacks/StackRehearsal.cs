@@ -1,0 +1,147 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Swarm.Api.Membership;
+using Swarm.Api.Networks;
+using Swarm.Api.Secrets;
+using Swarm.Api.Services;
+using Swarm.Api.Wire;
+using Swarm.Engine;
+using Swarm.Manager.Control;
+using Swarm.Manager.Requests;
+using Swarm.Store;
+
+namespace Swarm.Api.Stacks;
+
+/// <summary>Runs the steps of a deployment through the cluster's own controls, on a copy of its state.</summary>
+internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog networks, CancellationToken cancellation)
+{
+    private readonly StackCheck _check = new([], []);
+
+    internal async Task<StackCheck> RunAsync(StackSteps steps)
+    {
+        await TryAsync("service", steps.Removed, name => name, name => copy.Services.RemoveAsync(name, cancellation));
+        await TryAsync("network", steps.Networks, network => network.Name, CreateAsync);
+        await TryAsync(
+            "secret",
+            steps.Secrets,
+            secret => secret.Name,
+            secret => copy.Payloads(PayloadKind.Secret).CreateAsync(SecretEndpoints.ReadSecret(secret).Spec, cancellation)
+        );
+        await TryAsync(
+            "config",
+            steps.Configs,
+            config => config.Name,
+            config => copy.Payloads(PayloadKind.Config).CreateAsync(SecretEndpoints.ReadConfig(config).Spec, cancellation)
+        );
+
+        // The services would only miss what was refused.
+        if (_check.Refusals.Count == 0)
+        {
+            await TryAsync("service", steps.Services, service => service.Name, DeployAsync);
+        }
+
+        return _check;
+    }
+
+    private Task<string> CreateAsync(NetworkCreateRequest network)
+    {
+        if (!ClusterNetworks.IsClusterScoped(network))
+        {
+            throw EngineException.BadRequest(
+                $"the driver {network.Driver} connects the containers of one node: remove it, "
+                    + "or create the network with --scope swarm and declare it as external"
+            );
+        }
+
+        return new ClusterNetworks(copy).CreateAsync(network, cancellation);
+    }
+
+    private async Task DeployAsync(ServiceSpec asked)
+    {
+        var view = copy.Store.View;
+        var before = view.Services.FindByName(asked.Name ?? "");
+        var spec = await copy.PinImageAsync(WithIds(ServiceSpecReader.Read(asked, networks), view), before?.Spec, cancellation);
+        RequireNewManagers(view, spec);
+        var control = copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
+        string[] warnings = [.. ServiceEndpoints.WarningsOf(view, spec, before?.Spec)];
+        if (before is null)
+        {
+            await control.CreateAsync(spec, cancellation);
+            _check.Services.Add(new(spec.Annotations.Name, [], ReplacesTasks: false, warnings));
+            return;
+        }
+
+        await control.UpdateAsync(before.Id, before.Meta.Version, spec, cancellation);
+        var after = copy.Store.View.Services.Find(before.Id)!;
+        var freshness = new TaskFreshness(after, view);
+        var replaces = after.Job is null
+            ? view.TasksOfService(before.Id).Any(task => task.DesiredState <= Model.TaskState.Running && !freshness.IsUpToDate(task))
+            : after.Job.Iteration != before.Job?.Iteration;
+        _check.Services.Add(new(spec.Annotations.Name, [.. Differences(JsonOf(before), JsonOf(after), "")], replaces, warnings));
+    }
+
+    /// <summary>An older leader would give such a task to an older node.</summary>
+    private static void RequireNewManagers(StoreView view, Model.ServiceSpec spec)
+    {
+        var older = view.Nodes.FirstOrDefault(node =>
+            node is { Role: Model.NodeRole.Manager, Description: { RunsProjects: false, Hostname.Length: > 0 } }
+        );
+        if (older is not null && Model.ProjectLabels.AreIn(spec.Task))
+        {
+            throw EngineException.BadRequest(
+                $"manager {older.Description.Hostname} is too old for relative paths and private ports: upgrade it first"
+            );
+        }
+    }
+
+    private static Model.ServiceSpec WithIds(Model.ServiceSpec spec, StoreView view)
+    {
+        var container = spec.Task.Container;
+        container = container with
+        {
+            Secrets = [.. container.Secrets.Select(one => one with { Id = view.Secrets.FindByName(one.Name)?.Id ?? one.Id })],
+            Configs = [.. container.Configs.Select(one => one with { Id = view.Configs.FindByName(one.Name)?.Id ?? one.Id })],
+        };
+        return spec with { Task = spec.Task with { Container = container } };
+    }
+
+    private static JsonNode? JsonOf(Model.Service service) =>
+        JsonSerializer.SerializeToNode(ServiceWriter.Write(service).Spec!, SwarmJson.Default.ServiceSpec);
+
+    /// <summary>Names the fields that differ. Any value could be a password, so variables are named without theirs.</summary>
+    private static IEnumerable<string> Differences(JsonNode? before, JsonNode? after, string path)
+    {
+        if (path == "Env.")
+        {
+            var (old, now) = (Texts(before), Texts(after));
+            return old.Union(now).Except(old.Intersect(now)).Select(variable => path + variable.Split('=')[0]).Distinct();
+        }
+
+        if (before is not (JsonObject or null) || after is not (JsonObject or null))
+        {
+            return JsonNode.DeepEquals(before, after) ? [] : [path.TrimEnd('.')];
+        }
+
+        return Keys(before)
+            .Union(Keys(after))
+            .SelectMany(key => Differences(before?[key], after?[key], key is "TaskTemplate" or "ContainerSpec" ? path : $"{path}{key}."));
+
+        static IEnumerable<string> Keys(JsonNode? node) => node?.AsObject().Select(field => field.Key) ?? [];
+        static List<string> Texts(JsonNode? node) => [.. node?.AsArray().Select(item => $"{item}") ?? []];
+    }
+
+    private async Task TryAsync<T>(string kind, T[]? objects, Func<T, string?> nameOf, Func<T, Task> step)
+    {
+        foreach (var one in (objects ?? []).OfType<T>())
+        {
+            try
+            {
+                await step(one);
+            }
+            catch (Exception e) when (e is ControlException or EngineException)
+            {
+                _check.Refusals.Add(new(kind, nameOf(one) ?? "", e.Message.Split(" desc = ", 2)[^1]));
+            }
+        }
+    }
+}

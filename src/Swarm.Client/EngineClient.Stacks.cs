@@ -1,0 +1,35 @@
+using System.Net;
+using System.Text.Json.Serialization.Metadata;
+using Swarm.Api.Wire;
+
+namespace Swarm.Api.Client;
+
+/// <summary>Prepares the deployment of a stack.</summary>
+public sealed partial class EngineClient
+{
+    /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
+    internal Task<StackPaths?> StackPathsAsync(StackPathsRequest request, CancellationToken cancellation) =>
+        TryPostAsync("/swarm/stack/paths", Json(request, StackJson.Default.StackPathsRequest), StackJson.Default.StackPaths, cancellation);
+
+    /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
+    internal Task<StackCheck?> CheckStackAsync(StackSteps steps, CancellationToken cancellation) =>
+        TryPostAsync("/swarm/stack/check", Json(steps, StackJson.Default.StackSteps), StackJson.Default.StackCheck, cancellation);
+
+    /// <summary>Stores a large archive on the managers. Returns the data and the labels of the secret that unlocks it.</summary>
+    internal Task<SecretSpec> SendStackFilesAsync(byte[] archive, CancellationToken cancellation) =>
+        CallAsync(HttpMethod.Post, "/swarm/stack/files", new ByteArrayContent(archive), SwarmJson.Default.SecretSpec, cancellation);
+
+    private async Task<T?> TryPostAsync<T>(string path, HttpContent body, JsonTypeInfo<T> answer, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            return await CallAsync(HttpMethod.Post, path, body, answer, cancellation);
+        }
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+        {
+            // Other engines lack the route, and an authorization plugin may not know it.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using Swarm.Api.Client;
+using Swarm.Api.Wire;
+using Swarm.Compose.Conversion;
+
+namespace Swarm.Compose.Deployment;
+
+/// <summary>The versions of its secrets, or of its configs, that a deployment uses.</summary>
+internal sealed class FilePlan
+{
+    private readonly IReadOnlyList<DeployedFile> _deployed;
+    private readonly string _stack;
+
+    /// <param name="lost">Ids of versions that cannot be used.</param>
+    /// <exception cref="ComposeException">A name is taken or too long.</exception>
+    internal FilePlan(string kind, string stack, IReadOnlyList<StackFile> files, IReadOnlyList<DeployedFile> deployed, string[] lost)
+    {
+        (Kind, _stack, _deployed) = (kind, stack, deployed);
+        var usable = new VersionedFiles(stack, [.. deployed.Where(one => !lost.Contains(one.Id))]);
+
+        // The marks of secrets are slow on purpose.
+        var found = new DeployedFile?[files.Count];
+        Parallel.For(0, files.Count, i =>
+            found[i] = files[i].Content is null ? deployed.FirstOrDefault(one => one.Name == files[i].Name) : usable.FindSame(files[i])
+        );
+        foreach (var (file, same) in files.Zip(found))
+        {
+            if (same is not null)
+            {
+                Versions[file.Key] = same;
+            }
+            else if (file.Content is null)
+            {
+                Problems.Add($"{kind} not found: {file.Name}");
+            }
+            else
+            {
+                var name = new VersionedFiles(stack, deployed).NextName(file);
+                New.Add(file with { Name = name });
+                Versions[file.Key] = new DeployedFile(name, name, file.Labels, null);
+            }
+        }
+    }
+
+    internal string Kind { get; }
+
+    /// <summary>By their keys in the compose file. A new one has its name as its id, until it is created.</summary>
+    internal Dictionary<string, DeployedFile> Versions { get; } = [];
+
+    /// <summary>The versions to create, with their names.</summary>
+    internal List<StackFile> New { get; } = [];
+
+    internal List<string> Problems { get; } = [];
+
+    /// <summary>Returns the path and the size of an archive of the project, or <c>null</c> for other files.</summary>
+    internal static string? ArchiveText(StackFile file) =>
+        file.Labels.GetValueOrDefault(Model.ProjectLabels.Path) is { } path ? $"{path} ({HumanSize.Format(file.Content!.Length)})" : null;
+
+    internal void Created(StackFile file, string id) => Versions[file.Key] = Versions[file.Key] with { Id = id };
+
+    /// <summary>Returns the versions that nothing needs. Entries that have left the compose files count only when pruning.</summary>
+    /// <param name="specs">Those of all services, and of their rollbacks.</param>
+    internal IEnumerable<DeployedFile> Unused(IEnumerable<ServiceSpec?> specs, bool prunes)
+    {
+        var used = Versions.Values.Select(string? (file) => file.Id).ToHashSet();
+        foreach (var container in specs.Select(spec => spec?.TaskTemplate?.ContainerSpec))
+        {
+            used.UnionWith((container?.Secrets ?? []).Select(secret => secret.SecretID));
+            used.UnionWith((container?.Configs ?? []).Select(config => config.ConfigID));
+        }
+
+        return _deployed.Where(one =>
+            !used.Contains(one.Id)
+            && one.Labels.GetValueOrDefault(StackLabels.Namespace) == _stack
+            && one.Labels.GetValueOrDefault(StackLabels.Key) is { } key
+            && (prunes || Versions.ContainsKey(key) || one.Labels.ContainsKey(Model.ProjectLabels.Path))
+        );
+    }
+}

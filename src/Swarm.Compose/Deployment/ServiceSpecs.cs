@@ -1,0 +1,131 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Swarm.Api.Client;
+using Swarm.Api.Wire;
+using Swarm.Compose.Conversion;
+
+namespace Swarm.Compose.Deployment;
+
+/// <summary>Completes the specs of a stack's services with what only the cluster and the registries know.</summary>
+/// <param name="built">The ids of the images that the stack builds, by their tags. The managers add their digests.</param>
+internal sealed class ServiceSpecs(
+    EngineClient client,
+    DeployOptions options,
+    IReadOnlyDictionary<string, string> built,
+    Action<string> warn
+)
+{
+    private readonly ImageDigests _digests = new(client, warn);
+
+    /// <summary>Each image is resolved once, so that the deployment is the one that was checked.</summary>
+    private readonly Dictionary<string, TaskSpec> _resolved = [];
+
+    /// <param name="secrets">By their keys in the compose file, like <paramref name="configs"/>.</param>
+    internal async Task<ServiceSpec> CompleteAsync(
+        StackService service,
+        Service? existing,
+        Dictionary<string, DeployedFile> secrets,
+        Dictionary<string, DeployedFile> configs,
+        CancellationToken cancellation
+    )
+    {
+        var spec = WithFiles(service.Spec, secrets, configs);
+        if (service.IsImpliedJob && existing?.Spec?.Mode is { Replicated: not null })
+        {
+            warn($"{service.Name} stays a replicated service. To run it once as a job, remove it and deploy again");
+            spec = spec with { Mode = new() { Replicated = new() { Replicas = spec.Mode!.ReplicatedJob!.TotalCompletions } } };
+        }
+
+        spec = await WithDigestAsync(WithJobDigest(spec, existing), existing, cancellation);
+        var task = spec.TaskTemplate!;
+        return spec with { TaskTemplate = task with { ForceUpdate = task.ForceUpdate ?? existing?.Spec?.TaskTemplate?.ForceUpdate } };
+    }
+
+    private static ServiceSpec WithFiles(
+        ServiceSpec spec,
+        Dictionary<string, DeployedFile> secrets,
+        Dictionary<string, DeployedFile> configs
+    )
+    {
+        var container = spec.TaskTemplate!.ContainerSpec!;
+        return spec with
+        {
+            TaskTemplate = spec.TaskTemplate with
+            {
+                ContainerSpec = container with
+                {
+                    Secrets = container
+                        .Secrets?.Select(one =>
+                            one with
+                            {
+                                SecretID = secrets[one.SecretName!].Id,
+                                SecretName = secrets[one.SecretName!].Name,
+                            }
+                        )
+                        .ToList(),
+                    Configs = container
+                        .Configs?.Select(one =>
+                            one with
+                            {
+                                ConfigID = configs[one.ConfigName!].Id,
+                                ConfigName = configs[one.ConfigName!].Name,
+                            }
+                        )
+                        .ToList(),
+                },
+            },
+        };
+    }
+
+    /// <summary>Makes a job run again if its spec or its built image has changed, unless it runs by a schedule.</summary>
+    private ServiceSpec WithJobDigest(ServiceSpec spec, Service? existing)
+    {
+        if (spec.Mode is not ({ ReplicatedJob: not null } or { GlobalJob: not null }) || spec.Labels!.ContainsKey(Model.CronLabel.Name))
+        {
+            return spec;
+        }
+
+        var image = Encoding.UTF8.GetBytes(built.GetValueOrDefault(spec.TaskTemplate!.ContainerSpec!.Image!, ""));
+        var json = JsonSerializer.SerializeToUtf8Bytes(spec, SwarmJson.Default.ServiceSpec);
+        var digest = Convert.ToHexStringLower(SHA256.HashData([.. json, .. image]));
+        var changed = existing is not null && existing.Spec?.Labels?.GetValueOrDefault(StackLabels.Spec) != digest;
+        return spec with
+        {
+            Labels = new Dictionary<string, string?>(spec.Labels!) { [StackLabels.Spec] = digest },
+            TaskTemplate = changed
+                ? spec.TaskTemplate! with
+                {
+                    ForceUpdate = (existing!.Spec!.TaskTemplate?.ForceUpdate ?? 0) + 1,
+                }
+                : spec.TaskTemplate,
+        };
+    }
+
+    /// <summary>Adds the image's current digest, or keeps the service's, as the options say.</summary>
+    private async Task<ServiceSpec> WithDigestAsync(ServiceSpec spec, Service? existing, CancellationToken cancellation)
+    {
+        var container = spec.TaskTemplate!.ContainerSpec!;
+        var image = container.Image!;
+        if (built.ContainsKey(image))
+        {
+            return spec;
+        }
+
+        var isSame = existing?.Spec?.Labels?.GetValueOrDefault(StackLabels.Image) == image;
+        if (options.ResolveImage == ResolveImage.Never || (options.ResolveImage == ResolveImage.Changed && isSame))
+        {
+            return isSame && existing?.Spec?.TaskTemplate is { ContainerSpec.Image: { } resolved } template
+                ? ImageDigests.With(spec, resolved, template.Placement?.Platforms)
+                : spec;
+        }
+
+        if (!_resolved.TryGetValue(image, out var found))
+        {
+            var bare = new ServiceSpec { TaskTemplate = new() { ContainerSpec = container } };
+            found = _resolved[image] = (await _digests.AddAsync(bare, options.CredentialsOf(image), cancellation)).TaskTemplate!;
+        }
+
+        return ImageDigests.With(spec, found.ContainerSpec!.Image!, found.Placement?.Platforms);
+    }
+}

@@ -1,0 +1,166 @@
+using Swarm.Api.Client;
+using Swarm.Api.Wire;
+using Swarm.Compose.Conversion;
+using Swarm.Compose.Mounts;
+
+namespace Swarm.Compose.Deployment;
+
+/// <summary>What a deployment will do. Making it changes nothing.</summary>
+/// <param name="Stack">The stack with the volumes and secrets that replace its bind mounts.</param>
+/// <param name="Deployed">The stack's services in the cluster.</param>
+/// <param name="Networks">The networks to create.</param>
+internal sealed record StackPlan(
+    Stack Stack,
+    IReadOnlyList<Service> Deployed,
+    bool Prunes,
+    NetworkCreateRequest[] Networks,
+    FilePlan Secrets,
+    FilePlan Configs,
+    IReadOnlyList<string> Notes
+)
+{
+    /// <summary>Larger content is not sent for the check, which only needs that of templates and certificates.</summary>
+    private const int MaxCheckedBytes = 64 * 1024;
+
+    internal IEnumerable<Service> Removed =>
+        Deployed.Where(one => Prunes && !Stack.Services.Any(service => service.Name == one.Spec!.Name));
+
+    /// <exception cref="ComposeException">A path cannot be sent, or an external object does not exist.</exception>
+    internal static async Task<StackPlan> MakeAsync(
+        EngineClient client,
+        Stack stack,
+        bool prunes,
+        Action<string> warn,
+        CancellationToken cancellation
+    )
+    {
+        var deployed = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack.Name));
+        var (mounts, survey) = (new MountPlan(stack, deployed, warn), new StackPaths([], [], []));
+        if (mounts.Question is { } question)
+        {
+            survey = await client.StackPathsAsync(question, cancellation) ?? survey;
+            stack = mounts.Apply(survey);
+        }
+
+        var existing = (await client.NetworksAsync(cancellation)).Select(network => network.Name);
+        var networks = stack.Networks.ExceptBy(existing, network => network.Name).ToList();
+        var secrets = (await client.SecretsAsync(cancellation)).Select(DeployedFile.Of).ToList();
+        var configs = (await client.ConfigsAsync(cancellation)).Select(DeployedFile.Of).ToList();
+        var plan = new StackPlan(
+            stack,
+            deployed,
+            prunes,
+            [.. networks.Select(network => network.Request).OfType<NetworkCreateRequest>()],
+            new FilePlan("secret", stack.Name, stack.Secrets, secrets, survey.LostSecrets),
+            new FilePlan("config", stack.Name, stack.Configs, configs, []),
+            mounts.Notes
+        );
+        var missing =
+            from network in networks
+            where network.Request is null
+            select $"network \"{network.Name}\" is declared as external, but could not be found: "
+                + $"create it with `swarm network create --driver overlay {network.Name}`";
+        Refuse([.. missing, .. plan.Secrets.Problems, .. plan.Configs.Problems]);
+        return plan;
+    }
+
+    /// <summary>Lets the manager try all steps. Returns <c>null</c> if the engine cannot.</summary>
+    /// <exception cref="ComposeException">The cluster would refuse steps. The message has a line for each.</exception>
+    internal async Task<List<ServiceChange>?> CheckAsync(EngineClient client, ServiceSpecs specs, CancellationToken cancellation)
+    {
+        List<ServiceSpec> services = [];
+        foreach (var service in Stack.Services)
+        {
+            services.Add(await specs.CompleteAsync(service, Find(service.Name), Secrets.Versions, Configs.Versions, cancellation));
+        }
+
+        var steps = new StackSteps(
+            [.. Removed.Select(service => service.ID)],
+            Networks,
+            [.. Secrets.New.Select(file => SecretOf(file) with { Data = Sample(file) })],
+            [.. Configs.New.Select(file => ConfigOf(file) with { Data = Sample(file) })],
+            [.. services]
+        );
+        var check = await client.CheckStackAsync(steps, cancellation);
+        Refuse([.. (check?.Refusals ?? []).Select(refusal => $"{PlaceOf(refusal)}: {refusal.Message}")]);
+        if (
+            check is null
+            && services.Find(spec => spec.TaskTemplate!.ContainerSpec!.Labels?.ContainsKey(Model.ProjectLabels.Ports) == true) is { } open
+        )
+        {
+            throw new ComposeException($"this engine would open the private ports of {open.Name} to all: upgrade it, or remove them");
+        }
+
+        return check?.Services;
+
+        static byte[] Sample(StackFile file) => file.Content!.Length <= MaxCheckedBytes || file.Templating is not null ? file.Content : [0];
+    }
+
+    /// <summary>Returns the lines of a dry run.</summary>
+    internal IEnumerable<string> Describe(List<ServiceChange> changes)
+    {
+        // An update makes the current spec the one for a rollback.
+        var kept = Deployed.Except(Removed).ToList();
+        var untouched = kept.Where(one => !changes.Exists(change => change.Name == one.Spec!.Name));
+        List<ServiceSpec?> specs = [.. kept.Select(one => one.Spec), .. untouched.Select(one => one.PreviousSpec)];
+        FilePlan[] files = [Secrets, Configs];
+        return
+        [
+            .. Stack.Builds.Select(build => $"Would build {build.Image}").Distinct(),
+            .. Notes,
+            .. Removed.Select(service => $"Would remove service {service.Spec!.Name}"),
+            .. Networks.Select(network => $"Would create network {network.Name}"),
+            .. from plan in files
+            from file in plan.New
+            select FilePlan.ArchiveText(file) is { } archive ? $"Would send {archive}" : $"Would create {plan.Kind} {file.Name}",
+            .. changes.Zip(Stack.Services, Describe),
+            .. files.SelectMany(plan => plan.Unused(specs, Prunes).Select(file => $"Would remove {plan.Kind} {file.Name}")),
+        ];
+    }
+
+    internal static SecretSpec SecretOf(StackFile file) =>
+        new()
+        {
+            Name = file.Name,
+            Labels = file.Labels,
+            Data = file.Content,
+            Templating = file.Templating,
+        };
+
+    internal static ConfigSpec ConfigOf(StackFile file) =>
+        new()
+        {
+            Name = file.Name,
+            Labels = file.Labels,
+            Data = file.Content,
+            Templating = file.Templating,
+        };
+
+    private string Describe(ServiceChange change, StackService service)
+    {
+        var isBuilt = Stack.Builds.Any(build => build.Image == service.Spec.TaskTemplate!.ContainerSpec!.Image);
+        var (unless, fields) = (isBuilt ? ", unless the build changes its image" : "", string.Join(", ", change.Fields));
+        return change switch
+        {
+            _ when Find(change.Name) is null => $"Would create service {change.Name}",
+            { Fields: [], ReplacesTasks: false } => $"Service {change.Name} is unchanged{unless}",
+            { Fields: [] } => $"Would restart the tasks of service {change.Name} that its last update has not replaced",
+            { ReplacesTasks: true } => $"Would update service {change.Name}, and restart its tasks: {fields}",
+            _ => $"Would update service {change.Name}, and keep its tasks{unless}: {fields}",
+        };
+    }
+
+    private Service? Find(string name) => Deployed.FirstOrDefault(one => one.Spec?.Name == name);
+
+    private string PlaceOf(StackRefusal refusal) =>
+        Stack.Services.FirstOrDefault(service => refusal.Kind == "service" && service.Name == refusal.Name)?.Place
+        ?? $"{refusal.Kind} {refusal.Name}";
+
+    private static void Refuse(List<string> problems)
+    {
+        if (problems.Count > 0)
+        {
+            throw new ComposeException(string.Join('\n', problems));
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using Swarm.Engine.Configuration;
+using Swarm.Engine.Containers;
+using Swarm.Engine.Volumes;
+using Swarm.Rpc.Work;
+
+namespace Swarm.Daemon;
+
+/// <summary>Tells the managers what is behind the sources of mounts on this node.</summary>
+internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker)
+{
+    /// <summary>Types of file systems that other machines can have too. So can most of those in user space.</summary>
+    private static readonly string[] SharedTypes =
+    [
+        "9p",
+        "afs",
+        "beegfs",
+        "ceph",
+        "cifs",
+        "fuse",
+        "gfs2",
+        "gpfs",
+        "lustre",
+        "nfs",
+        "nfs4",
+        "ocfs2",
+        "smb3",
+        "vboxsf",
+        "virtiofs",
+    ];
+
+    private static readonly string[] LocalFuseTypes = ["fuse.fuse-overlayfs", "fuse.mergerfs"];
+
+    internal MountSources Describe(MountSourcesRequest request)
+    {
+        var paths = request.Paths.Where(path => Path.Exists(engine.BindSources.PathOf(path))).ToList();
+        var volumes = request.Volumes.Where(name => engine.Volumes.Find(name) is not null).ToList();
+        return new MountSources
+        {
+            Existing = [.. paths, .. volumes],
+            WithData =
+            [
+                .. paths.Where(path => HasContent(engine.BindSources.PathOf(path))),
+                .. volumes.Where(name => new SentFiles(engine.Volumes.DataPath(name)).IsWritten),
+            ],
+            OfDocker = [.. paths.Where(path => docker.IsOfDocker(BindFolder.Normal(path)))],
+        };
+    }
+
+    /// <summary>Returns <see cref="Model.ContainerStatus.LocalBinds"/>. It reads the mount table, since a file server may hang.</summary>
+    internal string LocalBindsOf(Container container)
+    {
+        var binds = (container.Record.HostConfig.Mounts ?? []).Where(mount => mount is { Type: "bind", ReadOnly: false }).ToList();
+        if (binds.Count == 0 || !container.State.IsRunning)
+        {
+            return "";
+        }
+
+        try
+        {
+            var table = File.ReadAllLines($"/proc/{container.State.Pid}/mountinfo");
+            var local = binds.Where(bind => !engine.BindSources.IsShared(bind.Source!) && IsLocal(table, bind.Target!));
+            return string.Join('\n', local.Select(bind => bind.Target));
+        }
+        catch (IOException)
+        {
+            return ""; // the container has just ended
+        }
+    }
+
+    /// <param name="table">Lines of proc_pid_mountinfo(5). A target that is not in it, because of a link, counts as local.</param>
+    internal static bool IsLocal(string[] table, string target)
+    {
+        var point = BindFolder.Normal(target).Replace(" ", @"\040", StringComparison.Ordinal);
+        var type = table.LastOrDefault(line => line.Split(' ')[4] == point)?.Split(" - ")[1].Split(' ')[0] ?? "";
+        return LocalFuseTypes.Contains(type) || !SharedTypes.Contains(type.Split('.')[0]);
+    }
+
+    private static bool HasContent(string path)
+    {
+        try
+        {
+            return !Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any();
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true; // a file server may keep root out
+        }
+    }
+}

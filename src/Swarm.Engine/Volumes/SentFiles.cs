@@ -1,0 +1,167 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using Swarm.Engine.Archives;
+using Swarm.Engine.Files;
+using Swarm.Engine.UserNamespaces;
+using static Swarm.Engine.Archives.DirectoryCalls;
+
+namespace Swarm.Engine.Volumes;
+
+/// <summary>A directory that holds the files of a compose project. It follows the project until a task writes to it.</summary>
+/// <remarks>
+/// All sent files get one time of modification. An extended attribute of the directory, which moves and is backed up with it, has the
+/// form "VERSION TIME HASH", where the hash covers their paths and sizes. Owners, modes and directories do not count as writes, because
+/// entrypoints and mounts change them.
+/// </remarks>
+internal sealed class SentFiles(string folder)
+{
+    private const string Attribute = "user.swarm.sent";
+
+    /// <summary>The version and the hash while the old files are being removed.</summary>
+    private const string Partial = "-";
+
+    /// <summary>Whether the directory has a file that was not sent, or lacks one that was.</summary>
+    internal bool IsWritten
+    {
+        get
+        {
+            using var root = TryOpenRoot(folder);
+            if (root is null)
+            {
+                return false;
+            }
+
+            var (_, time, hash) = MarkOf(root);
+            return HashOf(root, time) is not { } actual || (hash != Partial && hash != actual);
+        }
+    }
+
+    /// <summary>Returns whether <see cref="Replace"/> would change anything.</summary>
+    internal bool Needs(string version)
+    {
+        using var root = TryOpenRoot(folder);
+        return root is null || (MarkOf(root).Version != version && !IsWritten);
+    }
+
+    /// <summary>Puts the files of an archive in place of those that were sent before, unless a task has written here.</summary>
+    /// <param name="time">The time that the files get. It is the same on all nodes, because web servers derive validators from it.</param>
+    internal void Replace(Stream tar, string version, DateTimeOffset time, IdMap ids)
+    {
+        var staged = new StagedContent(folder);
+        staged.Finish();
+        if (Needs(version))
+        {
+            staged.Stage(Fill, subpath: "");
+            staged.Finish();
+        }
+
+        void Fill(SafeFileHandle content)
+        {
+            ArchiveExtractor.Extract(tar, DescriptorPath(content), new ExtractOptions { Ids = ids });
+            var seconds = time.ToUnixTimeSeconds();
+            foreach (var entry in Walk(content, []))
+            {
+                SetTimeAt(entry.Parent, entry.Name, new TarTime(seconds));
+            }
+
+            Mark(content, $"{version} {seconds} {HashOf(content, seconds)}");
+            RemoveSent();
+        }
+    }
+
+    /// <summary>Creates a missing mount point. The runtime could not do so in a read-only mount, and it would count as a write.</summary>
+    internal void MakeMountPoint(string path, bool isFolder, (uint Uid, uint Gid) owner)
+    {
+        using var root = OpenRoot(folder);
+        var name = Encoding.UTF8.GetBytes(path);
+        using var existing = OpenInRoot(root, name, O_PATH, out _);
+        if (existing is null)
+        {
+            RootedDirectories.OpenOrCreate(root, name, isFolder, owner).Dispose();
+            using var created = OpenInRoot(root, name, O_NONBLOCK, out var errno) ?? throw Failure("open", name, errno);
+            FileCalls.SetTime(created, new TarTime(0), name);
+        }
+    }
+
+    /// <summary>Checks each file again, because a task of another service may be writing by now.</summary>
+    private void RemoveSent()
+    {
+        if (IsWritten)
+        {
+            throw new IOException("another task has just written to the directory");
+        }
+
+        using var root = OpenRoot(folder);
+        var time = MarkOf(root).Time;
+        Mark(root, $"{Partial} {time} {Partial}");
+        foreach (var entry in Walk(root, []).Where(entry => !entry.Counts || entry.HasTime(time)))
+        {
+            if (Unlink(entry.Parent, entry.Name, directory: entry.Stat.Kind == S_IFDIR) is not 0 and var errno)
+            {
+                throw Failure("remove", entry.Path, errno);
+            }
+        }
+    }
+
+    private static void Mark(SafeFileHandle root, string text)
+    {
+        if (ExtendedAttributeCalls.Set(root, Attribute, Encoding.UTF8.GetBytes(text), "."u8) is not 0 and var errno)
+        {
+            throw Failure("set an extended attribute of", "the data root"u8, errno);
+        }
+    }
+
+    private static (string Version, long Time, string Hash) MarkOf(SafeFileHandle root) =>
+        Encoding.UTF8.GetString(ExtendedAttributeCalls.GetOf(root, Attribute) ?? []).Split(' ') is [var version, var time, var hash]
+        && long.TryParse(time, CultureInfo.InvariantCulture, out var seconds)
+            ? (version, seconds, hash)
+            : (Partial, long.MinValue, Partial);
+
+    /// <summary>Returns <c>null</c> at the first file with another time, so that a large database is not listed.</summary>
+    private static string? HashOf(SafeFileHandle root, long time)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var entry in Walk(root, []).Where(entry => entry.Counts))
+        {
+            if (!entry.HasTime(time))
+            {
+                return null;
+            }
+
+            hash.AppendData([.. entry.Path, 0, .. BitConverter.GetBytes(entry.Stat.Size)]);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    /// <summary>Returns each directory after its content, and follows no link.</summary>
+    private static IEnumerable<Entry> Walk(SafeFileHandle parent, byte[] path, int depth = 0)
+    {
+        // A descriptor can be listed only once.
+        using var listed = OpenRoot(DescriptorPath(parent));
+        foreach (var name in SortedNames(listed))
+        {
+            byte[] own = [.. path, (byte)'/', .. name];
+            using var inner = depth < TreeArchiver.MaxDepth ? OpenAt(parent, name, O_DIRECTORY, out _) : null;
+            foreach (var entry in inner is null ? [] : Walk(inner, own, depth + 1))
+            {
+                yield return entry;
+            }
+
+            if (TryStat(parent, name, out var stat))
+            {
+                yield return new Entry(parent, name, own, stat);
+            }
+        }
+    }
+
+    private sealed record Entry(SafeFileHandle Parent, byte[] Name, byte[] Path, Stat Stat)
+    {
+        /// <summary>False for directories and mount points.</summary>
+        public bool Counts => Stat.Kind != S_IFDIR && !(Stat.Size == 0 && HasTime(0));
+
+        public bool HasTime(long seconds) => Stat.Modified.Seconds == seconds && Stat.Modified.Nanoseconds == 0;
+    }
+}

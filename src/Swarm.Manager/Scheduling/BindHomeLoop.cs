@@ -1,0 +1,59 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Scheduling;
+
+/// <summary>
+/// Records the <see cref="BindHome"/> of running tasks in their nodes. There it outlives the task, and also the service, so that a stack
+/// which is removed and deployed again finds its data.
+/// </summary>
+internal sealed class BindHomeLoop : ControlLoop
+{
+    /// <summary>Beyond it, a node forgets the oldest entries of services that no longer exist.</summary>
+    private const int MaxPerNode = 256;
+
+    internal override string Name => "bind mounts";
+
+    internal override void Observe(StoreCommit commit)
+    {
+        if (commit.Changes.Any(Concerns))
+        {
+            Mark(Name);
+        }
+    }
+
+    protected override void Begin(StoreView view) => Mark(Name);
+
+    protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
+    {
+        var homes = Claims(view).DistinctBy(claim => claim.Key).ToList();
+        foreach (var node in view.Nodes)
+        {
+            var isHere = homes.ToLookup(home => home.NodeId == node.Id, home => home.Key);
+            var entries = node.BindData.Except(isHere[false]).Union(isHere[true]).ToList();
+            var excess = entries.Where(entry => view.Services.FindByName(entry.Split('.')[0]) is null).Take(entries.Count - MaxPerNode);
+            if (!entries.SequenceEqual(node.BindData) && batch.HasRoom(1))
+            {
+                batch.Update(node with { BindData = [.. entries.Except(excess)] });
+            }
+        }
+    }
+
+    private static bool Concerns(StoreChange change) =>
+        change.New switch
+        {
+            SwarmTask task => task.Status.Container?.LocalBinds.Length > 0 && BindHome.MayBeIn(task.Spec),
+            Service service => BindHome.MayBeIn(service.Spec.Task),
+            _ => false,
+        };
+
+    private static IEnumerable<(string Key, string NodeId)> Claims(StoreView view) =>
+        from service in view.Services.Where(service => BindHome.MayBeIn(service.Spec.Task))
+        from task in view.TasksOfService(service.Id).OrderByDescending(task => task.Meta.CreatedAt)
+        where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } }
+        from mount in BindHome.MountsOf(service.Spec, task)
+        where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
+        select (BindHome.KeyOf(task, mount), task.NodeId);
+}

@@ -1,0 +1,67 @@
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Scheduling.Filters;
+
+/// <summary>The node on whose own disk a task has its data, in a bind mount. The cluster cannot move it, so the task returns.</summary>
+internal sealed record BindHome(Node Node, string Source)
+{
+    /// <summary>What services mount from these directories belongs to the machine.</summary>
+    private static readonly string[] SystemFolders =
+    [
+        "/dev/",
+        "/etc/",
+        "/lib/",
+        "/proc/",
+        "/run/",
+        "/sys/",
+        "/tmp/",
+        "/var/lib/docker/",
+        "/var/log/",
+        "/var/run/",
+    ];
+
+    internal static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(HoldsData);
+
+    /// <summary>Returns <c>null</c> if the task is free. Constraints that exclude the node are the operator's wish to leave it.</summary>
+    internal static BindHome? Of(StoreView view, SwarmTask task)
+    {
+        if (!MayBeIn(task.Spec) || view.Services.Find(task.ServiceId) is not { } service)
+        {
+            return null;
+        }
+
+        var constraints = Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? [];
+        var homes =
+            from mount in MountsOf(service.Spec, task)
+            let key = KeyOf(task, mount)
+            from node in view.Nodes
+            where node.BindData.Contains(key) && constraints.All(constraint => constraint.IsSatisfiedBy(node))
+            where
+                view.Cluster?.WaitsForVolumes == true
+                || node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active }
+            select new BindHome(node, mount.Source);
+        return homes.FirstOrDefault();
+    }
+
+    /// <summary>Returns the writable bind mounts that a task has to itself within its service.</summary>
+    internal static IEnumerable<Mount> MountsOf(ServiceSpec service, SwarmTask task) =>
+        from mount in task.Spec.Container.Mounts.Where(HoldsData)
+        where service.Mode == ServiceMode.Replicated && service.Annotations.Labels.GetValueOrDefault(VolumeLabel.Name) is null or ""
+        where service.Replicas <= 1 || IsPerSlot(mount)
+        select mount;
+
+    /// <summary>Returns the entry for <see cref="Node.BindData"/>. A single replica may have any slot.</summary>
+    internal static string KeyOf(SwarmTask task, Mount mount) => $"{task.ServiceName}.{(IsPerSlot(mount) ? task.Slot : 0)}:{mount.Source}";
+
+    internal string Explain() =>
+        $"the task's data is in {Source} on node {Node.Description.Hostname}. "
+        + "To leave that node, copy the data, and constrain the service to the new one";
+
+    private static bool IsPerSlot(Mount mount) => mount.Source.Contains(".Task.Slot", StringComparison.Ordinal);
+
+    private static bool HoldsData(Mount mount) =>
+        mount is { Type: MountType.Bind, ReadOnly: false, Source: not "/" }
+        && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
+        && !SystemFolders.Any(folder => (mount.Source + "/").StartsWith(folder, StringComparison.Ordinal));
+}

@@ -1,0 +1,11 @@
+namespace Swarm.Manager.Scheduling.Filters;
+
+/// <summary>Accepts only the node that has the data of a task's bind mount.</summary>
+internal sealed class BindHomeFilter : INodeFilter
+{
+    public bool AppliesTo(TaskNeeds needs) => needs.Home is not null;
+
+    public bool Accepts(TaskNeeds needs, NodeInfo node) => needs.Home!.Node.Id == node.Id;
+
+    public string Explain(int nodes) => nodes == 1 ? "missing data on 1 node" : $"missing data on {nodes} nodes";
+}

@@ -1,0 +1,37 @@
+namespace Swarm.Model;
+
+/// <summary>The labels by which a deployment hands the files and private ports of a compose project to the nodes.</summary>
+internal static class ProjectLabels
+{
+    /// <summary>
+    /// Of a secret or a volume: the path in the project that it stands for. Such a secret is a compressed tar archive. It is mounted
+    /// unpacked, or fills the volume that has the same target.
+    /// </summary>
+    internal const string Path = "swarm.stack.path";
+
+    /// <summary>Of such a secret: the digest of the encrypted archive on the managers. The secret itself is then only its key.</summary>
+    internal const string Blob = "swarm.stack.blob";
+
+    /// <summary>Of a container: the paths in the project that it mounts.</summary>
+    internal const string Mounts = "swarm.stack.mounts";
+
+    /// <summary>Of a container: its host ports that have an address, as TARGET/PROTOCOL=ADDRESS, separated by commas.</summary>
+    internal const string Ports = "swarm.stack.ports";
+
+    /// <summary>The limit for the archive of one path, which the client, a manager and the node each hold in memory.</summary>
+    internal const int MaxArchiveBytes = 100_000_000;
+
+    /// <summary>Returns whether a task needs a node that has <see cref="NodeDescription.RunsProjects"/>.</summary>
+    internal static bool AreIn(TaskSpec spec) => spec.Container.Labels.ContainsKey(Mounts) || spec.Container.Labels.ContainsKey(Ports);
+
+    /// <summary>Returns the addresses of a host port. The empty one stands for all.</summary>
+    internal static IEnumerable<string> AddressesOf(ContainerSpec container, PortConfig port)
+    {
+        var key = $"{port.TargetPort}/{port.Protocol}=";
+        var entries = container.Labels.GetValueOrDefault(Ports, "").Split(',');
+        return entries
+            .Where(entry => entry.StartsWith(key, StringComparison.OrdinalIgnoreCase))
+            .Select(entry => entry[key.Length..])
+            .DefaultIfEmpty("");
+    }
+}

@@ -1,0 +1,25 @@
+using Swarm.Compose.Loading;
+
+namespace Swarm.Compose.Tests;
+
+public sealed class ComposeFilesTests : IDisposable
+{
+    private readonly Files _files = new Files().With("docker-compose.yml", "").With("docker-compose.override.yml", "").With("src/a", "");
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public void File_and_its_override_are_found_in_a_parent() =>
+        Assert.Equal(
+            ["docker-compose.yml", "docker-compose.override.yml"],
+            ComposeFiles.Complete(_files.Options with { WorkingFolder = $"{_files.Root}/src" }).Files.Select(Path.GetFileName)
+        );
+
+    [Fact]
+    public void Variable_names_the_files_unless_the_command_does()
+    {
+        _files.With(".env", "COMPOSE_FILE=a.yml:b.yml");
+        Assert.Equal(["a.yml", "b.yml"], ComposeFiles.Complete(_files.Options).Files);
+        Assert.Equal(["c.yml"], ComposeFiles.Complete(_files.Options with { Files = ["c.yml"] }).Files);
+    }
+}

@@ -1,0 +1,64 @@
+using Swarm.Engine.Archives;
+using Swarm.Engine.UserNamespaces;
+using Swarm.Engine.Volumes;
+using Swarm.Testing;
+
+namespace Swarm.Engine.Tests.Volumes;
+
+public sealed class SentFilesTests : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("swarm-sent-").FullName;
+
+    private string Data => Directory.CreateDirectory($"{_root}/_data").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [RootFact]
+    public void Mount_points_and_modes_do_not_stop_the_next_version()
+    {
+        Send("one");
+        new SentFiles(Data).MakeMountPoint("sub/point", isFolder: false, default);
+        File.SetUnixFileMode($"{Data}/sub/one", UnixFileMode.UserRead);
+        Send("two");
+        Assert.Equal(["two"], Directory.GetFiles($"{Data}/sub").Select(File.ReadAllText));
+    }
+
+    [RootFact]
+    public void Any_write_of_a_task_keeps_the_whole_directory()
+    {
+        Action<string>[] writes =
+        [
+            File.Delete,
+            file => File.WriteAllText(file, "ONE"),
+            file => File.WriteAllText(file + "-wal", ""),
+            file => File.Move(file, file + "2"),
+        ];
+        foreach (var write in writes)
+        {
+            Directory.Delete(Data, recursive: true);
+            Send("one");
+            write($"{Data}/sub/one");
+            var before = Directory.GetFiles($"{Data}/sub");
+            Send("two");
+            Assert.Equal(before, Directory.GetFiles($"{Data}/sub"));
+        }
+    }
+
+    [RootFact]
+    public void Damaged_archive_leaves_the_previous_version()
+    {
+        Send("one");
+        Assert.Throws<InvalidDataException>(() => Send("two", isCut: true));
+        Assert.Equal(("one", false), (File.ReadAllText($"{Data}/sub/one"), new SentFiles(Data).IsWritten));
+    }
+
+    private void Send(string version, bool isCut = false)
+    {
+        File.WriteAllText($"{Directory.CreateDirectory($"{_root}/{version}/sub")}/{version}", version);
+        using var tar = new MemoryStream();
+        TreeArchiver.Write($"{_root}/{version}", tar);
+        var bytes = tar.ToArray();
+        var end = isCut ? bytes.AsSpan().LastIndexOfAnyExcept((byte)0) : bytes.Length;
+        new SentFiles(Data).Replace(new MemoryStream(bytes[..end]), version, DateTimeOffset.UnixEpoch.AddYears(50), IdMap.None);
+    }
+}
