@@ -3,8 +3,9 @@ namespace Swarm.Benchmarks;
 /// <summary>Deploys five services, of which two are built: Swarm to three nodes, and Docker Compose to one.</summary>
 internal static class StackBenchmark
 {
+    /// <summary>Compose returns as soon as all containers run, so Swarm does not watch them for its usual five seconds.</summary>
     private const string Project = """
-        x-box: &box {command: httpd -f, stop_signal: SIGKILL}
+        x-box: &box {command: httpd -f, stop_signal: SIGKILL, deploy: {update_config: {monitor: 1ms}}}
         services:
           front: {<<: *box, image: busybox, ports: ["8080:80"], volumes: ["./front.conf:/front.conf:ro"], depends_on: [web]}
           web: {<<: *box, build: ./web, depends_on: [db, cache]}

@@ -52,6 +52,22 @@ internal static class GoldenRecords
         },
     ];
 
+    /// <summary>The content of projects.snapshot.</summary>
+    internal static readonly ImmutableArray<IStoreObject> Projects =
+    [
+        new Node
+        {
+            Id = "node1",
+            Description = new() { RunsProjects = true },
+            BindData = ["shop_db.0:/srv/db"],
+        },
+        new SwarmTask
+        {
+            Id = "task1",
+            Status = new() { Container = new() { LocalBinds = "/data" } },
+        },
+    ];
+
     /// <summary>The content of cleanup.snapshot.</summary>
     internal static readonly ImmutableArray<IStoreObject> Cleanup =
     [

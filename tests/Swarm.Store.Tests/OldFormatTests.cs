@@ -55,6 +55,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("identity.snapshot"))), GoldenRecords.Identity);
 
     [Fact]
+    public void Records_of_the_first_projects_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("projects.snapshot"))), GoldenRecords.Projects);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -131,7 +131,9 @@ internal sealed class Convergence(Session session)
             session.Warn($"service {waited.Name} does not become healthy: {Model.DiscoveryLabel.Hint}");
         }
 
-        var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start));
+        // Both times are the leader's, so the client's clock does not matter.
+        var quietBefore = tasks.Select(task => service.UpdatedAt - task.UpdatedAt).DefaultIfEmpty().Min();
+        var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(start), quietBefore);
         if (verdict is { Failure: null } && progress.Wanted == 0 && service.Spec?.Mode is { Global: not null } or { GlobalJob: not null })
         {
             var needs = (service.Spec.TaskTemplate?.Placement?.Constraints ?? []).DefaultIfEmpty("its needs");

@@ -28,7 +28,8 @@ internal sealed class ServiceWatch(bool isRollback)
     /// <summary>Returns `null` while the service is still converging.</summary>
     /// <param name="progress">Progress computed from the same service and its tasks.</param>
     /// <param name="now">Time since the wait began.</param>
-    internal ServiceVerdict? Judge(Service service, ServiceProgress progress, TimeSpan now)
+    /// <param name="quietBefore">How long no task had changed when the service last did. That counts as stable.</param>
+    internal ServiceVerdict? Judge(Service service, ServiceProgress progress, TimeSpan now, TimeSpan quietBefore = default)
     {
         var name = service.Spec?.Name ?? service.ID;
         var update = service.UpdateStatus;
@@ -49,7 +50,7 @@ internal sealed class ServiceWatch(bool isRollback)
 
         if (progress.IsComplete && update?.State is not ("updating" or "rollback_started"))
         {
-            _completeSince ??= now;
+            _completeSince ??= quietBefore > TimeSpan.Zero ? now - quietBefore : now;
 
             // An update that tolerated failures proves nothing: a task that keeps crashing also runs now and then.
             var isSettled = IsJob(service) || (update?.State is "completed" or "rollback_completed" && !HadFailures(update));

@@ -142,7 +142,8 @@ internal sealed class MountRules(StackPaths survey, IReadOnlySet<string> bound, 
         )
         {
             refuse(
-                $"{many.Bind.Place}: tasks on several nodes cannot share the data in {path}: use one replica, or a volume on a file server. "
+                $"{many.Bind.Place}: tasks on several nodes cannot share the data in {path}: "
+                    + "use one replica, or a volume on a file server. "
                     + $"With {Model.VolumeLabel.Name}={Model.VolumeLabel.Shared} in deploy.labels, each node has its own"
             );
         }
@@ -177,7 +178,8 @@ internal sealed class MountRules(StackPaths survey, IReadOnlySet<string> bound, 
         else if (path.MayHoldData && uses.FirstOrDefault(use => use is { Writes: true, Consent: null }) is { } writer)
         {
             warn(
-                $"{writer.Bind.Place}: each task gets its own copy of {path}, and what it writes there ends with it. If it only reads, add :ro"
+                $"{writer.Bind.Place}: each task gets its own copy of {path}, and what it writes there ends with it. "
+                    + "If it only reads, add :ro"
             );
         }
     }
@@ -190,7 +192,8 @@ internal sealed class MountRules(StackPaths survey, IReadOnlySet<string> bound, 
             if (use.DeployedMount is { Type: "bind", ReadOnly: not true, Source: { } old } && (HasData(old) || !HaveAllAnswered))
             {
                 refuse(
-                    $"{use.Bind.Place}: the service has its data in {old} on the nodes: write that path, or remove the service to start without it"
+                    $"{use.Bind.Place}: the service has its data in {old} on the nodes: "
+                        + "write that path, or remove the service to start without it"
                 );
                 return;
             }

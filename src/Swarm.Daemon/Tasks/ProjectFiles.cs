@@ -27,7 +27,7 @@ internal sealed class ProjectFiles(string root, ContainerEngine engine, IImagePe
 
     internal static bool IsArchive(Secret secret) => secret.Annotations.Labels.ContainsKey(ProjectLabels.Path);
 
-    /// <summary>Loads the archives, and returns the mounts of the task's copies. Volumes wait, because the old task may still run.</summary>
+    /// <summary>Loads the archives, and returns the mounts of the task's copies. Volumes wait for the end of the old task.</summary>
     /// <exception cref="TaskRejectedException">An archive is missing or invalid, or the disk is full.</exception>
     internal async Task<List<MountRequest>> PrepareAsync(SwarmTask task, TaskSecrets secrets, CancellationToken cancellation)
     {
@@ -121,8 +121,8 @@ internal sealed class ProjectFiles(string root, ContainerEngine engine, IImagePe
                 select Condition.Warning(
                     Topic,
                     $"{service} {mount.Destination}",
-                    $"a task of service {service} has written to its copy of the project's files at {mount.Destination}, which ends with it",
-                    $"copy the changes out, and keep them in a volume. If they do not matter, deploy with the label {VolumeLabel.Name}=disposable"
+                    $"a task of service {service} has written to its copy of {mount.Destination}, which ends with it",
+                    $"keep the changes in a volume, or deploy with the label {VolumeLabel.Name}=disposable"
                 );
             conditions.Replace(Topic, written.DistinctBy(condition => condition.Message));
         }

@@ -52,6 +52,21 @@ public sealed class SentFilesTests : IDisposable
         Assert.Equal(("one", false), (File.ReadAllText($"{Data}/sub/one"), new SentFiles(Data).IsWritten));
     }
 
+    [RootFact]
+    public void Mark_of_the_first_format_is_read()
+    {
+        File.WriteAllText($"{Data}/a", "one");
+        File.SetLastWriteTimeUtc($"{Data}/a", DateTime.UnixEpoch.AddSeconds(1000));
+        using var root = DirectoryCalls.OpenRoot(Data);
+        ExtendedAttributeCalls.Set(
+            root,
+            "user.swarm.sent",
+            "v1 1000 9043b1e133c6b95751dedd2e244c824a3f899d339e4ff71bcc068cb93767cfab"u8,
+            "."u8
+        );
+        Assert.Equal((false, true), (new SentFiles(Data).Needs("v1"), new SentFiles(Data).Needs("v2")));
+    }
+
     private void Send(string version, bool isCut = false)
     {
         File.WriteAllText($"{Directory.CreateDirectory($"{_root}/{version}/sub")}/{version}", version);
