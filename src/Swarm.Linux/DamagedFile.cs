@@ -40,7 +40,16 @@ internal static class DamagedFile
     /// <summary>Gives the file a name that no cleanup deletes, and that the daemon reports.</summary>
     internal static void Keep(string path)
     {
-        File.Move(path, $"{path}.damaged-{Guid.NewGuid().ToString("N")[..8]}");
+        File.Move(path, KeptName(path));
         DurableFile.SyncDirectory(Path.GetDirectoryName(path)!);
     }
+
+    /// <summary>Like <see cref="Keep"/>, and puts sound content in its place. The path has a file at every moment.</summary>
+    internal static void Replace(string path, byte[] content)
+    {
+        File.Copy(path, KeptName(path));
+        DurableFile.Write(path, content);
+    }
+
+    private static string KeptName(string path) => $"{path}.damaged-{Guid.NewGuid().ToString("N")[..8]}";
 }

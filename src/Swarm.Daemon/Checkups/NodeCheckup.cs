@@ -27,6 +27,8 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
     /// <inheritdoc cref="DataPath"/>
     public DiskUse? Use { get; init; }
 
+    public ContainerLinkCheck? Links { get; init; }
+
     /// <summary>Lists the node's containers, each with the id of its task if it has one.</summary>
     public Func<IEnumerable<(string? TaskId, ContainerState State)>> Containers { get; init; } = () => [];
 
@@ -49,6 +51,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
         var findings = MachineChecks
             .Of(machine, PortsOf(request), bridge, request.DataPathSources)
             .Concat(FirewallChecks.OfPublished(machine.Firewall ?? "", request.PublishedPorts, request.TargetPorts))
+            .Concat(Links?.Run() ?? [])
             .Select(finding =>
                 finding is { Topic: "disk", Level: not FindingLevel.Ok } ? Use?.Explain(finding, machine.Disk) ?? finding : finding
             )

@@ -45,8 +45,8 @@ internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEn
         Condition.Warning(
             DamagedTopic,
             path,
-            $"the daemon cannot read the record {path}, and goes on without it",
-            "stop the daemon and put back a sound copy under the original name, or move it elsewhere if nothing is missing"
+            $"the daemon cannot read the record {path}, and uses a spare if it has one",
+            "move it elsewhere if nothing is missing; otherwise stop the daemon and put back a sound copy under the original name"
         );
 
     private static string[] KeptIn(string folder)
@@ -63,7 +63,7 @@ internal sealed class UnknownFiles(string dataRoot, string execRoot, ContainerEn
 
     private List<string> FindDamaged()
     {
-        var owners = Directory.GetDirectories(dataRoot).Concat(FoldersIn("containers")).Concat(FoldersIn("rootfs")).Append(dataRoot);
+        string[] owners = [dataRoot, .. FoldersIn(""), .. FoldersIn("containers"), .. FoldersIn("rootfs"), .. FoldersIn("volumes")];
         var kept = owners.SelectMany(KeptIn);
         return [.. kept, .. FoldersIn("volumes").Where(VolumeStore.IsDamaged).Select(folder => $"{folder}/volume.json")];
 

@@ -141,7 +141,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     /// <param name="bootstrap">How a manager without a log starts one.</param>
     internal static async Task<ClusterMember> StartAsync(Parts parts, RaftBootstrap bootstrap, CancellationToken cancellation)
     {
-        var book = new PeerAddressBook(new NodeDirectory(parts.Directory));
+        var book = ReadAddresses(parts.Directory);
         var conditions = parts.Tasks.Conditions.OpenSection();
         var writes = new PendingWrites(parts.Time, parts.Loggers.CreateLogger<PendingWrites>()) { Conditions = conditions };
         book.WriteFailed = refusal => writes.ScheduleRetry("the managers' addresses", book.Save, refusal);
@@ -368,5 +368,17 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _channels.Reconnect();
         _address.Change(renewed.AdvertiseAddress);
         _agent?.RestartSession(); // a session being opened still has the old address
+    }
+
+    private static PeerAddressBook ReadAddresses(string directory)
+    {
+        try
+        {
+            return new PeerAddressBook(new NodeDirectory(directory));
+        }
+        catch (MessagePack.MessagePackSerializationException e)
+        {
+            throw new InvalidDataException($"{directory}/managers is damaged: copy it from another node, and restart the daemon", e);
+        }
     }
 }

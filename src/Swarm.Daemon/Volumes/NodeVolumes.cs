@@ -45,7 +45,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             new CopyList
             {
                 Missing = [.. engine.Volumes.Missing()],
-                Copies = [.. engine.Volumes.Copies().Where(IsWanted).Select(copy => Describe(copy, query.Measures, cancellation))],
+                Copies = [.. engine.Volumes.Copies().Where(IsWanted).Select(copy => Describe(copy, query, cancellation))],
                 Removed = engine.Volumes.Ledger.Current.Removed,
             }
         );
@@ -215,11 +215,11 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
     }
 
     /// <summary>A device is not looked into, because a file server may not answer.</summary>
-    private VolumeCopy Describe(StoredCopy copy, bool measures, CancellationToken cancellation)
+    private VolumeCopy Describe(StoredCopy copy, CopyQuery query, CancellationToken cancellation)
     {
         var (name, labels, isDevice) = (copy.Record?.Name ?? "", copy.Record?.Labels ?? [], copy.Record?.Options.Count > 0);
         var isReadable = !isDevice && StateOf(copy) != CopyState.Incoming;
-        var (size, modifiedAt) = measures && isReadable ? TryMeasure(copy, cancellation) : Unmeasured;
+        var (size, modifiedAt) = query.Measures && isReadable ? TryMeasure(copy, cancellation) : Unmeasured;
         var (dataId, generation) = copy.Record is { } record ? VolumeStore.DataOf(record) : ("", 0);
         return new VolumeCopy
         {
@@ -236,6 +236,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             DataId = dataId,
             Generation = generation,
             TakenAt = copy.Record?.TakenAt,
+            Damage = query.Verifies ? VolumeStore.DamageOf(copy, cancellation) : "",
         };
     }
 

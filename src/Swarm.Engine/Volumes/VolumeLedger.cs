@@ -92,4 +92,5 @@ internal sealed record LedgerRecord(
 );
 
 /// <param name="Directory">Identifies the data directory in which files were last seen. Empty if none ever were.</param>
-internal sealed record ExpectedCopy(string CopyId, string Directory);
+/// <param name="Spare">The text of the volume's record.</param>
+internal sealed record ExpectedCopy(string CopyId, string Directory, string? Spare = null);

@@ -1,4 +1,6 @@
+using System.Text;
 using Swarm.Engine.Archives;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;
 
@@ -50,7 +52,8 @@ public sealed partial class VolumeStore
             if (AbsenceOf(name) is null && Find(name) is { Options.Count: 0 } volume)
             {
                 var known = Ledger.Current.Expected.GetValueOrDefault(name)?.Directory ?? "";
-                Ledger.Expect(name, new ExpectedCopy(CopyIdOf(volume), HasFiles(DataPath(name)) ? DirectoryOf(DataPath(name)) : known));
+                var directory = HasFiles(DataPath(name)) ? DirectoryOf(DataPath(name)) : known;
+                Ledger.Expect(name, new ExpectedCopy(CopyIdOf(volume), directory, Encoding.UTF8.GetString(Encode(volume))));
             }
         }
     }
@@ -96,6 +99,28 @@ public sealed partial class VolumeStore
         catch (IOException e)
         {
             return e.Message;
+        }
+    }
+
+    /// <summary>Replaces a damaged record by its spare, if the data is in the very directory that the ledger knows.</summary>
+    private void RestoreRecord(string name)
+    {
+        var (data, path) = (DataPath(name), Path.Combine(_root, name, RecordName));
+        if (Ledger.Current.Expected.GetValueOrDefault(name) is not { Spare: { } spare } expected || !IsDamaged(Path.Combine(_root, name)))
+        {
+            return;
+        }
+
+        try
+        {
+            if (DirectoryOf(data) == expected.Directory)
+            {
+                DamagedFile.Replace(path, Encoding.UTF8.GetBytes(spare));
+            }
+        }
+        catch (IOException)
+        {
+            // The record stays damaged, and is reported as such.
         }
     }
 

@@ -95,6 +95,30 @@ public sealed partial class VolumeStore
     internal void Verify(StandbyCopy standby, CancellationToken cancellation) =>
         FilesOf(FindCopy(standby.Record.CopyId!)!, standby.Record).Verify(cancellation);
 
+    /// <summary>Returns how a standby differs from its manifest. It only reads, and finds nothing while a pass changes the copy.</summary>
+    internal static string DamageOf(StoredCopy copy, CancellationToken cancellation)
+    {
+        var path = Path.Combine(copy.Folder, IncomingCopy.ManifestName);
+        if (!copy.IsSetAside || !File.Exists(path))
+        {
+            return "";
+        }
+
+        var written = File.GetLastWriteTimeUtc(path);
+        try
+        {
+            using var root = DirectoryCalls.OpenRoot(copy.DataPath);
+            using var manifest = File.OpenRead(path);
+            Transfer.TreeReceiver.Verify(root, manifest, cancellation);
+            return "";
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException)
+        {
+            // A pass deletes the manifest before its first change.
+            return File.GetLastWriteTimeUtc(path) == written ? e.Message : "";
+        }
+    }
+
     private static void Apply(string log, IncomingCopy files)
     {
         foreach (var round in StandbyCopy.Rounds.Select(name => Path.Combine(log, name)).Where(File.Exists))

@@ -56,6 +56,7 @@ public sealed partial class VolumeStore
             }
             else
             {
+                RestoreRecord(Path.GetFileName(folder));
                 Reload(Path.GetFileName(folder));
             }
         }

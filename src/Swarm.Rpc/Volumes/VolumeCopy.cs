@@ -63,6 +63,10 @@ public sealed record VolumeCopy
     /// <summary>The time of the last pass, if the copy is or was a standby.</summary>
     [Key(12)]
     public DateTimeOffset? TakenAt { get; init; }
+
+    /// <summary>How a standby differs from its last pass, if the query has asked. Otherwise empty.</summary>
+    [Key(13)]
+    public string Damage { get; init; } = "";
 }
 
 [MessagePackObject]
@@ -75,6 +79,10 @@ public sealed record CopyQuery
     /// <summary>Whether to walk through the files of each copy.</summary>
     [Key(1)]
     public bool Measures { get; init; }
+
+    /// <summary>Whether to compare the names, sizes and times in standby copies with their manifests.</summary>
+    [Key(2)]
+    public bool Verifies { get; init; }
 }
 
 [MessagePackObject]

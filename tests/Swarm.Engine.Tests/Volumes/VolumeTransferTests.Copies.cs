@@ -95,7 +95,7 @@ public sealed partial class VolumeTransferTests
     [Theory]
     [InlineData("volumes", "mkdir volumes", "there is no volume")]
     [InlineData("volumes/data/_data", "mkdir -p volumes/data/_data/lost+found", "is empty, and not the directory")]
-    [InlineData("volumes/data/volume.json", "echo { >volumes/data/volume.json", "is damaged")]
+    [InlineData("volumes/data", "cp -a away volumes/data; echo { >volumes/data/volume.json", "is damaged")]
     public void Data_is_missing_until_its_files_are_back(string path, string standIn, string reason)
     {
         Run(Original, "touch f");
@@ -109,6 +109,18 @@ public sealed partial class VolumeTransferTests
         // An application may delete all its files.
         Run(_folder["source"], $"rm -r {path}; mv away {path}; rm {Original}/f");
         Assert.Empty(restarted.Missing());
+    }
+
+    [Fact]
+    public void Damaged_record_is_restored_beside_the_data_that_it_described()
+    {
+        Run(Original, "touch f");
+        _source.Expect(Name);
+        _source.Ledger.Save();
+
+        Run(Original, "echo { >../volume.json");
+        Assert.Empty(Open("source").Missing());
+        Assert.Single(Directory.GetFiles($"{Original}/..", "*.damaged-*"));
     }
 
     [Fact]

@@ -371,6 +371,16 @@ public sealed class CreationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Damaged_network_file_is_restored_from_its_spare()
+    {
+        var one = await _net.Bridge.CreateAsync(Ask.For("one"), default);
+        await _net.StopAsync();
+        File.WriteAllText(Path.Combine(_net.Options.StateFolder, one.Id + ".json"), "{");
+        await _net.RestartAsync();
+        Assert.Equal(one.Id, NetworkLookup.Get(_net.Bridge.Records, "one").Id);
+    }
+
+    [Fact]
     public async Task Damaged_network_file_is_kept_and_does_not_prevent_the_start()
     {
         await _net.StopAsync();

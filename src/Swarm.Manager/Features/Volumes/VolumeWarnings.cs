@@ -20,6 +20,12 @@ public static class VolumeWarnings
                 + $"The label {VolumeLabel.Name}=disposable allows start-first";
         }
 
+        var left = former.ExceptBy(claims.Select(one => one.Name), one => one.Name);
+        if (left.FirstOrDefault(old => claims.Exists(one => one.Mount.Target == old.Mount.Target)) is { } replaced)
+        {
+            return $"{replaced.Mount.Target} gets another volume, without the data of {replaced.Name}. A rollback returns to it";
+        }
+
         if (before?.Replicas == 1 && spec.Replicas > 1 && former.Find(one => !one.IsPerSlot && !one.Mount.ReadOnly) is { } shared)
         {
             return $"the replicas share the name of volume {shared.Name}, so each node has its own copy, which does not move. "

@@ -59,6 +59,18 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
     /// <param name="hasLeader">Whether the node's state is current, and the node could be removed.</param>
     internal Finding Silence(Node node, RpcFault fault, bool hasLeader)
     {
+        var address = TaskExecs.AddressOf(node);
+        if (answers.Any(answer => answer.Node.Id != node.Id && TaskExecs.AddressOf(answer.Node) == address))
+        {
+            return Finding.Failure("daemon", $"its machine has joined again as a new node at {address}", $"swarm node rm {node.Id}");
+        }
+
+        if (fault.Message.Contains("certificate was rejected", StringComparison.Ordinal))
+        {
+            const string advice = "look for a second machine with this address; otherwise check its clock, or let it join again";
+            return Finding.Failure("network", $"what answers at {address} has no valid certificate of this node", advice);
+        }
+
         var losing = answers.Where(answer => answer.Response.Lossy?.Contains(node.Id) == true).Select(answer => answer.Node).ToList();
         if (losing.Count > 0)
         {
@@ -83,7 +95,7 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
 
         if ((hasLeader && node.Status.State == NodeState.Ready) || AnswersProbes(node))
         {
-            return Finding.Failure("daemon", text, $"let the other nodes connect to {TaskExecs.AddressOf(node)} by TCP");
+            return Finding.Failure("daemon", text, $"let the other nodes connect to {address} by TCP");
         }
 
         var removal = hasLeader ? $"; if it is lost for good: swarm node rm {node.Id}" : "";

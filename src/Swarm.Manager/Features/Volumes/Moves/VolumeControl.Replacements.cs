@@ -93,7 +93,7 @@ public sealed partial class VolumeControl
             throw Conflict($"choose one of the copies on node {node} with --copy: {string.Join(", ", copies.Select(copy => copy.Id))}");
         }
 
-        if (chosen.Id == found.Standby?.CopyId)
+        if (chosen.Id == found.Standby?.CopyId && copyId.Length == 0)
         {
             throw Conflict($"the copy on node {node} is the standby: use `swarm volume recover {found.Name} --standby`");
         }
@@ -118,7 +118,11 @@ public sealed partial class VolumeControl
         var nodeId = found.Standby?.NodeId
             ?? throw Conflict($"volume {found.Name} has no standby: `swarm volume ls --cluster` shows its copies");
         var members = VolumeGroup.Of(map, found).Volumes.Where(member => member.HasData()).ToList();
-        var listed = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [.. members.Select(member => member.Name)] }, cancellation);
+        var listed = await _nodes.AskAsync(
+            nodeId,
+            new CopyQuery { Names = [.. members.Select(member => member.Name)], Verifies = true },
+            cancellation
+        );
         if (listed.Error is not null)
         {
             throw new ControlException(503, $"node {map.NameOfNode(nodeId)} has the standby, but does not answer: {listed.Error}");
@@ -128,6 +132,15 @@ public sealed partial class VolumeControl
             listed.Whole(member.Name).FirstOrDefault(copy => member.Standby is { TakenAt: not null } standby && copy.Id == standby.CopyId)
             ?? throw Conflict($"volume {member.Name} has no whole standby on node {map.NameOfNode(nodeId)}")
         );
+        if (copies.Find(copy => copy.Damage.Length > 0) is { } damaged)
+        {
+            throw Conflict(
+                $"the standby of volume {damaged.Name} has changed since its last pass ({VolumeTexts.Printable(damaged.Damage)}). "
+                    + $"To use it as it is: `swarm volume recover {damaged.Name} --existing "
+                    + $"--node {map.NameOfNode(nodeId)} --copy {damaged.Id}`"
+            );
+        }
+
         await CommitAsync(
             view =>
             {
