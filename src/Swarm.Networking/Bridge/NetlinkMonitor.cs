@@ -1,4 +1,5 @@
 using System.IO.Pipes;
+using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 using Swarm.Networking.Netlink;
 using static Swarm.Networking.Netlink.RouteConstants;
@@ -25,7 +26,10 @@ internal sealed class NetlinkMonitor : IDisposable
         _links.Subscribe(GroupLinks, GroupPolicies, GroupPolicies6);
         _rules.Subscribe(GroupRules);
         const int stackBytes = 256 * 1024;
-        _thread = new Thread(Loop, stackBytes) { IsBackground = true, Name = "netlink monitor" };
+
+        // The pipe closes its other end too unless that was taken, and it may be disposed before the thread runs.
+        var end = _stop.ClientSafePipeHandle;
+        _thread = new Thread(() => Loop(end), stackBytes) { IsBackground = true, Name = "netlink monitor" };
         _thread.Start();
     }
 
@@ -37,11 +41,11 @@ internal sealed class NetlinkMonitor : IDisposable
         _rules.Dispose();
     }
 
-    private void Loop()
+    private void Loop(SafePipeHandle end)
     {
-        using var stopped = new AnonymousPipeClientStream(PipeDirection.In, _stop.ClientSafePipeHandle);
+        using var stopped = end;
         using var epoll = new Epoll();
-        var stopDescriptor = (int)stopped.SafePipeHandle.DangerousGetHandle();
+        var stopDescriptor = (int)stopped.DangerousGetHandle();
         epoll.Watch(stopDescriptor, Epoll.In);
         epoll.Watch(_links.Descriptor, Epoll.In);
         epoll.Watch(_rules.Descriptor, Epoll.In);
