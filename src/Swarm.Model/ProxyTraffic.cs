@@ -6,9 +6,16 @@ namespace Swarm.Model;
 public sealed class ProxyTraffic
 {
     private readonly ConcurrentDictionary<string, ServiceTraffic> _services = new(StringComparer.Ordinal);
+    private long _evictedIdle,
+        _evictedBusy;
 
     /// <summary>The services that have had a request.</summary>
     public IEnumerable<ServiceTraffic> Services => _services.Select(pair => pair.Value);
+
+    /// <summary>The connections that the proxy has closed at its limit, without a request and with one.</summary>
+    internal (long Idle, long Busy) Evictions => (Interlocked.Read(ref _evictedIdle), Interlocked.Read(ref _evictedBusy));
+
+    internal void RecordEviction(bool isBusy) => Interlocked.Increment(ref isBusy ? ref _evictedBusy : ref _evictedIdle);
 
     /// <summary>Counts a request. Only the first one of a service allocates.</summary>
     /// <param name="status">The HTTP status. Values outside of 100 to 599 are counted as 0.</param>

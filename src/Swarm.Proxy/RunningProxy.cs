@@ -14,6 +14,20 @@ namespace Swarm.Proxy;
 /// <summary>The parts of the proxy that exist only while the cluster has a site. One loop updates it.</summary>
 internal sealed partial class RunningProxy : IAsyncDisposable
 {
+    private const string LimitRemedy = "give the node more memory and file descriptors, or spread the visitors over more nodes";
+    private static readonly Condition ClosesIdle = Condition.Warning(
+        "proxy limit",
+        "idle",
+        "the proxy has reached its limit, and closes idle connections early",
+        LimitRemedy
+    );
+    private static readonly Condition CutsRequests = Condition.Warning(
+        "proxy limit",
+        "busy",
+        "the proxy has reached its limit, and has cut off requests",
+        LimitRemedy
+    );
+
     private readonly TrustedProxies _proxies = new();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
@@ -36,6 +50,8 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         _hooks = host.Hooks is { } managers ? new HookHandler(managers) : null;
         _certificates = new CertificateTable(time);
         _challenges = new Challenges(time);
+
+        host.Share.Evicting += ReportEviction;
 
         // Browsers and load balancers open connections before they need them.
         var guard = new ListenerGuard(host.Share, time) { FirstRequestTimeout = Timeout.InfiniteTimeSpan };
@@ -63,10 +79,17 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_http.CloseAsync(), _https.CloseAsync());
+        _host.Share.Evicting -= ReportEviction;
         _conditions.Close();
         _forwarder.Dispose();
         _hooks?.Dispose();
         _host.Traffic.Retain(new HashSet<string>());
+    }
+
+    private void ReportEviction(bool isBusy)
+    {
+        _host.Traffic.RecordEviction(isBusy);
+        _conditions.RaiseIncident(isBusy ? CutsRequests : ClosesIdle);
     }
 
     private async Task RespondAsync(HttpContext context)
@@ -94,11 +117,10 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Requests for other tokens go to the site, which may run an ACME client of its own.</summary>
+    /// <summary>Also over HTTPS, because a CA follows the redirect of a CDN. Other tokens go to the site, which may run ACME too.</summary>
     private ValueTask<string?> FindChallengeAsync(HttpContext context) =>
         context.Request.Path.Value is { } path
         && path.StartsWith(Challenges.Path, StringComparison.Ordinal)
-        && (!context.Request.IsHttps || TrustedProxies.HasForwarded(context))
         && HostNames.Of(context.Request) is var host
         && _state.Routes.FindSecureHost(host) == host
             ? new(_challenges.FindAsync(host, path[Challenges.Path.Length..], context.RequestAborted))

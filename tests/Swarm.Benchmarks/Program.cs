@@ -31,6 +31,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["large"] = () => LargeLabBenchmark.MeasureAsync(binary, runs, results),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(binary, runs, results),
+    ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
     ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),
     ["store"] = () => StoreBenchmark.MeasureAsync(runs, results),
     ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),

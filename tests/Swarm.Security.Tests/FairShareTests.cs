@@ -59,6 +59,35 @@ public sealed class FairShareTests
     }
 
     [Fact]
+    public void Idle_visitors_go_before_a_page_and_a_silent_stream()
+    {
+        var share = new FairShare(maxConnections: 100, long.MaxValue);
+        share.Enter("stream", 1, () => _evicted.Add("stream")).Charge(1, requests: 1);
+        Enter(share, "browser.1").Charge(Megabyte, requests: 20);
+        for (var visitor = 0; visitor < 100; visitor++)
+        {
+            var name = $"{visitor}";
+            share.Enter(name, 1, () => _evicted.Add(name));
+        }
+
+        Assert.Equal(["0", "1"], _evicted);
+    }
+
+    [Fact]
+    public void Among_requests_the_one_without_bytes_goes_and_not_the_newcomer()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var share = new FairShare(maxConnections: 2, long.MaxValue) { Time = time };
+        var download = Enter(share, "cdn.download");
+        download.Charge(0, requests: 1);
+        Enter(share, "cdn.stalled").Charge(0, requests: 1);
+        time.Advance(TimeSpan.FromSeconds(1));
+        download.Touch();
+        Enter(share, "cdn.new");
+        Assert.Equal(["cdn.stalled"], _evicted);
+    }
+
+    [Fact]
     public void Exempt_and_ended_connections_neither_count_nor_are_evicted()
     {
         var share = new FairShare(maxConnections: 1, maxBytes: Megabyte);

@@ -84,6 +84,10 @@ internal static class NodeMetrics
             }
         }
 
+        text.Counter("swarm_proxy_evictions_total", "Connections that the HTTP proxy of this node has closed at its limit");
+        text.Add(traffic.Evictions.Idle, ("state", "idle"));
+        text.Add(traffic.Evictions.Busy, ("state", "busy"));
+
         text.Histogram("swarm_proxy_request_duration_seconds", "Duration of the requests through the HTTP proxy of this node");
         foreach (var service in services)
         {

@@ -4,8 +4,8 @@ namespace Swarm.Security.Strangers;
 
 /// <summary>
 /// Divides the connections and the memory of a listener among its clients. One client, such as a load balancer, may use all spare
-/// capacity. At a limit, the least recently used connection of the client with the highest usage is evicted, so a new client is always
-/// served. Thread-safe.
+/// capacity. At a limit, idle connections are evicted first. The victim is the least recently used connection of the client with the
+/// highest usage, so a new client is always served. Thread-safe.
 /// </summary>
 public sealed class FairShare(int maxConnections, long maxBytes)
 {
@@ -15,9 +15,18 @@ public sealed class FairShare(int maxConnections, long maxBytes)
     /// </summary>
     private const long ModestBytes = 512 << 10;
 
+    /// <summary>Up to this many idle connections, or an eighth of all, may be newcomers between their handshake and a request.</summary>
+    private const int MinNewcomers = 64;
+
+    private static readonly TimeSpan NewcomerTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Bytes in transit count as a use only this often, because a use takes the lock.</summary>
+    private static readonly TimeSpan TouchInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Client> _clients = new(StringComparer.Ordinal);
-    private int _connections;
+    private int _connections,
+        _idle;
     private long _uses;
 
     /// <summary>The bytes charged to connections that can be evicted, and to all that are open.</summary>
@@ -26,6 +35,11 @@ public sealed class FairShare(int maxConnections, long maxBytes)
 
     private long _buffered;
     private int _isTrimQueued;
+
+    /// <summary>Is told of each eviction, and whether the connection had a request. Called on any thread.</summary>
+    internal event Action<bool>? Evicting;
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Buffers do not tell whose they are, so each connection answers for a part in proportion to its charge.</summary>
     private bool IsOverfull =>
@@ -55,8 +69,7 @@ public sealed class FairShare(int maxConnections, long maxBytes)
             }
 
             place = new Place(this, owner, evict);
-            owner.Places.AddLast(place.Node);
-            _connections++;
+            place.Join(owner);
             place.Use(bytes);
         }
 
@@ -86,6 +99,7 @@ public sealed class FairShare(int maxConnections, long maxBytes)
     {
         while (IsOverfull && TakeVictim() is { } victim)
         {
+            Evicting?.Invoke(!victim.IsIdle);
             victim.Evict();
         }
     }
@@ -99,12 +113,27 @@ public sealed class FairShare(int maxConnections, long maxBytes)
                 return null;
             }
 
-            var greediest = _clients.Values.MaxBy(client => (Math.Max(client.Bytes, ModestBytes), -client.Stalest.LastUse))!;
-            var victim = greediest.Stalest;
+            var victim = IdleVictim() ?? _clients.Values.MaxBy(client => Rank(client.Bytes, client.Stalest))!.Stalest;
             victim.Exempt();
             return victim;
         }
     }
+
+    /// <summary>Spares a few fresh connections. Otherwise a client with endless requests would keep every newcomer out.</summary>
+    private Place? IdleVictim()
+    {
+        var greediest = _clients
+            .Values.Where(client => client.Idle.Count > 0)
+            .MaxBy(client => Rank(client.IdleBytes, client.Idle.First!.Value));
+        if (greediest?.Idle.First?.Value is not { } stalest)
+        {
+            return null;
+        }
+
+        return _idle > Math.Max(MinNewcomers, _connections / 8) || Time.GetElapsedTime(stalest.UsedAt) > NewcomerTime ? stalest : null;
+    }
+
+    private static (long, long) Rank(long bytes, Place stalest) => (Math.Max(bytes, ModestBytes), -stalest.LastUse);
 
     /// <summary>The share of one connection.</summary>
     public sealed class Place : IDisposable
@@ -114,6 +143,7 @@ public sealed class FairShare(int maxConnections, long maxBytes)
         /// <summary><c>null</c> once the connection cannot be evicted.</summary>
         private Client? _client;
         private long _bytes;
+        private int _requests;
 
         internal Place(FairShare share, Client client, Action evict) => (_share, _client, Evict, Node) = (share, client, evict, new(this));
 
@@ -123,16 +153,13 @@ public sealed class FairShare(int maxConnections, long maxBytes)
 
         internal long LastUse { get; private set; }
 
-        /// <summary>Adds memory, or takes it back if negative. Both count as a use of the connection.</summary>
-        public void Charge(long bytes)
-        {
-            lock (_share._gate)
-            {
-                Use(bytes);
-            }
+        /// <summary>The timestamp of the last use.</summary>
+        internal long UsedAt { get; private set; }
 
-            _share.Trim();
-        }
+        internal bool IsIdle => _requests == 0;
+
+        /// <summary>Adds memory, or takes it back if negative. Both count as a use of the connection.</summary>
+        public void Charge(long bytes) => Charge(bytes, requests: 0);
 
         /// <summary>Takes the connection out of the competition. Idempotent.</summary>
         public void Exempt()
@@ -145,11 +172,8 @@ public sealed class FairShare(int maxConnections, long maxBytes)
                 }
 
                 _client = null;
-                client.Places.Remove(Node);
-                client.Bytes -= _bytes;
-                _share._evictable -= _bytes;
-                _share._connections--;
-                if (client.Places.Count == 0)
+                Leave(client);
+                if (client.Idle.Count + client.Busy.Count == 0)
                 {
                     _share._clients.Remove(client.Name);
                 }
@@ -162,19 +186,68 @@ public sealed class FairShare(int maxConnections, long maxBytes)
             Charge(long.MinValue);
         }
 
-        /// <summary>The caller holds the share's lock.</summary>
-        internal void Use(long bytes)
+        /// <param name="requests">1 at the beginning of a request, and -1 at its end.</param>
+        internal void Charge(long bytes, int requests)
         {
+            lock (_share._gate)
+            {
+                Use(bytes, requests);
+            }
+
+            _share.Trim();
+        }
+
+        /// <summary>Notes that a request has carried bytes. It evicts nothing, so the caller may be inside a pipe.</summary>
+        internal void Touch()
+        {
+            if (!IsIdle && _share.Time.GetElapsedTime(UsedAt) > TouchInterval)
+            {
+                lock (_share._gate)
+                {
+                    Use(0);
+                }
+            }
+        }
+
+        /// <summary>The caller holds the share's lock, as for the methods below.</summary>
+        internal void Use(long bytes, int requests = 0)
+        {
+            if (_client is not null)
+            {
+                Leave(_client);
+            }
+
             // A request of HTTP/2 may outlive its connection, whose whole charge was taken back.
             bytes = Math.Max(bytes, -_bytes);
-            (_bytes, LastUse) = (_bytes + bytes, ++_share._uses);
+            (_bytes, _requests, LastUse, UsedAt) = (_bytes + bytes, _requests + requests, ++_share._uses, _share.Time.GetTimestamp());
             _share._open += bytes;
-            if (_client is { } client)
+            if (_client is not null)
             {
-                client.Bytes += bytes;
-                _share._evictable += bytes;
-                client.Places.Remove(Node);
-                client.Places.AddLast(Node);
+                Join(_client);
+            }
+        }
+
+        internal void Join(Client client)
+        {
+            (IsIdle ? client.Idle : client.Busy).AddLast(Node);
+            Count(client, 1);
+        }
+
+        private void Leave(Client client)
+        {
+            Node.List!.Remove(Node);
+            Count(client, -1);
+        }
+
+        private void Count(Client client, int sign)
+        {
+            _share._connections += sign;
+            _share._evictable += sign * _bytes;
+            client.Bytes += sign * _bytes;
+            if (IsIdle)
+            {
+                _share._idle += sign;
+                client.IdleBytes += sign * _bytes;
             }
         }
     }
@@ -183,11 +256,16 @@ public sealed class FairShare(int maxConnections, long maxBytes)
     {
         public string Name => name;
 
-        /// <summary>In the order of their last use.</summary>
-        public LinkedList<Place> Places { get; } = [];
+        /// <summary>The connections without a request, in the order of their last use.</summary>
+        public LinkedList<Place> Idle { get; } = [];
 
-        public Place Stalest => Places.First!.Value;
+        /// <summary>The others, in the same order.</summary>
+        public LinkedList<Place> Busy { get; } = [];
+
+        public Place Stalest => (Busy.First is null || Idle.First?.Value.LastUse < Busy.First.Value.LastUse ? Idle : Busy).First!.Value;
 
         public long Bytes { get; set; }
+
+        public long IdleBytes { get; set; }
     }
 }

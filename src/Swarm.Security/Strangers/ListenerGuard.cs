@@ -47,7 +47,7 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
             var visit = context.Features.GetRequiredFeature<Visit>();
             visit.Silence.Dispose();
             var bytes = RequestBytes + visit.Headers.Take();
-            visit.Place.Charge(bytes);
+            visit.Place.Charge(bytes, requests: 1);
             try
             {
                 var responding = next(context);
@@ -61,7 +61,7 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
             }
             finally
             {
-                visit.Place.Charge(-bytes);
+                visit.Place.Charge(-bytes, requests: -1);
             }
         };
 
@@ -82,6 +82,7 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
         await using var silence = time.CreateTimer(_ => connection.Abort(), null, FirstRequestTimeout, Timeout.InfiniteTimeSpan);
         HeadersOfConnection.Value = new CountedHeaders(place);
         connection.Features.Set(new Visit(place, silence, HeadersOfConnection.Value));
+        connection.Transport = new WatchedTransport(connection.Transport, place);
         await next(connection);
 
         // This waits until the client has read the last response, which it may never do. It keeps its place meanwhile.
