@@ -331,14 +331,10 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             local,
             steps,
             Path.Combine(options.DataRoot, "build"),
-            new HttpClient(
-                new SocketsHttpHandler
-                {
-                    Proxy = options.Registry.Proxies.Proxy,
-                    UseProxy = options.Registry.Proxies.Proxy is not null,
-                    ConnectCallback = TcpDialer.OpenAsync,
-                }
-            ),
+            new HttpClient(OutgoingHttp.NewHandler(options.Registry.Proxies.Proxy, followsRedirects: true))
+            {
+                DefaultRequestHeaders = { { "User-Agent", "swarm/1" } }, // GitHub's API refuses a request without one
+            },
             loggers.CreateLogger<ImageBuilder>()
         )
         {

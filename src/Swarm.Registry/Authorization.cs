@@ -68,14 +68,7 @@ internal sealed class Authorization(RegistryClient client, RegistryCredentials? 
             );
         }
 
-        using var request = Request(realm, challenge["service"], scope, offline);
-        using var response = await client.SendAsync(request, root.Authority, cancellation);
-        if (!response.IsSuccessStatusCode)
-        {
-            throw await RegistryErrors.OfAsync(client, response, cancellation);
-        }
-
-        var body = await client.ReadAsync(response, MaxTokenResponse, cancellation);
+        var body = await FetchAsync(realm, () => Request(realm, challenge["service"], scope, offline), isLogin: offline, cancellation);
         try
         {
             var parsed = JsonSerializer.Deserialize(body, ResponseJson.Default.TokenResponse);
@@ -88,6 +81,36 @@ internal sealed class Authorization(RegistryClient client, RegistryCredentials? 
         {
             // The inner exception is omitted, because it may quote the response, which contains secrets.
             throw new RegistryException(RegistryFault.Invalid, "the token server returned invalid JSON");
+        }
+    }
+
+    /// <summary>Repeats the request while the token server answers that it is busy or failing.</summary>
+    private async Task<byte[]> FetchAsync(Uri realm, Func<HttpRequestMessage> newRequest, bool isLogin, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            using var request = newRequest();
+            using var response = await client.SendAsync(request, root.Authority, cancellation);
+            if (response.IsSuccessStatusCode)
+            {
+                return await client.ReadAsync(response, MaxTokenResponse, cancellation);
+            }
+
+            var error = await RegistryErrors.OfAsync(client, response, cancellation);
+            if (error.IsTemporary && !isLogin && attempt < client.Options.Attempts)
+            {
+                await Task.Delay(client.Options.DelayAfter(attempt), client.Time, cancellation);
+                continue;
+            }
+
+            var message = error.Fault switch
+            {
+                RegistryFault.Server => $"token server {realm.Authority}: {error.Message}",
+                RegistryFault.Unauthorized when !isLogin && credentials is { HasPassword: true } or { IdentityToken.Length: > 0 } =>
+                    $"{realm.Authority} has refused the stored login, so log in again or log out: {error.Message}",
+                _ => error.Message,
+            };
+            throw new RegistryException(error.Fault, message) { IsTemporary = false };
         }
     }
 

@@ -12,6 +12,11 @@ public sealed class CachedRepository(RegistryClient client, BlobCache cache, Fun
     /// <summary>Maximum number of downloads for one request. A small cache may delete a blob before it is read.</summary>
     private const int MaxDownloads = 3;
 
+    private readonly Lock _opening = new();
+
+    /// <summary>Each source keeps its token for all requests through this object, until one fails.</summary>
+    private List<(RegistryRepository Source, Lazy<Task> Ping)>? _open;
+
     /// <param name="reference">A tag or a digest.</param>
     /// <exception cref="RegistryException">The registry's error.</exception>
     public async Task<FetchedManifest> GetManifestAsync(string reference, CancellationToken cancellation)
@@ -134,18 +139,31 @@ public sealed class CachedRepository(RegistryClient client, BlobCache cache, Fun
     /// <summary>Returns the answer of the first source that has one. Only errors of the registry are reported.</summary>
     private async Task<T> AskAsync<T>(Func<RegistryRepository, Task<T>> ask, CancellationToken cancellation)
     {
-        var all = sources().ToList();
+        var all = Open();
         for (var i = 0; ; i++)
         {
             try
             {
-                await all[i].PingAsync(cancellation);
-                return await ask(all[i]);
+                await all[i].Ping.Value.WaitAsync(cancellation);
+                return await ask(all[i].Source);
             }
             catch (RegistryException) when (i < all.Count - 1)
             {
                 // A mirror failed, and the next source has the same content.
             }
+            catch (RegistryException)
+            {
+                _open = null;
+                throw;
+            }
+        }
+    }
+
+    private List<(RegistryRepository Source, Lazy<Task> Ping)> Open()
+    {
+        lock (_opening)
+        {
+            return _open ??= [.. sources().Select(source => (source, new Lazy<Task>(() => source.PingAsync(CancellationToken.None))))];
         }
     }
 

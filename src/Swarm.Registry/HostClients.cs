@@ -31,20 +31,8 @@ internal sealed class HostClients(Func<X509Certificate2Collection> additionalRoo
 
     private HttpClient Create(string folder, bool insecure, RegistryOptions options)
     {
-        var handler = new SocketsHttpHandler
-        {
-            ConnectCallback = TcpDialer.OpenAsync,
-            ConnectTimeout = options.ConnectTimeout,
-            PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
-            AllowAutoRedirect = false,
-            MaxResponseHeadersLength = 64,
-            SslOptions = HostTrust.Options(folder, insecure, additionalRoots),
-        };
-        if (options.Proxies.Proxy is { } proxy)
-        {
-            handler.Proxy = proxy;
-        }
-
+        var handler = OutgoingHttp.NewHandler(options.Proxies.Proxy ?? HttpClient.DefaultProxy, followsRedirects: false);
+        (handler.ConnectTimeout, handler.SslOptions) = (options.ConnectTimeout, HostTrust.Options(folder, insecure, additionalRoots));
         var client = new HttpClient(new RedirectHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
         client.DefaultRequestHeaders.UserAgent.ParseAdd("swarm/1");
         return client;

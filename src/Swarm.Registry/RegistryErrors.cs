@@ -27,7 +27,12 @@ internal static class RegistryErrors
         try
         {
             body = await client.ReadAsync(response, MaxErrorResponse, cancellation);
-            detail = JsonSerializer.Deserialize(body, ResponseJson.Default.ErrorResponse)?.Errors?.FirstOrDefault();
+            var parsed = JsonSerializer.Deserialize(body, ResponseJson.Default.ErrorResponse);
+            detail = parsed?.Errors?.FirstOrDefault();
+            if (parsed?.Details is { Length: > 0 } reason && response.StatusCode == HttpStatusCode.Unauthorized)
+            {
+                detail ??= new ErrorDetail { Code = "UNAUTHORIZED", Message = reason };
+            }
         }
         catch (Exception e) when (e is JsonException or RegistryException)
         {

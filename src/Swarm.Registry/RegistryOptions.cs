@@ -27,7 +27,7 @@ public sealed record RegistryOptions
     /// <summary>The lab of this node, or <c>null</c> outside of labs. A running client keeps its connection to the lab's machine.</summary>
     public LabRoute? Lab { get; init; }
 
-    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(4);
+    public TimeSpan ConnectTimeout { get; init; } = Linux.OutgoingHttp.ConnectTimeout;
 
     /// <summary>Maximum time until the response headers arrive, and between two reads of a body.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(30);

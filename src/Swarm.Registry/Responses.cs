@@ -22,6 +22,10 @@ internal sealed record ErrorResponse
 {
     [JsonPropertyName("errors")]
     public List<ErrorDetail>? Errors { get; init; }
+
+    /// <summary>The reason that Docker Hub's token server gives.</summary>
+    [JsonPropertyName("details")]
+    public string? Details { get; init; }
 }
 
 internal sealed record ErrorDetail

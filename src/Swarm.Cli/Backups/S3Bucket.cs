@@ -33,7 +33,6 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
     private const int MaxResponseSize = 64 << 20;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(10);
 
     private readonly HttpClient _http = new(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxResponseSize };
@@ -59,17 +58,7 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
             : bucket.Contains('.', StringComparison.Ordinal) ? $"https://s3.{region}.amazonaws.com/{bucket}"
             : $"https://{bucket}.s3.{region}.amazonaws.com";
         return Uri.TryCreate(root, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
-            ? new S3Bucket(
-                root,
-                signature,
-                time,
-                new SocketsHttpHandler
-                {
-                    AllowAutoRedirect = false,
-                    ConnectTimeout = ConnectTimeout,
-                    ConnectCallback = TcpDialer.OpenAsync,
-                }
-            )
+            ? new S3Bucket(root, signature, time, OutgoingHttp.NewHandler(HttpClient.DefaultProxy, followsRedirects: false))
             : throw new IOException("the bucket has no valid address: AWS_ENDPOINT_URL has the form https://HOST[:PORT]");
 
         string? Value(string name)

@@ -150,7 +150,7 @@ internal sealed class BuildInputs : IDisposable
     {
         try
         {
-            using var http = new HttpClient(new SocketsHttpHandler { ConnectCallback = TcpDialer.OpenAsync });
+            using var http = new HttpClient(OutgoingHttp.NewHandler(HttpClient.DefaultProxy, followsRedirects: true));
             await using var content = await http.GetStreamAsync(new Uri(address), cancellation);
             await ReadDockerfileAsync(content, cancellation);
         }

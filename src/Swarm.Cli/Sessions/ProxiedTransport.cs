@@ -38,7 +38,7 @@ internal sealed class ProxiedTransport(EngineTransport direct, Uri address, Prox
 
     public override SocketsHttpHandler NewHandler()
     {
-        var handler = new SocketsHttpHandler { Proxy = proxies.Proxy, ConnectCallback = TcpDialer.OpenAsync };
+        var handler = OutgoingHttp.NewHandler(proxies.Proxy, followsRedirects: false);
         if (tls is not null)
         {
             handler.SslOptions = tls.Options(Address.Host);

@@ -7,7 +7,7 @@ namespace Swarm.Engine.Images;
 public sealed record DistributionInspection(string MediaType, string Digest, long Size, IReadOnlyList<ImagePlatform> Platforms)
 {
     /// <summary>Limits the connection and the first response, because the creation of a service waits for them.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     internal static async Task<DistributionInspection> GetAsync(
         RegistryClient registry,
@@ -17,7 +17,27 @@ public sealed record DistributionInspection(string MediaType, string Digest, lon
         CancellationToken cancellation
     )
     {
-        var repository = registry.Repository(reference.Host, reference.Path, RegistryAuth.Parse(auth));
+        var sources = registry.Sources(reference.Host, reference.Path, RegistryAuth.Parse(auth)).ToList();
+        for (var i = 0; ; i++)
+        {
+            try
+            {
+                return await GetAsync(sources[i], reference, time, cancellation);
+            }
+            catch (EngineException) when (i < sources.Count - 1)
+            {
+                // A mirror failed, and the next source has the same content.
+            }
+        }
+    }
+
+    private static async Task<DistributionInspection> GetAsync(
+        RegistryRepository repository,
+        ImageReference reference,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
         using var late = new CancellationTokenSource(Timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try

@@ -193,9 +193,21 @@ internal sealed class ImagePull(
     private async Task<Image> FromAsync(RegistryRepository source, CancellationToken cancellation)
     {
         await source.PingAsync(cancellation);
-        var top = await source.GetManifestAsync(reference.Digest?.ToString() ?? reference.Tag!, cancellation);
-        return await RunAsync(source, top, cancellation);
+        var name = reference.Digest?.ToString() ?? reference.Tag!;
+        FetchedManifest? top = null;
+        if (store.State.FindByName(reference) is not null)
+        {
+            // Docker Hub counts a GET as a pull, but not a HEAD.
+            var digest = await source.ResolveAsync(name, cancellation);
+            top = (reference.Digest ?? digest) == digest ? Known(digest, $"{digest}") : null;
+        }
+
+        return await RunAsync(source, top ?? await source.GetManifestAsync(name, cancellation), cancellation);
     }
+
+    /// <summary>Returns a stored manifest, if its image came from this repository. Naming a digest must not give it to another.</summary>
+    private FetchedManifest? Known(Digest top, string digest) =>
+        store.State.References.ContainsKey(reference.WithDigest(top).Canonical) ? store.Sharing.ReadManifest(digest) : null;
 
     private async Task<Image> RunAsync(RegistryRepository repository, FetchedManifest top, CancellationToken cancellation)
     {
@@ -205,7 +217,7 @@ internal sealed class ImagePull(
         {
             var entry = _platform.Choose(top.Manifest)
                 ?? throw EngineException.NotFound($"no matching manifest for {wanted ?? ImagePlatform.Own} in the manifest list entries");
-            fetched = await repository.GetManifestAsync(entry.Digest, cancellation);
+            fetched = Known(top.Digest, entry.Digest) ?? await repository.GetManifestAsync(entry.Digest, cancellation);
         }
 
         if (fetched.Manifest is not { Config: { } config, Layers: { } layers })

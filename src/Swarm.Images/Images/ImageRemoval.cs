@@ -42,7 +42,8 @@ internal sealed class ImageRemoval(ImageState state, StoredImage image, string r
     private RemovalPlan PlanImage()
     {
         var names = state.NamesOf(image.Id);
-        if (!image.Id.Hex.StartsWith(requested.Replace("sha256:", "", StringComparison.Ordinal), StringComparison.Ordinal))
+        var isName = ImageReference.TryParse(requested, out _) is { } name && state.FindByName(name.WithDefaultTag()) is not null;
+        if (isName || !image.Id.Hex.StartsWith(requested.Replace("sha256:", "", StringComparison.Ordinal), StringComparison.Ordinal))
         {
             return ByName(names);
         }

@@ -117,18 +117,13 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
         // Use a new connection for each request: requests are rare, and the certificate and the roots change.
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        using var handler = new SocketsHttpHandler
+        using var handler = OutgoingHttp.NewHandler(proxy: null, followsRedirects: false);
+        handler.SslOptions = new SslClientAuthenticationOptions
         {
-            ConnectCallback = TcpDialer.OpenAsync,
-            UseProxy = false,
-            AllowAutoRedirect = false,
-            SslOptions = new SslClientAuthenticationOptions
-            {
-                ClientCertificateContext = own().Context,
-                EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-                CertificateChainPolicy = TrustIn(trusted + authority.Certificate),
-                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            },
+            ClientCertificateContext = own().Context,
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            CertificateChainPolicy = TrustIn(trusted + authority.Certificate),
+            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         };
         using var http = new HttpClient(handler)
         {

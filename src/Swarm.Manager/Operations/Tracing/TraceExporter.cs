@@ -66,7 +66,7 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
     public async Task SendAsync(CancellationToken cancellation)
     {
         // A redirect would take the headers to another host.
-        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectCallback = TcpDialer.OpenAsync })
+        using var http = new HttpClient(OutgoingHttp.NewHandler(HttpClient.DefaultProxy, followsRedirects: false))
         {
             Timeout = settings.Timeout,
         };

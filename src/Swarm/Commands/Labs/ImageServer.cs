@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
@@ -25,6 +26,11 @@ internal sealed class ImageServer(
 {
     /// <summary>Allows for three downloads and a query on each node of the largest lab.</summary>
     public const int MaxConnections = 1024;
+
+    /// <summary>The shortest life of a token, by its specification. A logout takes effect after this time at the latest.</summary>
+    private static readonly TimeSpan TokenLife = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<(string Name, string Login), (CachedRepository Repository, long Opened)> _open = [];
 
     /// <summary>Listens at a Unix socket until the result is disposed.</summary>
     public async Task<IAsyncDisposable> StartAsync(string socket, CancellationToken cancellation)
@@ -90,27 +96,34 @@ internal sealed class ImageServer(
                 await response.WriteAsync(await client.LogInAsync(host, credentials, cancellation), cancellation);
                 break;
             case ["", "v2", .. var name, "manifests", var reference]:
-                var manifest = await Open(name, credentials).GetManifestAsync(reference, cancellation);
+                var manifest = await Open(name, context).GetManifestAsync(reference, cancellation);
                 response.ContentType = manifest.MediaType;
                 await response.Body.WriteAsync(manifest.Content, cancellation);
                 break;
             case ["", "v2", .. var name, "blobs", var digest]:
-                await SendBlobAsync(context, Open(name, credentials), digest);
+                await SendBlobAsync(context, Open(name, context), digest);
                 break;
             case ["", "v2", .. var name, "tags", "list"]:
-                await SendTagsAsync(response, await Open(name, credentials).ListTagsAsync(cancellation));
+                await SendTagsAsync(response, await Open(name, context).ListTagsAsync(cancellation));
                 break;
             default:
                 throw new RegistryException(RegistryFault.Invalid, "the lab's machine only serves pulls and logins");
         }
     }
 
-    private CachedRepository Open(string[] name, RegistryCredentials? credentials)
+    private CachedRepository Open(string[] name, HttpContext context)
     {
-        var repository = ImageReference.Parse(string.Join('/', name));
-        return new CachedRepository(client, cache, () =>
+        foreach (var old in _open.Where(entry => TimeProvider.System.GetElapsedTime(entry.Value.Opened) > TokenLife))
+        {
+            _open.TryRemove(old);
+        }
+
+        var (repository, header) = (ImageReference.Parse(string.Join('/', name)), context.Request.Headers.Authorization);
+        var credentials = MachineProtocol.Credentials(header);
+        var fresh = new CachedRepository(client, cache, () =>
             client.Sources(repository.Host, repository.Path, credentials ?? login(repository))
         );
+        return _open.GetOrAdd((repository.Canonical, $"{header}"), (fresh, TimeProvider.System.GetTimestamp())).Repository;
     }
 
     private static Task SendBlobAsync(HttpContext context, CachedRepository repository, string digest)

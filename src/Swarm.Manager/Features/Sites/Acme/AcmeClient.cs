@@ -39,12 +39,7 @@ internal sealed class AcmeClient : IDisposable
     internal AcmeClient(ClusterProxy settings, IWebProxy? proxy, TimeProvider time)
     {
         (_settings, _time) = (settings, time);
-        var handler = new SocketsHttpHandler
-        {
-            Proxy = proxy,
-            UseProxy = proxy is not null,
-            ConnectCallback = TcpDialer.OpenAsync,
-        };
+        var handler = OutgoingHttp.NewHandler(proxy, followsRedirects: true);
         if (settings.AcmeRoots.Length > 0)
         {
             var policy = new X509ChainPolicy
