@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# Unpacks the programs that Swarm is compared with into artifacts/peers. Source eng/machine.sh first.
+peers=${root:?}/artifacts/peers
+
+# Each of these functions fills a directory, which gets its name only when it is complete.
+fetch_docker() {
+    local mirror name
+    mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Label: Debian' | sed -n 1p)
+    mmdebstrap --quiet --variant=extract --include=docker.io,iptables,procps trixie "$1" "$mirror" || return
+    for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "$1/usr/sbin/$name"; done
+}
+
+fetch_programs() { micromamba create -q -y -p "$1" -c conda-forge --override-channels docker-{cli,buildx,compose} traefik caddy; }
+
+fetch() {
+    [ ! -d "$peers/$1" ] || return 0
+    say "fetching the peers: $1"
+    rm -rf "$peers/.stage"
+    mkdir -p "$peers"
+    "fetch_$1" "$peers/.stage" >&2 && mv "$peers/.stage" "$peers/$1"
+}
+
+# Sets DOCKER_NODE to a program that runs Docker's daemon as a node of a lab.
+provide_docker_node() {
+    fetch docker || return
+    export DOCKER_NODE=$peers/docker/node
+    install "$root/tests/Swarm.Benchmarks/docker-node" "$DOCKER_NODE"
+}
