@@ -10,6 +10,8 @@ namespace Swarm.Engine.Build;
 /// <param name="use">Tells which images containers use, so that they are not pruned.</param>
 public sealed class BuildCache(ImageStore images, ImageBuilder builder, IImageUse use)
 {
+    internal long FreeSpace => builder.Disk.AvailableFreeSpace;
+
     public IReadOnlyList<BuildCacheRecord> List()
     {
         var all = images.List().ToDictionary(image => image.Id);
@@ -114,4 +116,15 @@ public sealed record BuildCacheRecord(
     DateTimeOffset Created,
     DateTimeOffset Used,
     bool InUse
-);
+)
+{
+    /// <summary>BuildKit's name for its kind.</summary>
+    internal string Type =>
+        Kind switch
+        {
+            BuildCacheKind.CacheFolder => "exec.cachemount",
+            BuildCacheKind.Repository => "source.git.checkout",
+            BuildCacheKind.Context => "source.local",
+            _ => "regular",
+        };
+}

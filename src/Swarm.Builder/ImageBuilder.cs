@@ -32,6 +32,7 @@ public sealed partial class ImageBuilder
     public ImageBuilder(LocalImages local, IBuildContainers containers, string folder, HttpClient http, ILogger<ImageBuilder> logger)
     {
         (Local, Containers, Http, _folder, _logger) = (local, containers, http, folder, logger);
+        Disk = new DriveInfo(Path.GetDirectoryName(Path.GetFullPath(folder))!);
         Caches = new CacheDirectories(folder + "-cache", local.Layers.Ids);
         Repositories = new CacheDirectories(folder + "-git", IdMap.None);
         Contexts = new CacheDirectories(folder + "-contexts", IdMap.None);
@@ -54,6 +55,8 @@ public sealed partial class ImageBuilder
 
     /// <summary>Directories of RUN --mount=type=cache.</summary>
     public CacheDirectories Caches { get; }
+
+    internal DriveInfo Disk { get; }
 
     /// <summary>
     /// Git repositories, kept to fetch only new commits. Steps cannot mount them because git trusts their

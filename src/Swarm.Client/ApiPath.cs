@@ -15,5 +15,5 @@ public static class ApiPath
     /// <summary>Keeps slashes, which the names of images and links contain. Containers' names may start with one.</summary>
     /// <inheritdoc cref="Segment"/>
     public static string Segments(string name) =>
-        string.Join('/', name.Split('/').Select(part => part.Length == 0 && name.Length > 0 ? "" : Segment(part)));
+        string.Join('/', name.Split('/', StringSplitOptions.RemoveEmptyEntries).DefaultIfEmpty("").Select(Segment));
 }

@@ -91,7 +91,7 @@ public sealed partial class EngineClient
             var request = new StringBuilder(
                 $"POST {Prefix}{path} HTTP/1.1\r\nHost: swarm\r\nConnection: Upgrade\r\nUpgrade: {protocol}\r\n"
             );
-            foreach (var header in headers ?? [])
+            foreach (var header in Headers.Select(one => $"{one.Key}: {one.Value}").Concat(headers ?? []))
             {
                 request.Append(header).Append("\r\n");
             }

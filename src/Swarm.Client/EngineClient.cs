@@ -35,6 +35,9 @@ public sealed partial class EngineClient : IDisposable
 
     public EngineEndpoint Endpoint { get; }
 
+    /// <summary>Further headers for all requests, such as a proxy before the engine may demand.</summary>
+    internal Dictionary<string, string> Headers { get; init; } = [];
+
     public void Dispose()
     {
         if (_http.IsValueCreated)
@@ -49,6 +52,11 @@ public sealed partial class EngineClient : IDisposable
         handler.AllowAutoRedirect = false;
         var http = new HttpClient(handler) { BaseAddress = _transport.Address, Timeout = Timeout.InfiniteTimeSpan };
         http.DefaultRequestHeaders.UserAgent.Add(ProductInfoHeaderValue.Parse(Agent));
+        foreach (var (name, value) in Headers)
+        {
+            http.DefaultRequestHeaders.TryAddWithoutValidation(name, value);
+        }
+
         return http;
     }
 

@@ -98,6 +98,10 @@ public sealed record ServiceSpec : VersionedRecord
     [Key(9)]
     public ImmutableSortedDictionary<string, long> FineDurations { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
+
+    /// <summary>Whether the request had only limits or only reservations. The API then does not add the other, empty half.</summary>
+    [Key(10)]
+    public bool HasHalfResources { get; init; }
 }
 
 public enum ServiceMode : byte

@@ -165,7 +165,8 @@ public static class SwarmCommandLine
         Func<DaemonOptions, CancellationToken, Task<int>> runDaemon
     )
     {
-        var version = ProgramVersion.Current.Text;
+        var own = ProgramVersion.Current.Text;
+        var version = defaults == DaemonDefaults.Dockerd ? Api.Wire.DockerRelease.Of(own) : own;
         using var stop = new StopSignals();
         return await DaemonCommand.RunAsync(cli, defaults, arguments, version, options => runDaemon(options, stop.Token));
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -103,18 +104,27 @@ public static class BuildEndpoints
 
     private static async Task PruneAsync(HttpContext context, BuildCache cache, TimeProvider time)
     {
-        var filters = Filters.Read(context, "until", "unused-for", "id", "parent", "type", "description", "inuse", "shared", "private");
+        string[] fields = ["id", "parent", "type", "description", "inuse", "shared", "private", "label", "label!"];
+        var filters = Filters.Read(context, ["until", "unused-for", .. fields]);
         var until = filters["until"].Concat(filters["unused-for"]).Select(text => TimeFilter.Parse(text, time.GetUtcNow())).ToList();
-        var ids = filters["id"];
+        var prune = new CachePrune(Math.Max(Size("reserved-space"), Size("keep-storage")), Size("max-used-space"), Size("min-free-space"));
         var (deleted, bytes) = await Task.Run(() =>
-            cache.Prune(record =>
+            prune.Run(cache, record =>
                 until.TrueForAll(time => record.Used < time)
-                && (ids.Count == 0 || ids.Any(id => record.Id.Contains(id, StringComparison.Ordinal)))
+                && fields.All(field => filters[field].Count == 0 || filters[field].Any(value => CachePrune.Matches(record, field, value)))
             )
         );
         await context.WriteJsonAsync(
             new BuildPruneResponse(deleted.Count == 0 ? null : deleted, bytes),
             ImageWireJson.Default.BuildPruneResponse
         );
+
+        long Size(string name) =>
+            context.QueryString(name) switch
+            {
+                "" => 0,
+                var text when long.TryParse(text, CultureInfo.InvariantCulture, out var bytes) => bytes,
+                var text => throw EngineException.BadRequest($"{name} is in bytes and expects an integer, got {text}"),
+            };
     }
 }

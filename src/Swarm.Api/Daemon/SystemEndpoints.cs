@@ -64,7 +64,7 @@ public static class SystemEndpoints
                 new ComponentVersion
                 {
                     Name = "Engine",
-                    Version = facts.EngineVersion,
+                    Version = DockerRelease.Of(facts.EngineVersion),
                     Details = new SortedDictionary<string, string>(StringComparer.Ordinal)
                     {
                         ["ApiVersion"] = ApiVersion.Current.ToString(),
@@ -84,8 +84,9 @@ public static class SystemEndpoints
                     Version = runtime.Version,
                     Details = new Dictionary<string, string> { ["GitCommit"] = runtime.Commit },
                 },
+                new ComponentVersion { Name = "Swarm", Version = facts.EngineVersion },
             ],
-            Version = facts.EngineVersion,
+            Version = DockerRelease.Of(facts.EngineVersion),
             ApiVersion = ApiVersion.Current.ToString(),
             MinAPIVersion = ApiVersion.Minimum.ToString(),
             GitCommit = facts.GitCommit,
@@ -184,7 +185,7 @@ public static class SystemEndpoints
                     ? null
                     : [.. configured.AddressPools.Select(pool => new AddressPoolInfo { Base = pool.Base, Size = pool.Size })],
             SecurityOptions = configured.SecurityOptions,
-            ServerVersion = facts.EngineVersion,
+            ServerVersion = DockerRelease.Of(facts.EngineVersion),
             Runtimes = configured.Runtimes.ToDictionary(
                 pair => pair.Key,
                 pair => new RuntimeInfo

@@ -47,7 +47,12 @@ public static class ExecEndpoints
             return;
         }
 
-        execs.CheckStart(exec);
+        // Docker reports a second start on the stream, and `compose watch` relies on that.
+        if (!exec.IsClaimed)
+        {
+            execs.CheckStart(exec);
+        }
+
         await context.HijackAsync(
             request.Tty ? Hijack.RawStream : Hijack.MultiplexedStream,
             (client, closed) => RunAsync(execs, exec, request, client, closed, context.ClientHungUp()),

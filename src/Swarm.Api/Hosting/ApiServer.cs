@@ -32,7 +32,7 @@ public sealed class ApiServer : IAsyncDisposable
     /// Limits of one request, in bytes. The request line contains filters, and the headers of a build contain credentials
     /// for every registry.
     /// </summary>
-    private const int MaxRequestLine = 64 * 1024,
+    private const int MaxRequestLine = 512 * 1024,
         MaxHeaders = 512 * 1024;
 
     private const UnixFileMode SocketMode =

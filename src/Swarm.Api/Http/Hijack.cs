@@ -59,6 +59,7 @@ public static class Hijack
             }
 
             await session(stream, stream.Closed);
+            await DiscardInputAsync(connection.PlainSocket);
         }
         finally
         {
@@ -82,6 +83,28 @@ public static class Hijack
         if (headers.ContentLength > 0 || (headers.Upgrade == "h2c" && headers.TransferEncoding.Count > 0))
         {
             await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+        }
+    }
+
+    /// <summary>Closing a Unix socket with unread input resets it, and the client would take that for a failure of the command.</summary>
+    private static async Task DiscardInputAsync(Socket? socket)
+    {
+        if (socket?.AddressFamily != AddressFamily.Unix)
+        {
+            return;
+        }
+
+        try
+        {
+            socket.Shutdown(SocketShutdown.Receive);
+            while (socket.Available is > 0 and var unread)
+            {
+                await socket.ReceiveAsync(new byte[unread].AsMemory());
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The client has left.
         }
     }
 

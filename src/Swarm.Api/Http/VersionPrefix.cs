@@ -26,6 +26,14 @@ internal sealed class VersionPrefix(string engineVersion)
             throw EngineException.BadRequest("invalid path: contains a null byte");
         }
 
+        // The names of containers begin with a slash. A redirect, unlike a rewrite, lets authorization plugins see the real path.
+        if (path.Contains("//", StringComparison.Ordinal))
+        {
+            var clean = new PathString("/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries)));
+            context.Response.Redirect(clean + context.Request.QueryString, permanent: true);
+            return Task.CompletedTask;
+        }
+
         var end = path.IndexOf('/', 1);
         if (end > 0 && ApiVersion.TryParseSegment(path.AsSpan(1, end - 1), out var version))
         {

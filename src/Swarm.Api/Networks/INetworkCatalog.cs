@@ -18,4 +18,7 @@ public interface INetworkCatalog
     Task ConnectAsync(string network, NetworkConnectRequest request, CancellationToken cancellation);
 
     Task DisconnectAsync(string network, NetworkDisconnectRequest request, CancellationToken cancellation);
+
+    /// <summary>Is told of the end of a prune, for its event.</summary>
+    void Pruned() { }
 }

@@ -172,6 +172,7 @@ public static class NetworkEndpoints
             }
         }
 
+        catalog.Pruned();
         await context.WriteJsonAsync(new NetworksPruned(removed.Count > 0 ? removed : null), NetworkJson.Default.NetworksPruned);
     }
 

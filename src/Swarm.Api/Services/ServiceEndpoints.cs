@@ -98,8 +98,40 @@ public static class ServiceEndpoints
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
-        string[] warnings = [.. WarningsOf(access.Store.View, spec, before).Prepend(warning).OfType<string>()];
+        var moved = await MovedTagAsync(spec, before, access, context.RequestAborted);
+        string[] warnings = [.. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).OfType<string>()];
         return (spec, warnings.Length > 0 ? warnings : null);
+    }
+
+    /// <summary>On Docker, a forced update runs an image that was built again. Here it keeps the digest, and says so.</summary>
+    private static async Task<string?> MovedTagAsync(
+        Model.ServiceSpec spec,
+        Model.ServiceSpec? before,
+        ManagerAccess access,
+        CancellationToken cancellation
+    )
+    {
+        var container = spec.Task.Container;
+        if (
+            before?.Task.Container.Image != container.Image
+            || before.Task.ForceUpdate == spec.Task.ForceUpdate
+            || container.Image.Split('@') is not [var tag, var digest]
+        )
+        {
+            return null;
+        }
+
+        var latest = await access.PinImageAsync(
+            spec with
+            {
+                Task = spec.Task with { Container = container with { Image = tag } },
+            },
+            null,
+            cancellation
+        );
+        return latest.Task.Container.Image.Split('@') is [_, var other] && other != digest
+            ? $"the service keeps its image, although {tag} now names another: --image {tag} takes that"
+            : null;
     }
 
     internal static IEnumerable<string> WarningsOf(Store.StoreView view, Model.ServiceSpec spec, Model.ServiceSpec? before) =>

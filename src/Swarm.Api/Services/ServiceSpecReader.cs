@@ -32,6 +32,8 @@ internal static class ServiceSpecReader
                 Endpoint = Endpoint(spec.EndpointSpec),
                 Networks = TaskSpecReader.Networks(spec.Networks, networks),
                 FineDurations = FineDurations.Of(spec),
+                HasHalfResources =
+                    spec.TaskTemplate?.Resources is { Limits: null, Reservations: not null } or { Limits: not null, Reservations: null },
             }
         );
     }

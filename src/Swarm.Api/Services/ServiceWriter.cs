@@ -62,7 +62,7 @@ internal static class ServiceWriter
         {
             Name = spec.Annotations.Name,
             Labels = Nullable(spec.Annotations.Labels),
-            TaskTemplate = TaskSpecWriter.Write(spec.Task, defaults),
+            TaskTemplate = Template(spec, defaults),
             Mode = Mode(spec),
             UpdateConfig = Update(spec.Update ?? (defaults ? DefaultUpdate : null)),
             RollbackConfig = Update(spec.Rollback ?? (defaults ? DefaultUpdate : null)),
@@ -125,4 +125,19 @@ internal static class ServiceWriter
                 CompletedAt = status.CompletedAt?.UtcDateTime,
                 Message = status.Message,
             };
+
+    /// <summary>Terraform takes an empty half that it has not sent for a change.</summary>
+    private static Wire.TaskSpec Template(Model.ServiceSpec spec, bool defaults)
+    {
+        var task = TaskSpecWriter.Write(spec.Task, defaults);
+        if (!spec.HasHalfResources || task.Resources is not { } both)
+        {
+            return task;
+        }
+
+        return task with
+        {
+            Resources = spec.Task.Reservations is null ? both with { Reservations = null } : both with { Limits = null },
+        };
+    }
 }

@@ -6,7 +6,6 @@ using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
 using Swarm.Engine;
-using Swarm.Rpc.Work;
 
 namespace Swarm.Api.Stacks;
 
@@ -28,15 +27,13 @@ internal static class StackEndpoints
     private static async Task PathsAsync(HttpContext context, ManagerAccess access)
     {
         var asked = await context.ReadJsonAsync(StackJson.Default.StackPathsRequest);
-        var request = new MountSourcesRequest { Paths = [.. asked?.Paths ?? []], Volumes = [.. asked?.Volumes ?? []] };
+        var volumes = asked?.Volumes ?? [];
         var view = await access.ReadAsync(context.RequestAborted);
         var nodes =
-            from answer in await access.Tasks.Paths.AskAsync(request, context.RequestAborted)
-            let name = Model.TerminalText.Printable(answer.Node.Description.Hostname)
-            let paths = answer.Paths ?? new()
-            orderby name
-            select new PathsOfNode(name, answer.Paths is not null, [.. paths.Existing], [.. paths.WithData], [.. paths.OfDocker]);
-        var recorded = view.Volumes.Where(volume => volume.NodeId.Length > 0).Select(volume => volume.Name).Intersect(request.Volumes);
+            from answer in await access.Tasks.Paths.AskAsync(asked?.Paths ?? [], volumes, context.RequestAborted)
+            orderby answer.Node
+            select new PathsOfNode(answer.Node, answer.HasAnswered, answer.Existing, answer.WithData, answer.OfDocker);
+        var recorded = view.Volumes.Where(volume => volume.NodeId.Length > 0).Select(volume => volume.Name).Intersect(volumes);
         var lost =
             from secret in view.Secrets
             let digest = secret.Annotations.Labels.GetValueOrDefault(Model.ProjectLabels.Blob)

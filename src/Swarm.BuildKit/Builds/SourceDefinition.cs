@@ -30,6 +30,7 @@ internal static class SourceDefinition
         "exporter.multiple",
         "exporter.image.annotations",
         "exporter.image.attestations",
+        "gc.freespacefilter",
     ];
 
     private const string Image = "docker-image://",

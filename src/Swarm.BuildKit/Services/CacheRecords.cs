@@ -10,14 +10,28 @@ internal sealed class CacheRecords(BuildCache cache, TimeProvider time)
     public IEnumerable<UsageRecord> List() => cache.List().Select(Record);
 
     /// <summary>Prunes the cache and returns the deleted records.</summary>
-    /// <param name="keep">Records that were used within this period are kept.</param>
-    public IReadOnlyList<UsageRecord> Prune(TimeSpan keep)
+    public IReadOnlyList<UsageRecord> Prune(PruneRequest request)
     {
+        var keep = TimeSpan.FromTicks(request.KeepDuration / 100);
         var before = cache.List();
         var newest = time.GetUtcNow() - keep;
-        var deleted = cache.Prune(entry => keep == TimeSpan.Zero || entry.Used < newest).Gone.ToHashSet();
+        var deleted = new CachePrune(request.ReservedSpace, request.MaxUsedSpace, request.MinFreeSpace)
+            .Run(cache, entry =>
+                (keep == TimeSpan.Zero || entry.Used < newest) && request.Filter.DefaultIfEmpty("").Any(filter => Matches(entry, filter))
+            )
+            .Gone.ToHashSet();
         return [.. before.Where(entry => deleted.Contains(entry.Id)).Select(Record)];
     }
+
+    /// <param name="filter">Terms such as type==regular, type!=regular or id~=abc, separated by commas.</param>
+    private static bool Matches(BuildCacheRecord entry, string filter) =>
+        filter
+            .Split(',', StringSplitOptions.RemoveEmptyEntries)
+            .All(term =>
+            {
+                var parts = term.Split(["==", "!=", "~="], 2, StringSplitOptions.None);
+                return CachePrune.Matches(entry, parts[0], parts[^1].Trim('"', '=')) != term.Contains("!=", StringComparison.Ordinal);
+            });
 
     private static UsageRecord Record(BuildCacheRecord entry)
     {
@@ -25,13 +39,7 @@ internal sealed class CacheRecords(BuildCache cache, TimeProvider time)
         {
             Id = entry.Id,
             Description = entry.Description,
-            RecordType = entry.Kind switch
-            {
-                BuildCacheKind.CacheFolder => "exec.cachemount",
-                BuildCacheKind.Repository => "source.git.checkout",
-                BuildCacheKind.Context => "source.local",
-                _ => "regular",
-            },
+            RecordType = entry.Type,
             Size = entry.Size,
             InUse = entry.InUse,
             Mutable = entry.Kind != BuildCacheKind.Step,

@@ -166,7 +166,7 @@ internal sealed class ControlService(
 
     public override async Task Prune(PruneRequest request, IServerStreamWriter<UsageRecord> responseStream, ServerCallContext context)
     {
-        foreach (var record in await Task.Run(() => cache.Prune(TimeSpan.FromTicks(request.KeepDuration / 100))))
+        foreach (var record in await Task.Run(() => cache.Prune(request)))
         {
             await responseStream.WriteAsync(record);
         }

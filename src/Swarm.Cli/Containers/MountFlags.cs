@@ -1,4 +1,5 @@
 using Swarm.Engine.Containers.Wire;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Containers;
 
@@ -167,5 +168,13 @@ internal static class MountFlags
 
     /// <summary>The engine cannot resolve paths relative to this process.</summary>
     private static string Absolute(string source) =>
-        source.StartsWith('.') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(source)) : source;
+        source.StartsWith('.') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(source, WorkingFolder())) : source;
+
+    /// <summary>Keeps the links by which the shell came here, such as one to the current release.</summary>
+    private static string WorkingFolder() =>
+        Environment.GetEnvironmentVariable("PWD") is ['/', ..] named
+        && Directory.Exists(named)
+        && FileIdentity.Of(named) == FileIdentity.Of(".")
+            ? named
+            : Directory.GetCurrentDirectory();
 }

@@ -46,8 +46,8 @@ internal static class RunCommand
                     var id = await creation.RunAsync(session, request, cancellation);
                     if (!attaches)
                     {
-                        await session.Engine.StartContainerAsync(id, cancellation);
                         await session.Out.WriteLineAsync(id);
+                        await session.Engine.StartContainerAsync(id, cancellation);
                         return 0;
                     }
 

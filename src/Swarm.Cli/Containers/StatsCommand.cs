@@ -86,7 +86,7 @@ internal static class StatsCommand
         new(name, await call.Session.Engine.ContainerStatsAsync(name, follow: false, call.Cancellation).FirstOrDefaultAsync());
 
     private static async Task<IReadOnlyList<string>> NamesAsync(Invocation call, bool all) =>
-        [.. (await call.Session.Engine.ContainersAsync(all, call.Cancellation)).Select(container => container.Id)];
+        [.. (await call.Session.Engine.ContainersAsync(all, call.Cancellation)).Select(container => string.Concat(container.Id.Take(12)))];
 
     private static FieldList<Sample> Fields(bool isUntruncated) =>
         new()

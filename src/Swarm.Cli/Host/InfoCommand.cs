@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Cli.Sessions;
 
 namespace Swarm.Cli.Host;
 
@@ -13,6 +14,7 @@ internal static class InfoCommand
         return new Command("", "Show the state of the engine and its machine", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
+            IgnoredSettings.Warn(session);
             if (format.Value.Length > 0)
             {
                 await session.RawOut.WriteLineAsync(await FormatAsync(call, format.Value));
@@ -22,7 +24,7 @@ internal static class InfoCommand
             // The client's part is shown even if the engine is unreachable.
             var plugins = InstalledPlugin.FindAll(session);
             await session.Out.WriteLineAsync(
-                $"Client: Swarm\n Version:    {ClientVersion.Text}\n Context:    {EngineConnection.CurrentContext(session)}\n"
+                $"Client: Swarm\n Version:    {ClientVersion.Of(session)}\n Context:    {EngineConnection.CurrentContext(session)}\n"
                     + $" Debug Mode: false\n{PluginText([.. plugins.Where(plugin => plugin.Error is null)])}\nServer:"
             );
             var info = await session.Engine.InfoAsync(call.Cancellation);
@@ -56,7 +58,7 @@ internal static class InfoCommand
         var client = new Dictionary<string, object?>
         {
             ["Debug"] = false,
-            ["Version"] = ClientVersion.Text,
+            ["Version"] = ClientVersion.Of(session),
             ["DefaultAPIVersion"] = ClientVersion.Api,
             ["Os"] = "linux",
             ["Arch"] = ClientVersion.Architecture,

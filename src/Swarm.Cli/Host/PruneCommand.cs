@@ -1,3 +1,4 @@
+using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Host;
@@ -16,20 +17,18 @@ internal static class PruneCommand
         return new Command("", "Remove unused containers, networks, images and build cache", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
-            if (volumes.Value && filter.Value.Any(one => one.StartsWith("until=", StringComparison.Ordinal)))
+            var filters = Prune.WithConfigured(session, filter.Value);
+            if (volumes.Value && filters.Any(one => one.StartsWith("until=", StringComparison.Ordinal)))
             {
                 throw new CommandException("the \"until\" filter is not supported with \"--volumes\"");
             }
 
-            if (cluster.Value && filter.Value.Count > 0)
+            if (cluster.Value && filters.Count > 0)
             {
-                throw new CommandException("\"--filter\" is not supported with \"--cluster\"");
+                throw new CommandException("\"--filter\" is not supported with \"--cluster\", nor are pruneFilters in config.json");
             }
 
-            if (
-                !force.Value
-                && !await session.ConfirmAsync(Warning(all.Value, volumes.Value, filter.Value, cluster.Value), call.Cancellation)
-            )
+            if (!force.Value && !await session.ConfirmAsync(Warning(all.Value, volumes.Value, filters, cluster.Value), call.Cancellation))
             {
                 return 0;
             }
@@ -39,13 +38,13 @@ internal static class PruneCommand
                 return await PruneClusterAsync(session, all.Value, volumes.Value, call.Cancellation);
             }
 
-            var space = await Prune.ContainersAsync(call, filter.Value) + await Prune.NetworksAsync(call, filter.Value);
+            var space = await Prune.ContainersAsync(call, filters) + await Prune.NetworksAsync(call, filters);
             if (volumes.Value)
             {
-                space += await Prune.VolumesAsync(call, filter.Value);
+                space += await Prune.VolumesAsync(call, filters);
             }
 
-            space += await Prune.ImagesAsync(call, filter.Value, all.Value) + await Prune.BuildCacheAsync(call, filter.Value, all.Value);
+            space += await Prune.ImagesAsync(call, filters, all.Value) + await Prune.BuildCacheAsync(call, filters, all.Value);
             await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(space)}");
             return 0;
         });

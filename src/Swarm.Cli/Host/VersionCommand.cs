@@ -2,6 +2,7 @@ using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Cli.Sessions;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Host;
@@ -15,6 +16,7 @@ internal static class VersionCommand
         return new Command("", "Show the versions of client and engine", flags, ArgumentCount.None, async call =>
         {
             var session = call.Session;
+            IgnoredSettings.Warn(session);
             var template = format.Value is "" or "json" ? null : Functions.Parse(format.Value, "version");
             EngineUnreachableException? unreachable = null;
             Inspected? server = null;
@@ -52,7 +54,7 @@ internal static class VersionCommand
         new()
         {
             ["Platform"] = new Dictionary<string, object?> { ["Name"] = "Swarm" },
-            ["Version"] = ClientVersion.Text,
+            ["Version"] = ClientVersion.Of(session),
             ["ApiVersion"] = session.Engine.ApiVersion,
             ["DefaultAPIVersion"] = ClientVersion.Api,
             ["GitCommit"] = ProgramVersion.Current.Commit,
@@ -68,7 +70,7 @@ internal static class VersionCommand
         var api = session.Engine.ApiVersion;
         var client = $"""
             Client: Swarm
-             Version:           {ClientVersion.Text}
+             Version:           {ClientVersion.Of(session)}
              API version:       {api}{(api == ClientVersion.Api ? "" : $" (downgraded from {ClientVersion.Api})")}
              Git commit:        {ProgramVersion.Current.Commit}
              OS/Arch:           linux/{ClientVersion.Architecture}

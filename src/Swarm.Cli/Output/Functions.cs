@@ -55,7 +55,7 @@ internal static partial class Functions
             throw new FormatException($"the result is longer than {Template.MaxLength} characters");
         }
 
-        return JsonText.Of(value);
+        return JsonText.WithoutHtmlEscapes(JsonText.Of(value));
     }
 
     private static object? One(string name, IReadOnlyList<object?> arguments) =>

@@ -101,6 +101,18 @@ internal static class JsonText
             .Replace("&", "\\u0026", StringComparison.Ordinal);
     }
 
+    /// <summary>The function `json` of docker's templates leaves these characters as they are.</summary>
+    public static string WithoutHtmlEscapes(string json) =>
+        string.Join(
+            @"\\",
+            json.Split(@"\\")
+                .Select(part =>
+                    part.Replace(@"\u003c", "<", StringComparison.OrdinalIgnoreCase)
+                        .Replace(@"\u003e", ">", StringComparison.OrdinalIgnoreCase)
+                        .Replace(@"\u0026", "&", StringComparison.Ordinal)
+                )
+        );
+
     private static void Write(Utf8JsonWriter writer, object? value)
     {
         switch (value)

@@ -45,7 +45,9 @@ internal sealed class Convergence(Session session)
             }
             else if (isForced || !(isScheduled || service.JobStatus?.Held == true))
             {
-                pending.Add(new PendingService(id, name, new ServiceWatch(isRollback)) { IsJob = service.JobStatus is not null });
+                pending.Add(
+                    new PendingService(service.ID, name, new ServiceWatch(isRollback)) { Given = id, IsJob = service.JobStatus is not null }
+                );
             }
             else if (!quiet)
             {
@@ -74,7 +76,7 @@ internal sealed class Convergence(Session session)
                 }
                 else if (!quiet)
                 {
-                    await session.Out.WriteLineAsync(waited.IsJob ? "job complete" : $"verify: Service {waited.Id} converged");
+                    await session.Out.WriteLineAsync(waited.IsJob ? "job complete" : $"verify: Service {waited.Given} converged");
                 }
             }
 
@@ -197,6 +199,9 @@ internal sealed class Convergence(Session session)
         internal string Name { get; } = name;
 
         internal bool IsJob { get; init; }
+
+        /// <summary>The name or id by which the caller knows it.</summary>
+        public required string Given { get; init; }
 
         internal bool HasHint { get; set; }
 

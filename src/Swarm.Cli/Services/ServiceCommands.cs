@@ -25,7 +25,9 @@ internal static class ServiceCommands
                     throw new CommandException("--format is incompatible with human friendly format");
                 }
 
-                if (pretty.Value || format.Value == "pretty")
+                var chosen =
+                    format.Value.Length > 0 ? format.Value : call.Session.ReadableConfiguration?.Text("serviceInspectFormat") ?? "";
+                if (pretty.Value || chosen == "pretty")
                 {
                     var networks = (await call.Session.Engine.NetworksAsync(call.Cancellation)).ToLookup(one => one.Id, one => one.Name);
                     return await call.ForEachAsync(async name =>
@@ -33,7 +35,7 @@ internal static class ServiceCommands
                     );
                 }
 
-                return await InspectFormat.RunAsync(call, format.Value, name => GetAsync(call, name, "Error: "));
+                return await InspectFormat.RunAsync(call, chosen, name => GetAsync(call, name, "Error: "));
             }
         );
     }

@@ -50,7 +50,7 @@ internal static class UpdateCommand
 
             await session.Out.WriteLineAsync(name);
             var isForced = (spec.TaskTemplate?.ForceUpdate ?? 0) != (found.Spec!.TaskTemplate?.ForceUpdate ?? 0);
-            return await wait.WaitAsync(session, [found.ID], call.Cancellation, isForced: isForced);
+            return await wait.WaitAsync(session, [name], call.Cancellation, isForced: isForced);
         });
     }
 
@@ -95,7 +95,7 @@ internal static class UpdateCommand
                         await call.Session.Error.WriteLineAsync(warning);
                     }
 
-                    scaled.Add(found.ID);
+                    scaled.Add(name);
                     return $"{name} scaled to {replicas}";
                 });
                 return status == 0 ? await wait.WaitAsync(call.Session, scaled, call.Cancellation) : status;
@@ -109,7 +109,7 @@ internal static class UpdateCommand
         var found = await session.Engine.ServiceAsync(call.Arguments[0], call.Cancellation);
         await session.Engine.RollbackServiceAsync(found.ID, found.Version!.Index, found.Spec!, call.Cancellation);
         await session.Out.WriteLineAsync(call.Arguments[0]);
-        return await wait.WaitAsync(session, [found.ID], call.Cancellation, isRollback: true);
+        return await wait.WaitAsync(session, call.Arguments, call.Cancellation, isRollback: true);
     }
 
     private static (string Name, ulong Replicas) Replicas(string argument)

@@ -35,14 +35,17 @@ internal sealed class ClientConfiguration
     public string? DetachKeys => Text("detachKeys");
 
     /// <summary>Folders with plugins, besides the usual ones.</summary>
-    public IEnumerable<string> PluginFolders =>
-        Typed<JsonArray>(_root["cliPluginsExtraDirs"], "cliPluginsExtraDirs", "a list")
-            ?.Select(folder => Text(folder, "an entry of cliPluginsExtraDirs"))
-            .OfType<string>()
-        ?? [];
+    public IEnumerable<string> PluginFolders => Texts("cliPluginsExtraDirs");
+
+    public IEnumerable<string> PruneFilters => Texts("pruneFilters");
+
+    /// <summary>Headers for all requests to the engine, as NAME=VALUE.</summary>
+    public IEnumerable<string> Headers =>
+        Section("HttpHeaders")?.Select(header => $"{header.Key}={Text(header.Value, "an entry of HttpHeaders")}") ?? [];
 
     /// <summary>Credentials that `docker login` has stored, here or with a helper program.</summary>
-    public DockerCredentials Credentials => DockerCredentials.Load(Folder).ToleratingHelpers(_warn);
+    public DockerCredentials Credentials =>
+        DockerCredentials.Load(Folder).ToleratingHelpers(_warn).WithVariable(GlobalOptions.Variable("DOCKER_AUTH_CONFIG"));
 
     /// <param name="warn">Is told of settings that are ignored because they have the wrong type, and of helpers that fail.</param>
     /// <exception cref="TextFileException">The file exists and is not JSON.</exception>
@@ -60,6 +63,8 @@ internal sealed class ClientConfiguration
 
         return new ClientConfiguration(folder, root as JsonObject ?? [], warn);
     }
+
+    public bool Has(string name) => _root.ContainsKey(name);
 
     /// <summary>Returns a string setting, such as psFormat, or `null`.</summary>
     public string? Text(string name) => Text(_root[name], name);
@@ -104,7 +109,13 @@ internal sealed class ClientConfiguration
     {
         var credentials = Credentials;
         var all = new JsonObject();
-        foreach (var host in new[] { "auths", "credHelpers" }.SelectMany(KeysOf).Select(RegistryHost.Of).Distinct())
+        foreach (
+            var host in new[] { "auths", "credHelpers" }
+                .SelectMany(KeysOf)
+                .Concat(credentials.HostsOfVariable)
+                .Select(RegistryHost.Of)
+                .Distinct()
+        )
         {
             // Credentials are found by the name of an image.
             if (credentials.For(host + "/image") is { } encoded)
@@ -180,6 +191,9 @@ internal sealed class ClientConfiguration
                 return JsonValue.Create(value);
         }
     }
+
+    private IEnumerable<string> Texts(string name) =>
+        Typed<JsonArray>(_root[name], name, "a list")?.Select(entry => Text(entry, $"an entry of {name}")).OfType<string>() ?? [];
 
     private JsonObject? Section(string name) => Typed<JsonObject>(_root[name], name, "an object");
 

@@ -9,7 +9,8 @@ internal static class ClientVersion
     /// <summary>The newest version of the Engine API that the client speaks.</summary>
     public const string Api = "1.51";
 
-    public static string Text => ProgramVersion.Current.Text;
+    public static string Of(Session session) =>
+        session.IsDocker ? Swarm.Api.Wire.DockerRelease.Of(ProgramVersion.Current.Text) : ProgramVersion.Current.Text;
 
     /// <summary>The processor architecture in Go's notation, such as amd64.</summary>
     public static string Architecture { get; } =
@@ -21,5 +22,5 @@ internal static class ClientVersion
         };
 
     public static string Describe(Session session) =>
-        $"{(session.IsDocker ? "Docker" : "swarm")} version {Text}, build {ProgramVersion.Current.Commit}";
+        $"{(session.IsDocker ? "Docker" : "swarm")} version {Of(session)}, build {ProgramVersion.Current.Commit}";
 }

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Cli.Flags;
 
 namespace Swarm.Cli.Sessions;
 
@@ -76,7 +77,7 @@ internal static class EngineConnection
         // Sockets of this machine and ssh have neither TLS nor a proxy, whatever the environment says.
         if (!host.StartsWith("tcp://", StringComparison.Ordinal))
         {
-            return NewClient(endpoint, EngineTransport.For(endpoint));
+            return NewClient(session, endpoint, EngineTransport.For(endpoint));
         }
 
         if (session.RefuseEndpoint(endpoint) is { } reason)
@@ -86,9 +87,37 @@ internal static class EngineConnection
 
         var files = tls is null ? null : TlsFiles.Load(tls, verifiesTls);
         var transport = files is null ? EngineTransport.For(endpoint) : new TlsTransport(endpoint, files);
-        return NewClient(endpoint, ProxiedTransport.Find(endpoint, transport, files, GlobalOptions.Variable) ?? transport);
+        return NewClient(session, endpoint, ProxiedTransport.Find(endpoint, transport, files, GlobalOptions.Variable) ?? transport);
     }
 
-    private static EngineClient NewClient(EngineEndpoint endpoint, EngineTransport transport) =>
-        new(endpoint, transport) { ApiVersion = GlobalOptions.Variable("DOCKER_API_VERSION") ?? ClientVersion.Api, PrefersBlocking = true };
+    private static EngineClient NewClient(Session session, EngineEndpoint endpoint, EngineTransport transport)
+    {
+        var headers = HeadersOf(session);
+        var version = GlobalOptions.Variable("DOCKER_API_VERSION") ?? ClientVersion.Api;
+        return new(endpoint, transport)
+        {
+            ApiVersion = version,
+            Headers = headers,
+            PrefersBlocking = headers.Count == 0,
+        };
+    }
+
+    /// <summary>The variable replaces the headers of config.json, as for docker's client. Neither can change the user agent.</summary>
+    private static Dictionary<string, string> HeadersOf(Session session)
+    {
+        var given = GlobalOptions.Variable("DOCKER_CUSTOM_HEADERS") is { } list ? Csv.Fields(list) : session.ReadableConfiguration?.Headers;
+        var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var header in given ?? [])
+        {
+            if (header.Split('=', 2, StringSplitOptions.TrimEntries) is not [{ Length: > 0 } name, var value] || header.Any(char.IsControl))
+            {
+                throw new CommandException("each header in DOCKER_CUSTOM_HEADERS or HttpHeaders needs a name, and a value of one line");
+            }
+
+            headers[name] = value;
+        }
+
+        headers.Remove("User-Agent");
+        return headers;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Swarm.Api.Client;
+using Swarm.Engine.Configuration;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
@@ -41,6 +42,23 @@ internal sealed class Session(string program, StandardStreams streams, GlobalOpt
         new StreamWriter(streams.Error, new UTF8Encoding(false), 1024, leaveOpen: true) { NewLine = "\n", AutoFlush = true };
 
     public ClientConfiguration Configuration => field ??= ClientConfiguration.Load(Options.ConfigurationFolder, Warn);
+
+    /// <summary>For commands that can do without: <c>null</c>, with a warning, if the file cannot be read.</summary>
+    public ClientConfiguration? ReadableConfiguration
+    {
+        get
+        {
+            try
+            {
+                return Configuration;
+            }
+            catch (Exception e) when (e is TextFileException or IOException or UnauthorizedAccessException)
+            {
+                Warn(e.Message);
+                return null;
+            }
+        }
+    }
 
     /// <exception cref="CommandException">The options, the environment or the context name no engine.</exception>
     public EngineClient Engine => _engine ??= EngineConnection.Open(this);

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 using Swarm.Cli.Services;
 using Swarm.Compose;
@@ -40,7 +41,7 @@ internal static class StackCommands
             "STACK",
             "List the services of a stack",
             ArgumentCount.Exactly(1),
-            arguments => StackDeployment.StackFilter(arguments[0]),
+            arguments => StackDeployment.StackFilter(NameOf(arguments[0])),
             Missing
         );
 
@@ -71,7 +72,7 @@ internal static class StackCommands
                     var removal = new StackRemoval(call.Session.Engine, call.Session.Time, call.Session.Out.WriteLine);
                     try
                     {
-                        await removal.RemoveAsync(stack, call.Cancellation);
+                        await removal.RemoveAsync(NameOf(stack), call.Cancellation);
                     }
                     catch (ComposeException)
                     {
@@ -90,4 +91,14 @@ internal static class StackCommands
     }
 
     private static string Missing(IReadOnlyList<string> arguments) => $"Nothing found in stack: {arguments[0]}";
+
+    private static string NameOf(string stack)
+    {
+        if (string.IsNullOrWhiteSpace(stack))
+        {
+            throw new CommandException($"invalid stack name: \"{stack}\"");
+        }
+
+        return stack;
+    }
 }

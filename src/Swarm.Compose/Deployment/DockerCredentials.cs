@@ -29,6 +29,10 @@ public sealed class DockerCredentials
 
     private DockerCredentials(JsonElement config, Action<string>? warn = null) => (_config, _warn) = (config, warn);
 
+    internal IReadOnlyList<string> HostsOfVariable { get; private init; } = [];
+
+    private DockerCredentials? First { get; init; }
+
     /// <summary>
     /// Returns credentials for which a helper that fails, or is not installed, has no login, as for docker's client. Public images
     /// then stay available.
@@ -65,6 +69,27 @@ public sealed class DockerCredentials
         }
     }
 
+    /// <summary>Puts the logins of DOCKER_AUTH_CONFIG, which CI systems set, before those of the file.</summary>
+    internal DockerCredentials WithVariable(string? json)
+    {
+        if (json is null)
+        {
+            return this;
+        }
+
+        try
+        {
+            var first = Parse(Encoding.UTF8.GetBytes(json));
+            var hosts = first._config.GetProperty("auths").EnumerateObject().Select(entry => entry.Name);
+            return new DockerCredentials(_config, _warn) { First = new(first._config, _warn), HostsOfVariable = [.. hosts] };
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            _warn?.Invoke("ignoring DOCKER_AUTH_CONFIG, which must be JSON with the object auths");
+            return this;
+        }
+    }
+
     internal static DockerCredentials Parse(byte[] config)
     {
         using var json = JsonDocument.Parse(config);
@@ -75,7 +100,9 @@ public sealed class DockerCredentials
     /// Returns the X-Registry-Auth value for the image's registry, or <c>null</c> if there are no credentials.
     /// </summary>
     /// <exception cref="ComposeException">The image's name is invalid, or a credential helper failed.</exception>
-    public string? For(string image) => For(image, Timeout.InfiniteTimeSpan);
+    public string? For(string image) => First?.For(image) ?? OwnFor(image);
+
+    private string? OwnFor(string image) => For(image, Timeout.InfiniteTimeSpan);
 
     /// <param name="helperTimeout">Time after which a credential helper is killed.</param>
     /// <inheritdoc cref="For(string)"/>

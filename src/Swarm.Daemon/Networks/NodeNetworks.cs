@@ -43,6 +43,8 @@ internal sealed class NodeNetworks(BridgeNetworks networks, ContainerEngine cont
     public Task DisconnectAsync(string network, NetworkDisconnectRequest request, CancellationToken cancellation) =>
         containers.Networking.DisconnectAsync(containers.Get(request.Container ?? ""), network, request.Force, cancellation);
 
+    public void Pruned() => containers.Events.Publish("network", "prune", "", new Dictionary<string, string> { ["reclaimed"] = "0" });
+
     private void Publish(string action, NetworkRecord record) =>
         containers.Events.Publish(
             "network",
@@ -105,7 +107,7 @@ internal sealed class NodeNetworks(BridgeNetworks networks, ContainerEngine cont
                     {
                         Subnet = pool.Subnet.ToString(),
                         IPRange = pool.Range?.ToString(),
-                        Gateway = pool.Gateway?.ToString(),
+                        Gateway = pool.OmitsGateway ? null : pool.Gateway?.ToString(),
                         AuxiliaryAddresses = pool.Auxiliary.IsEmpty
                             ? null
                             : pool.Auxiliary.ToDictionary(pair => pair.Key, pair => pair.Value.ToString()),
@@ -116,6 +118,8 @@ internal sealed class NodeNetworks(BridgeNetworks networks, ContainerEngine cont
             ConfigFrom = new ConfigReferenceName { Network = record.ConfigFrom },
             Internal = record.Internal,
             Attachable = record.Attachable,
+            Ingress = record.Ingress,
+            Peers = networks.Tables.GetValueOrDefault(record.Id)?.Peers.Select(peer => new PeerInfo(peer.Key, peer.Value.Address)).ToList(),
             Options = record.Options,
             Labels = record.Labels,
             Containers = record.Driver is NetworkRecord.Bridge or NetworkRecord.Overlay or NetworkRecord.Macvlan

@@ -25,7 +25,13 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     private ImmutableSortedDictionary<string, NetworkPeer> _peers = Empty<NetworkPeer>();
 
     /// <summary>The network without the fields that nodes do not need.</summary>
-    internal Network Network { get; } = network with { Meta = new Meta(), LastAllocated = [], Keys = null };
+    internal Network Network { get; } =
+        network with
+        {
+            Meta = new Meta { CreatedAt = network.Meta.CreatedAt },
+            LastAllocated = [],
+            Keys = null,
+        };
 
     /// <inheritdoc cref="NetworkTable.Keys"/>
     internal NetworkKeys? Keys { get; set; } = network.Keys;

@@ -119,6 +119,11 @@ public sealed record NetworkPool(
     public const string DefaultGatewayName = "DefaultGatewayIPv4",
         DefaultGatewayName6 = "DefaultGatewayIPv6";
 
+    /// <summary>The user named the subnet without a gateway. The API then shows none, or Terraform would replace the network.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool OmitsGateway { get; init; }
+
     /// <summary>Next hop of the containers' default route.</summary>
     [JsonIgnore]
     public IPAddress? DefaultGateway =>

@@ -56,7 +56,7 @@ internal static class PoolChecks
             .Auxiliary.Select(pair => (pair.Key, Address: Inside(pair.Value, subnet, $"invalid auxiliary address {pair.Key}", errors)))
             .Where(pair => pair.Address is not null)
             .ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Address!);
-        return new NetworkPool(subnet, range, gateway, auxiliary, true);
+        return new NetworkPool(subnet, range, gateway, auxiliary, true) { OmitsGateway = gateway is null };
     }
 
     private static IPNetwork? Range(string text, IPNetwork subnet, List<string> errors)

@@ -60,7 +60,11 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
     internal Finding Silence(Node node, RpcFault fault, bool hasLeader)
     {
         var address = TaskExecs.AddressOf(node);
-        if (answers.Any(answer => answer.Node.Id != node.Id && TaskExecs.AddressOf(answer.Node) == address))
+        if (
+            answers.Any(answer =>
+                answer.Node.Description.Hostname == node.Description.Hostname && TaskExecs.AddressOf(answer.Node) == address
+            )
+        )
         {
             return Finding.Failure("daemon", $"its machine has joined again as a new node at {address}", $"swarm node rm {node.Id}");
         }

@@ -9,9 +9,20 @@ namespace Swarm.Manager.Images;
 /// <summary>Asks the nodes which sources of mounts they have.</summary>
 internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
 {
-    /// <summary>Returns all nodes. The paths of one that does not answer are <c>null</c>.</summary>
-    internal Task<(Node Node, MountSources? Paths)[]> AskAsync(MountSourcesRequest request, CancellationToken cancellation) =>
-        Task.WhenAll(store.View.Nodes.Select(async node => (node, await AskAsync(node, request, cancellation))));
+    internal Task<Answer[]> AskAsync(string[] paths, string[] volumes, CancellationToken cancellation)
+    {
+        var request = new MountSourcesRequest { Paths = [.. paths], Volumes = [.. volumes] };
+        return Task.WhenAll(
+            store.View.Nodes.Select(async node =>
+            {
+                var found = await AskAsync(node, request, cancellation);
+                var name = TerminalText.Printable(node.Description.Hostname);
+                return found is null
+                    ? new Answer(name, false, [], [], [])
+                    : new(name, true, [.. found.Existing], [.. found.WithData], [.. found.OfDocker]);
+            })
+        );
+    }
 
     private async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
     {
@@ -29,4 +40,7 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
             return null;
         }
     }
+
+    /// <inheritdoc cref="MountSources"/>
+    internal sealed record Answer(string Node, bool HasAnswered, string[] Existing, string[] WithData, string[] OfDocker);
 }

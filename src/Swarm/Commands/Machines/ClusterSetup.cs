@@ -44,7 +44,7 @@ internal sealed class ClusterSetup(Cli cli, IReadOnlyList<Server> servers, Func<
                 await WaitUntilReadyAsync(manager, server, cancellation);
             }
 
-            await SayAsync(server, $"runs Swarm {info.ServerVersion}");
+            await SayAsync(server, $"runs Swarm {Api.Wire.DockerRelease.OwnVersionIn(info.ServerVersion)}");
         }
 
         if (needy.Count > 0)
