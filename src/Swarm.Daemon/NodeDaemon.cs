@@ -198,7 +198,7 @@ internal static partial class NodeDaemon
             Ticks = options.RaftTicks,
         };
 
-    private static string? ConstraintError(System.Collections.Immutable.ImmutableArray<string> constraints)
+    internal static string? ConstraintError(System.Collections.Immutable.ImmutableArray<string> constraints)
     {
         Constraint.Parse(constraints, out var error);
         return error;

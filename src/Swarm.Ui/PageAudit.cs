@@ -12,7 +12,7 @@ internal sealed class PageAudit(AuditTrail audit, TimeProvider time)
 
     private readonly FailedLogins _failures = new(Login, audit, time);
 
-    internal void Add(HttpContext context, UiToken session, string action, string details = "") =>
+    internal void Add(HttpContext context, UiToken session, string action, string details = "", string result = AuditTrail.Ok) =>
         audit.Add(
             AuditTopic.Cluster,
             new AuditRecord
@@ -21,7 +21,7 @@ internal sealed class PageAudit(AuditTrail audit, TimeProvider time)
                 From = ClientAddress.Text(context.Connection.RemoteIpAddress),
                 Action = action,
                 Details = details,
-                Result = AuditTrail.Ok,
+                Result = result,
             }
         );
 

@@ -4,7 +4,6 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Ui;
-using Swarm.Model;
 using Swarm.Security.Strangers;
 using Swarm.Ui.Pages;
 
@@ -12,7 +11,7 @@ namespace Swarm.Ui;
 
 /// <summary>Serves the login and the static files, and lets only browsers with a session reach the other pages.</summary>
 internal sealed partial class UiGate(
-    UiTokens tokens,
+    Entrance[] entrances,
     SpentTokens spent,
     UiRoutes routes,
     PageAudit audit,
@@ -33,10 +32,10 @@ internal sealed partial class UiGate(
         ["/icon.svg"] = "image/svg+xml",
     };
 
-    private CookieOptions CookieOptions =>
+    private static CookieOptions CookieOf(Entrance entrance) =>
         new()
         {
-            Path = tokens.Home,
+            Path = entrance.Home,
             Secure = true,
             HttpOnly = true,
             SameSite = SameSiteMode.Strict,
@@ -65,55 +64,63 @@ internal sealed partial class UiGate(
                 request.HasFormContentType ? LogInAsync(context) : UiRoutes.SendAsync(response, Layout.Login(""), StatusCodes.Status200OK)
             );
         }
-        else if (!IsBelowHome(path) || tokens.ReadSession(request.Cookies[Cookie]) is not { } session || spent.Contains(session))
+        else if (VisitorOf(path, request.Cookies[Cookie]) is not { } visitor)
         {
             Redirect(response, "/");
         }
-        else if (HttpMethods.IsPost(request.Method) && path == tokens.Home + "logout")
+        else if (HttpMethods.IsPost(request.Method) && path == visitor.Entrance.Home + "logout")
         {
-            await spent.TrySpendAsync(session);
-            audit.Add(context, session, "page logout");
-            response.Cookies.Delete(Cookie, CookieOptions);
+            await spent.TrySpendAsync(visitor.Session);
+            audit.Add(context, visitor.Session, "page logout");
+            response.Cookies.Delete(Cookie, CookieOf(visitor.Entrance));
             Redirect(response, "/");
         }
         else
         {
             ListenerGuard.Trust(context.Features);
-            await spent.RunAsync(session, logout => ServeAsync(context, path[tokens.Home.Length..], session, logout));
+            await spent.RunAsync(visitor.Session, logout => ServeAsync(context, path[visitor.Entrance.Home.Length..], visitor, logout));
         }
     }
 
-    private async Task ServeAsync(HttpContext context, string path, UiToken session, CancellationToken logout)
+    private Visitor? VisitorOf(string path, string? cookie)
+    {
+        var entrance = Array.Find(entrances, one => IsBelow(one.Home, path));
+        return entrance?.Tokens.ReadSession(cookie) is { } session && !spent.Contains(session) ? new Visitor(entrance, session) : null;
+    }
+
+    private async Task ServeAsync(HttpContext context, string path, Visitor visitor, CancellationToken logout)
     {
         // The clock of this manager may be far behind the one that signed the session.
-        var left = Math.Clamp((session.Expires - time.GetUtcNow()).Ticks, 0, UiTokens.SessionLifetime.Ticks);
+        var left = Math.Clamp((visitor.Session.Expires - time.GetUtcNow()).Ticks, 0, UiTokens.SessionLifetime.Ticks);
         using var expiry = new CancellationTokenSource(TimeSpan.FromTicks(left), time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, logout, context.RequestAborted);
-        await routes.RespondAsync(context, path, session, end.Token);
+        await routes.RespondAsync(context, path, visitor, end.Token);
     }
 
     private async Task LogInAsync(HttpContext context)
     {
         var link = (await context.Request.ReadFormAsync(context.RequestAborted))["code"].ToString();
-        if (tokens.ReadCode(link[(link.LastIndexOf('#') + 1)..].Trim()) is not { } code || !await spent.TrySpendAsync(code))
+        var text = link[(link.LastIndexOf('#') + 1)..].Trim();
+        var entrance = Array.Find(entrances, one => one.Tokens.IsCode(text));
+        if (entrance?.Tokens.ReadCode(text) is not { } code || !await spent.TrySpendAsync(code))
         {
             var status = audit.AddFailedLogin(context) ? StatusCodes.Status403Forbidden : StatusCodes.Status429TooManyRequests;
             await UiRoutes.SendAsync(context.Response, Layout.Login("This link is wrong, has been used, or has expired."), status);
             return;
         }
 
-        var session = tokens.NewSession();
+        var session = entrance.Tokens.NewSession();
         LogLogin(context.Connection.RemoteIpAddress);
-        audit.Add(context, tokens.ReadSession(session)!, PageAudit.Login);
-        context.Response.Cookies.Append(Cookie, session, new(CookieOptions) { MaxAge = UiTokens.SessionLifetime });
-        Redirect(context.Response, tokens.Home);
+        audit.Add(context, entrance.Tokens.ReadSession(session)!, PageAudit.Login, entrance.IsReadOnly ? "access=read-only" : "");
+        context.Response.Cookies.Append(Cookie, session, new(CookieOf(entrance)) { MaxAge = UiTokens.SessionLifetime });
+        Redirect(context.Response, entrance.Home);
     }
 
-    private bool IsBelowHome(string path) =>
-        path.Length >= tokens.Home.Length
-        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(path[..tokens.Home.Length]), Encoding.UTF8.GetBytes(tokens.Home));
+    private static bool IsBelow(string home, string path) =>
+        path.Length >= home.Length
+        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(path[..home.Length]), Encoding.UTF8.GetBytes(home));
 
-    private static void Redirect(HttpResponse response, string path) =>
+    internal static void Redirect(HttpResponse response, string path) =>
         (response.StatusCode, response.Headers.Location) = (StatusCodes.Status303SeeOther, path);
 
     [LoggerMessage(8100, LogLevel.Information, "Login to the web page from {Address}")]

@@ -4,17 +4,17 @@ using Swarm.Manager.Load;
 using Swarm.Manager.Logs;
 using Swarm.Model;
 using Swarm.Store;
+using Swarm.Ui.Actions;
 using Swarm.Ui.Pages;
 using Swarm.Ui.Streams;
 
 namespace Swarm.Ui;
 
 /// <summary>Answers the requests of a browser that has logged in.</summary>
-/// <param name="home">The path below which all these pages are.</param>
 internal sealed partial class UiRoutes(
     IObjectStore store,
     NodeTaskAccess tasks,
-    string home,
+    ActionForms? actions,
     PageAudit audit,
     TimeProvider time,
     ILogger logger
@@ -26,31 +26,36 @@ internal sealed partial class UiRoutes(
     private readonly LivePage _live = new(store, tasks, time);
     private readonly TaskStreams _streams = new(store, tasks);
 
-    /// <param name="path">The path without <c>home</c>.</param>
+    /// <param name="path">The path below the visitor's home.</param>
     /// <param name="end">Cancelled when the browser leaves, or its session ends.</param>
-    internal Task RespondAsync(HttpContext context, string path, UiToken session, CancellationToken end)
+    internal Task RespondAsync(HttpContext context, string path, Visitor visitor, CancellationToken end)
     {
-        var view = store.View;
+        var (view, isReadOnly) = (store.View, visitor.Entrance.IsReadOnly);
         return path.Split('/') switch
         {
+            ["shell" or "actions", ..] when isReadOnly => RefuseAsync(),
             [""] => ShowAsync(ClusterPages.Picture),
-            ["nodes"] => ShowAsync(ClusterPages.Nodes),
+            ["nodes"] => ShowAsync(ClusterPages.Nodes(isReadOnly)),
             ["volumes"] => ShowAsync(ClusterPages.Volumes),
             ["sites"] => ShowAsync(ClusterPages.Sites),
             ["services"] => ShowAsync(ServicePages.List),
-            ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service)),
-            ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context.Response, id, end),
-            ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, session, end),
+            ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service, isReadOnly)),
+            ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context, id, end),
+            ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, visitor.Session, end),
             ["shell", var id] when view.Tasks.Find(id) is { } task => ShowAsync(ServicePages.ShellOf(task)),
+            ["actions", var verb, var id] when actions?.Find(verb, id) is { } action => actions.RespondAsync(context, action, visitor, ShowAsync),
             ["reports"] => ShowAsync(ReportPages.List),
             ["reports", var name] when ReportPages.Find(view, name) is { } report => SendReportAsync(context.Response, report.Data),
             _ => ShowAsync(new Page("Not found", "none", _ => $"<p>The cluster has no {path}.</p>"), StatusCodes.Status404NotFound),
         };
 
+        Task RefuseAsync() =>
+            ShowAsync(new Page("Read-only", "none", _ => $"<p>This session has no actions and no shells.</p>"), StatusCodes.Status403Forbidden);
+
         Task ShowAsync(Page page, int status = StatusCodes.Status200OK) =>
             EventStream.IsRequested(context.Request)
                 ? _live.SendAsync(context.Response, page, end)
-                : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), home), status);
+                : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), visitor.Entrance), status);
     }
 
     internal static Task SendAsync(HttpResponse response, Html html, int status)

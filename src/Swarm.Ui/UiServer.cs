@@ -11,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Manager.Certificates;
+using Swarm.Manager.Control;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Ui;
 using Swarm.Model;
@@ -19,6 +20,7 @@ using Swarm.Security;
 using Swarm.Security.Audit;
 using Swarm.Security.Strangers;
 using Swarm.Store;
+using Swarm.Ui.Actions;
 
 namespace Swarm.Ui;
 
@@ -49,8 +51,11 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     /// <summary>Is told whether the page is served.</summary>
     public ServedPort Port { get; init; } = new();
 
-    /// <summary>Records logins and shells.</summary>
+    /// <summary>Records logins, actions and shells.</summary>
     public AuditTrail Audit { get; init; } = AuditTrail.None;
+
+    /// <summary>Carries out the actions on services. Without it, the page has no actions.</summary>
+    internal ServiceControl? Services { get; init; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -151,7 +156,9 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         guard.CountBuffers(builder);
         var tokens = new UiTokens(settings.Key, time);
         var audit = new PageAudit(Audit, time);
-        var gate = new UiGate(tokens, _spent, new UiRoutes(store, tasks, tokens.Home, audit, time, logger), audit, time, logger);
+        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store, time)), audit);
+        Entrance[] entrances = [new(tokens, IsReadOnly: false), new(tokens.ForReaders(), IsReadOnly: true)];
+        var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, actions, audit, time, logger), audit, time, logger);
         var server = builder.Build();
         server.Use(ListenerGuard.CountRequests);
         server.UseWebSockets(new WebSocketOptions { KeepAliveInterval = IdleTimeout, KeepAliveTimeout = IdleTimeout });

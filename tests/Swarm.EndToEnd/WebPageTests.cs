@@ -62,27 +62,74 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
         await page.WaitForSelectorAsync($"[data-node={(node == "w1" ? "w2" : "w1")}] .task.good[data-task='shown.1']");
         await page.WaitForSelectorAsync("meter");
 
-        await FollowAsync(".task.good");
-        await UntilTextAsync("#log", $"shown.1 | {Markup}");
+        await FollowAsync(page, ".task.good");
+        await UntilTextAsync(page, "#log", $"shown.1 | {Markup}");
         Assert.Equal(360, await page.EvaluateExpressionAsync<int>("document.documentElement.scrollWidth"));
 
-        await FollowAsync("a[href^='shell/']");
+        await FollowAsync(page, "a[href^='shell/']");
         await page.TypeAsync("#shell input", "echo $((6 * 7)); exit 3\n");
-        await UntilTextAsync("#terminal", "\n42\n");
-        await UntilTextAsync("#terminal", "[exit status 3]");
+        await UntilTextAsync(page, "#terminal", "\n42\n");
+        await UntilTextAsync(page, "#terminal", "[exit status 3]");
 
         var inside = page.Url;
-        await FollowAsync("header button");
+        await FollowAsync(page, "header button");
         await page.GoToAsync(inside);
         Assert.Equal(Root, page.Url);
         Assert.Empty(problems);
+    }
 
-        // The page replaces its elements, so the click must not come in a second call.
-        Task FollowAsync(string selector) =>
-            Task.WhenAll(page.WaitForNavigationAsync(), page.EvaluateFunctionAsync("at => document.querySelector(at).click()", selector));
+    [Fact]
+    public async Task User_on_a_phone_finds_a_bad_update_and_repairs_it_and_a_reader_can_only_watch()
+    {
+        const string Script = "echo starting; [ $MODE = good ] || { echo unknown mode; exit 3; }; exec sleep infinity";
+        string[] flags = ["--label=com.docker.stack.namespace=shop", "--env=MODE=good", "--stop-signal=KILL", "--update-monitor=2s"];
+        await lab.DockerOkAsync("m1", ["service", "create", "--name=till", "--publish=8471:80", .. flags, "busybox", "sh", "-c", Script]);
+        await lab.DockerOkAsync("m1", "service", "update", "--detach", "--env-add=MODE=typo", "till");
+        await using var browser = await LaunchAsync();
+        var page = await browser.NewPageAsync();
+        await page.SetViewportAsync(new ViewPortOptions { Width = 360, Height = 740 });
+        await OpenServiceAsync(_code);
 
-        Task UntilTextAsync(string selector, string text) =>
-            page.WaitForFunctionAsync("(at, text) => document.querySelector(at).textContent.includes(text)", selector, text);
+        await UntilTextAsync(page, "dl", "8471 → 80/tcp");
+        await UntilTextAsync(page, ".timeline", "exit (3)");
+        await page.TypeAsync("#search input", "UNKNOWN\n");
+        await page.WaitForExpressionAsync(@"/^([\d-]{10} [\d:]{8} .* unknown mode\n)+$/.test(document.querySelector('#log').textContent)");
+        await ConfirmAsync("rollback", "MODE=good");
+        await UntilTextAsync(page, "dl", "rollback completed");
+        await ConfirmAsync("restart", "Restart till?");
+        await UntilTextAsync(page, ".timeline", "because the service was restarted");
+        await UntilTextAsync(page, "dl", "update completed");
+        await FollowAsync(page, "a[href^='actions/scale']");
+        await page.EvaluateExpressionAsync("document.querySelector('[name=replicas]').value = 2");
+        await FollowAsync(page, "#confirm button");
+        await UntilTextAsync(page, "dl", "2/2");
+        await FollowAsync(page, "a[href='./nodes']");
+        await ConfirmAsync("drain", "takes no new tasks");
+        await ConfirmAsync("activate", "takes tasks again");
+        Assert.Matches("(?s)page rollback.*page restart.*page scale.*replicas=2.*page drain.*page activate", await AuditAsync());
+
+        using var client = lab.Lab.Connect("m1");
+        await OpenServiceAsync((await client.EnableUiAsync(new UiSpec { ReadOnly = true }, LabFixture.Soon())).Code);
+        await UntilTextAsync(page, "#log", "starting");
+        Assert.DoesNotMatch("MODE=|actions/|shell/", await page.GetContentAsync());
+
+        async Task<string> AuditAsync() => (await Shell.RunAsync(LabFixture.Binary, ["audit"], ("DOCKER_HOST", lab.Lab.Paths("m1").DockerHost))).Output;
+
+        async Task OpenServiceAsync(string code)
+        {
+            await page.GoToAsync($"{Root}#{code}");
+            await FollowAsync(page, "a[href='./services']");
+            await UntilTextAsync(page, "#live", "Stack shop");
+            await FollowAsync(page, "a[href='services/till']");
+        }
+
+        async Task ConfirmAsync(string verb, string explanation)
+        {
+            await FollowAsync(page, $"a[href^='actions/{verb}']");
+            await UntilTextAsync(page, "main", explanation);
+            Assert.Equal(360, await page.EvaluateExpressionAsync<int>("document.documentElement.scrollWidth"));
+            await FollowAsync(page, "#confirm button");
+        }
     }
 
     [Fact]
@@ -114,6 +161,16 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
 
         Task<HttpResponseMessage> LogInAsync(string code) => user.PostAsync(Root, new FormUrlEncodedContent([new("code", code)]));
     }
+
+    /// <summary>The page replaces its elements, so one call must find the link and click it.</summary>
+    private static async Task FollowAsync(IPage page, string selector)
+    {
+        await page.WaitForSelectorAsync(selector);
+        await Task.WhenAll(page.WaitForNavigationAsync(), page.EvaluateFunctionAsync("at => document.querySelector(at).click()", selector));
+    }
+
+    private static Task<IJSHandle> UntilTextAsync(IPage page, string selector, string text) =>
+        page.WaitForFunctionAsync("(at, text) => document.querySelector(at).textContent.includes(text)", selector, text);
 
     private static HttpClient NewClient() =>
         new(

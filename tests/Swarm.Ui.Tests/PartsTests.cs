@@ -45,7 +45,7 @@ public sealed class PartsTests
         ];
         Assert.Equal(
             "<div>volume &lt;data&gt; at /data, read-only</div><div>tmpfs at /tmp</div>",
-            ServicePages.MountsOf(mounts).ToString()
+            Parts.Lines(ServiceSettings.MountsOf(mounts)).ToString()
         );
     }
 }

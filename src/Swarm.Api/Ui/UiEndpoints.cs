@@ -29,10 +29,12 @@ internal static class UiEndpoints
                 .OrderByDescending(node => node.Id == access.NodeId)
                 .Select(node => node.Status.Address);
             var hosts = ui.Names.Concat(ui.Addresses.IsEmpty ? managers : ui.Addresses);
+            var tokens = new UiTokens(SigningKey.Of(store.View.Cluster!, ui.Key), time);
             var login = new UiLogin
             {
                 Urls = [.. hosts.Select(host => new UriBuilder(Uri.UriSchemeHttps, host, ui.Port).ToString())],
-                Code = new UiTokens(SigningKey.Of(store.View.Cluster!, ui.Key), time).NewCode(),
+                Code = (spec.ReadOnly == true ? tokens.ForReaders() : tokens).NewCode(),
+ReadOnly = spec.ReadOnly == true,
             };
             await context.WriteJsonAsync(login, SwarmJson.Default.UiLogin);
         });

@@ -10,6 +10,9 @@ public sealed record UiSpec
 
     /// <summary>IP addresses to listen on. Each manager serves those that it has. Empty, or 0.0.0.0, for all.</summary>
     public IReadOnlyList<string>? Addresses { get; init; }
+
+    /// <summary>Asks for a code without actions, shells and the values of variables. It is not stored.</summary>
+    public bool? ReadOnly { get; init; }
 }
 
 /// <summary>How to log in to the web page.</summary>
@@ -18,8 +21,11 @@ public sealed record UiLogin
     /// <summary>The page's address under each configured name, and on each manager.</summary>
     public IReadOnlyList<string> Urls { get; init; } = [];
 
-    /// <summary>The login code. It gives access to all tasks.</summary>
+    /// <summary>The login code. It gives access to all tasks, unless it is <see cref="ReadOnly"/>.</summary>
     public string Code { get; init; } = "";
+
+    /// <summary>Whether the code only lets its user look. A manager before version 1.1 ignores the request for that.</summary>
+    public bool ReadOnly { get; init; }
 
     public override string ToString() => nameof(UiLogin);
 }

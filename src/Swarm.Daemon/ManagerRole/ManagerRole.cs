@@ -3,6 +3,7 @@ using Swarm.Api;
 using Swarm.Manager;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Checkups;
+using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
 using Swarm.Manager.Images;
@@ -260,6 +261,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<UiServer>()
         )
         {
+Services = new ServiceControl(store, new IdSource(parts.Random), new ServiceValidation(NodeDaemon.ConstraintError), parts.Time),
             Port = port,
             Audit = parts.Tasks.Audit,
         };

@@ -19,6 +19,7 @@ function follow(live) {
   const offline = document.getElementById("offline");
   const source = new EventSource(location.pathname);
   let latest;
+  let isPressed = false;
   source.onmessage = ({ data }) => {
     offline.hidden = true;
     latest = data;
@@ -30,10 +31,15 @@ function follow(live) {
     if (source.readyState === EventSource.CLOSED) location.reload();
   };
   document.addEventListener("selectionchange", show);
+  live.onpointerdown = ({ button }) => (isPressed = button === 0);
+  document.onpointerup = document.onpointercancel = () => {
+    isPressed = false;
+    setTimeout(show);
+  };
 
-  // New markup would drop the text that the user is selecting.
+  // New markup would drop the click that the user has begun, and the text that is being selected.
   function show() {
-    if (latest === undefined || (!getSelection().isCollapsed && live.contains(getSelection().anchorNode))) return;
+    if (latest === undefined || isPressed || (!getSelection().isCollapsed && live.contains(getSelection().anchorNode))) return;
     const next = document.createElement("div");
     next.innerHTML = latest;
     latest = undefined;
@@ -73,11 +79,23 @@ function writerOf(pre) {
 }
 
 function followLog(pre) {
-  const source = new EventSource(pre.dataset.source);
-  let write;
-  // Every connection begins with the last lines again.
-  source.onopen = () => (write = writerOf(pre));
-  source.onmessage = ({ data }) => write(data + "\n");
+  const form = document.getElementById("search");
+  let source;
+  const connect = () => {
+    source?.close();
+    source = new EventSource(`${pre.dataset.source}?search=${encodeURIComponent(form.querySelector("input").value)}`);
+    // Every connection begins with the last lines again.
+    source.onopen = () => {
+      const write = writerOf(pre);
+      write("");
+      source.onmessage = ({ data }) => write(data + "\n");
+    };
+  };
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    connect();
+  };
+  connect();
 }
 
 function runShell(form) {

@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Manager.Sites;
+using Swarm.Ui.Actions;
 using static Swarm.Ui.Pages.Parts;
 
 namespace Swarm.Ui.Pages;
@@ -12,11 +13,11 @@ internal static class ClusterPages
 
     internal static Page Picture { get; } = new("Cluster", "", RenderPicture);
 
-    internal static Page Nodes { get; } = new("Nodes", "nodes", RenderNodes);
-
     internal static Page Volumes { get; } = new("Volumes", "volumes", RenderVolumes);
 
     internal static Page Sites { get; } = new("Sites", "sites", RenderSites);
+
+    internal static Page Nodes(bool isReadOnly) => new("Nodes", "nodes", snapshot => RenderNodes(snapshot, isReadOnly));
 
     private static Html RenderPicture(Snapshot snapshot)
     {
@@ -63,7 +64,7 @@ internal static class ClusterPages
         return $"""<div class="tasks">{chips}</div>{More(tasks.Count - MaxTasks)}""";
     }
 
-    private static Html RenderNodes(Snapshot snapshot) =>
+    private static Html RenderNodes(Snapshot snapshot, bool isReadOnly) =>
         Table(
             snapshot.Overview.Nodes,
             $"This manager knows no nodes yet.",
@@ -75,6 +76,7 @@ internal static class ClusterPages
                     [
                         ("State", node => State(node.State)),
                         ("Availability", node => Text(node.Availability)),
+("", node => !isReadOnly && snapshot.View.Nodes.Find(node.ID) is { } found ? ClusterActions.LinkOf(found) : Html.Empty),
                         ("Address", node => Text(snapshot.View.Nodes.Find(node.ID)?.Status.Address)),
                         ("Version", node => Text(snapshot.View.Nodes.Find(node.ID)?.Description.EngineVersion)),
                     ],

@@ -13,6 +13,8 @@ internal sealed class Html(int literalLength, int formattedCount)
 
     internal static Html Empty => new(0, 0);
 
+    internal bool IsEmpty => _text.Length == 0;
+
     /// <summary>Gives an interpolated string this type where the compiler would choose string.</summary>
     internal static Html Of(Html html) => html;
 

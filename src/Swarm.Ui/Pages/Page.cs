@@ -10,7 +10,7 @@ internal sealed record Snapshot(StoreView View, ClusterOverview Overview, DateTi
 /// <param name="Live">Renders the part that follows the cluster.</param>
 internal sealed record Page(string Title, string Section, Func<Snapshot, Html> Live)
 {
-    /// <summary>The part below, which the script fills.</summary>
+    /// <summary>The part below, which is sent once: forms, and what the script fills.</summary>
     internal Html Fixed { get; init; } = Html.Empty;
 
     internal Html Render(Snapshot snapshot) =>

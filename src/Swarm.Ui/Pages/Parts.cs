@@ -35,6 +35,14 @@ internal static class Parts
 
     internal static Html Text(string? text) => $"{text}";
 
+    internal static string Word(Enum value) => value.ToString().ToLowerInvariant();
+
+    internal static Html Lines(IEnumerable<string> lines) => $"{lines.Select(line => Html.Of($"<div>{line}</div>"))}";
+
+    /// <summary>Lists names and their values, except the empty ones.</summary>
+    internal static Html Facts(params IEnumerable<(string Name, Html Value)> facts) =>
+        $"<dl>{facts.Where(fact => !fact.Value.IsEmpty).Select(fact => Html.Of($"<dt>{fact.Name}</dt><dd>{fact.Value}</dd>"))}</dl>";
+
     /// <summary>Returns the state of a task or a node, with its colour.</summary>
     internal static Html State(string state) => $"""<span class="{ToneOf(state)}">{state}</span>""";
 

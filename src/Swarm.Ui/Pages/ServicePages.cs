@@ -1,6 +1,8 @@
 using Swarm.Api.Wire;
 using Swarm.Model;
+using Swarm.Ui.Actions;
 using static Swarm.Ui.Pages.Parts;
+using static Swarm.Ui.Pages.ServiceSettings;
 using Service = Swarm.Model.Service;
 
 namespace Swarm.Ui.Pages;
@@ -10,15 +12,18 @@ internal static class ServicePages
 {
     private const string Section = "services";
 
-    /// <summary>Characters of a digest that are shown, as in `docker images`.</summary>
-    private const int ShortDigest = 12;
-
     internal static Page List { get; } = new("Services", Section, RenderList);
 
-    internal static Page Of(Service service) =>
-        new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id))
+    internal static Page Of(Service service, bool isReadOnly) =>
+        new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id, isReadOnly))
         {
-            Fixed = $"""<h2>Log</h2><pre id="log" data-source="logs/{service.Id}" tabindex="0"></pre>""",
+            Fixed = $"""
+                <h2>Log</h2>
+                <form id="search" class="line">
+                <input type="search" aria-label="Text in the log" autocapitalize="off"><button>Search</button>
+                </form>
+                <pre id="log" data-source="logs/{service.Id}" tabindex="0"></pre>
+                """,
         };
 
     internal static Page ShellOf(SwarmTask task) =>
@@ -33,9 +38,22 @@ internal static class ServicePages
                 """,
         };
 
-    private static Html RenderList(Snapshot snapshot) =>
+    private static Html RenderList(Snapshot snapshot)
+    {
+        var stacks = snapshot.Overview.Services.ToLookup(service => snapshot.View.Services.Find(service.ID)?.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label));
+        if (stacks.All(stack => stack.Key is null))
+        {
+            return TableOf(snapshot, snapshot.Overview.Services);
+        }
+
+        var sections = stacks.OrderBy(stack => stack.Key is null).ThenBy(stack => stack.Key, StringComparer.Ordinal)
+            .Select(stack => Html.Of($"<h2>{(stack.Key is null ? "In no stack" : "Stack " + stack.Key)}</h2>{TableOf(snapshot, [.. stack])}"));
+        return $"{sections}";
+    }
+
+    private static Html TableOf(Snapshot snapshot, IReadOnlyCollection<ServiceOverview> services) =>
         Table(
-            snapshot.Overview.Services,
+            services,
             $"There are no services. Create one with <code>swarm service create</code>.",
             Replace(
                 Shared.Services,
@@ -52,16 +70,7 @@ internal static class ServicePages
             )
         );
 
-    /// <summary>Returns a line for each mount. The options of volumes may hold passwords, and are left out.</summary>
-    internal static Html MountsOf(IEnumerable<Model.Mount> mounts) => $"{mounts.Select(mount => Html.Of($"<div>{Describe(mount)}</div>"))}";
-
-    private static string Describe(Model.Mount mount)
-    {
-        var what = $"{mount.Type.ToString().ToLowerInvariant()} {mount.Source}".TrimEnd();
-        return $"{what} at {mount.Target}{(mount.ReadOnly ? ", read-only" : "")}";
-    }
-
-    private static Html Render(Snapshot snapshot, string id)
+    private static Html Render(Snapshot snapshot, string id, bool isReadOnly)
     {
         if (
             snapshot.View.Services.Find(id) is not { } service
@@ -72,29 +81,35 @@ internal static class ServicePages
         }
 
         var (image, previous) = (ImageOf(service.Spec), ImageOf(service.PreviousSpec));
-        (string Name, Html? Value)[] facts =
-        [
+        var facts = Facts(
             ("Replicas", Replicas(row)),
+            ("Note", Text(row.Note)),
             ("Image", Text(image)),
-            ("Previous image", previous is "" || previous == image ? null : Text(previous)),
-            ("Addresses", SiteLabels.Find(service.Spec) is { } site ? Text(string.Join(", ", site.Addresses)) : null),
-            ("Mounts", service.Spec.Task.Container.Mounts is { IsEmpty: false } mounts ? MountsOf(mounts) : null),
-            ("Last update", service.UpdateStatus is { } update ? UpdateOf(update) : null),
-            ("Note", row.Note.Length > 0 ? Text(row.Note) : null),
-        ];
-        var terms = facts.Where(fact => fact.Value is not null).Select(fact => Html.Of($"<dt>{fact.Name}</dt><dd>{fact.Value!}</dd>"));
-        return $"<dl>{terms}</dl><h2>Tasks</h2>{TasksOf(snapshot, id)}";
+            ("Previous image", Text(previous == image ? "" : previous)),
+            ("Addresses", Text(SiteLabels.Find(service.Spec) is { } site ? string.Join(", ", site.Addresses) : "")),
+            ("Ports", Lines(PortsOf(service.Endpoint.Ports))),
+            ("Last update", service.UpdateStatus is { } update ? UpdateOf(update) : Html.Empty)
+        );
+        return $"""
+            {facts}
+            <p class="actions">{(isReadOnly ? Html.Empty : ClusterActions.LinksOf(service))}</p>
+            <h2>Tasks</h2>{TasksOf(snapshot, id, isReadOnly)}
+            <div class="halves">
+            <section><h2>Timeline</h2>{Timeline.Of(snapshot.View, service)}</section>
+            <section><h2>Settings</h2>{ServiceSettings.Of(snapshot.View, service.Spec, isReadOnly)}</section>
+            </div>
+            """;
     }
 
-    /// <summary>Lists the tasks by slot, newest first, including those that have ended.</summary>
-    private static Html TasksOf(Snapshot snapshot, string serviceId)
+    /// <summary>Lists the tasks by slot, newest first. Those that have ended and were replaced are left to the timeline.</summary>
+    private static Html TasksOf(Snapshot snapshot, string serviceId, bool isReadOnly)
     {
         var rows = snapshot.Overview.Tasks.Where(task => task.ServiceID == serviceId).ToDictionary(task => task.ID);
         var shared = Shared.Tasks.Select(column => new OverviewColumn<SwarmTask>(column.Name, task =>
             rows.TryGetValue(task.Id, out var row) ? column.Text(row) : ""
         ));
         return Table<SwarmTask>(
-            [.. snapshot.View.TasksOfService(serviceId).OrderBy(task => task.Slot).ThenByDescending(task => task.Meta.CreatedAt)],
+            [.. snapshot.View.TasksOfService(serviceId).Where(task => rows.ContainsKey(task.Id) || !task.Status.State.IsTerminal()).OrderBy(task => task.Slot).ThenByDescending(task => task.Meta.CreatedAt)],
             $"This service has no tasks.",
             Replace(
                 shared,
@@ -108,7 +123,7 @@ internal static class ServicePages
                             State(
                                 task is { Restarts: > 0, Status.State: TaskState.Ready }
                                     ? "restarting"
-                                    : task.Status.State.ToString().ToLowerInvariant()
+                                    : Word(task.Status.State)
                             )
                         ),
                         ("Since", task => Time(task.Status.Timestamp)),
@@ -123,7 +138,7 @@ internal static class ServicePages
             )
         );
 
-        static bool HasShell(SwarmTask task) => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running };
+        bool HasShell(SwarmTask task) => !isReadOnly && task is { Status.State: TaskState.Running, DesiredState: TaskState.Running };
     }
 
     private static Html Where(Snapshot snapshot, SwarmTask task) =>
@@ -144,11 +159,4 @@ internal static class ServicePages
     }
 
     internal static string NameOf(SwarmTask task) => task.Slot > 0 ? $"{task.ServiceName}.{task.Slot}" : task.ServiceName;
-
-    private static string ImageOf(Model.ServiceSpec? spec) =>
-        spec?.Task.Container.Image.Split("@sha256:") switch
-        {
-            [var name, { Length: > ShortDigest } digest] => $"{name}@{digest[..ShortDigest]}",
-            _ => spec?.Task.Container.Image ?? "",
-        };
 }

@@ -20,12 +20,14 @@ internal static class UiCommand
             Description = "Listen only on this IP address, on the managers that have it (default: 0.0.0.0, for all)",
             HelpName = "ip",
         };
+        var readOnly = new Option<bool>("--read-only") { Description = "Print a link without actions, shells and the values of variables" };
         var off = new Option<bool>("--off") { Description = "Stop serving the page, and end all sessions" };
         var command = new Command("ui", "Serve the web page on all managers, and print a link that logs in")
         {
             port,
             addresses,
             names,
+            readOnly,
             off,
         };
         return cli.OnEngine(command, async (parsed, client, cancellation) =>
@@ -41,9 +43,15 @@ internal static class UiCommand
                 Port = parsed.GetValue(port),
                 Names = parsed.GetValue(names) is [_, ..] given ? given : null,
                 Addresses = parsed.GetValue(addresses) is [_, ..] chosen ? chosen : null,
+ReadOnly = parsed.GetValue(readOnly),
             };
             var lab = await LabLink.FindAsync(cli, client, cancellation);
             var login = await client.EnableUiAsync(spec, cancellation);
+if (spec.ReadOnly == true && !login.ReadOnly)
+{
+throw new CommandException("this manager cannot make read-only links: upgrade it");
+}
+
             var urls = login.Urls;
             if (lab is not null && urls is [var inside, ..])
             {

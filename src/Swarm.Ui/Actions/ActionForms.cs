@@ -1,0 +1,84 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Http;
+using Swarm.Manager.Requests;
+using Swarm.Security.Audit;
+using Swarm.Store;
+using Swarm.Ui.Pages;
+
+namespace Swarm.Ui.Actions;
+
+/// <summary>Asks for the confirmation of an action, carries it out, and records it.</summary>
+internal sealed class ActionForms(IObjectStore store, ClusterActions actions, PageAudit audit)
+{
+    internal PageAction? Find(string verb, string id) =>
+        actions.Of(store.View, id).FirstOrDefault(action => ClusterActions.VerbOf(action.Label) == verb);
+
+    /// <param name="show">Sends a page with a status.</param>
+    internal async Task RespondAsync(HttpContext context, PageAction action, Visitor visitor, Func<Page, int, Task> show)
+    {
+        if (!HttpMethods.IsPost(context.Request.Method) || !context.Request.HasFormContentType)
+        {
+            await show(Confirmation(action, problem: ""), StatusCodes.Status200OK);
+            return;
+        }
+
+        var form = await context.Request.ReadFormAsync(context.RequestAborted);
+        var problem = await TryRunAsync(action, form);
+        var details = $"{action.Target.Kind}={action.Target.Name}" + (ReplicasIn(form) is { } count ? $" replicas={count}" : "");
+        audit.Add(context, visitor.Session, "page " + ClusterActions.VerbOf(action.Label), details, problem is null ? AuditTrail.Ok : "failed");
+        if (problem is null)
+        {
+            UiGate.Redirect(context.Response, visitor.Entrance.Home + action.Target.Path);
+        }
+        else
+        {
+            await show(Confirmation(action, problem), StatusCodes.Status409Conflict);
+        }
+    }
+
+    /// <summary>Returns why the action failed, or <c>null</c>.</summary>
+    private static async Task<string?> TryRunAsync(PageAction action, IFormCollection form)
+    {
+        if (form["state"] != action.Target.State)
+        {
+            return $"Nothing was done, because the {action.Target.Kind} has changed meanwhile. This page shows its present state.";
+        }
+
+        if (action.Replicas is not null && ReplicasIn(form) is null)
+        {
+            return "The number of replicas must be a whole number, 0 or more.";
+        }
+
+        try
+        {
+            // A browser that leaves must not keep a change from its audit record. The store limits the wait.
+            await action.Run(ReplicasIn(form) ?? 0, CancellationToken.None);
+            return null;
+        }
+        catch (Exception e) when (e is ControlException or NoLeaderException)
+        {
+            return e.Message.Split(" desc = ", 2)[^1];
+        }
+    }
+
+    private static ulong? ReplicasIn(IFormCollection form) =>
+        ulong.TryParse(form["replicas"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
+
+    private static Page Confirmation(PageAction action, string problem)
+    {
+        var input = action.Replicas is { } replicas
+            ? Html.Of($"""<input name="replicas" type="number" min="0" value="{replicas}" aria-label="Replicas" required autofocus>""")
+            : Html.Empty;
+        return new($"{action.Label} {action.Target.Name}?", action.Target.Kind + "s", _ => Html.Empty)
+        {
+            Fixed = $"""
+                <p class="banner" role="alert">{problem}</p>
+                {action.Effect}
+                <form id="confirm" class="actions" method="post">
+                <input type="hidden" name="state" value="{action.Target.State}">{input}
+                <button>{action.Label}</button><a href="{action.Target.Path}">Cancel</a>
+                </form>
+                """,
+        };
+    }
+}

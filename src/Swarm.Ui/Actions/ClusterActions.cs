@@ -1,0 +1,100 @@
+using Swarm.Manager.Control;
+using Swarm.Manager.Requests;
+using Swarm.Manager.Scaling;
+using Swarm.Model;
+using Swarm.Store;
+using Swarm.Ui.Pages;
+
+namespace Swarm.Ui.Actions;
+
+/// <summary>The actions on services and nodes. They go through the same checks as requests to the API.</summary>
+internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
+{
+    private const string Scale = "Scale",
+        Restart = "Restart",
+        RollBack = "Roll back",
+        Drain = "Drain",
+        Activate = "Activate";
+
+    internal static Html LinksOf(Service service) => $"{LabelsOf(service).Select(label => Link(label, service.Id))}";
+
+    internal static Html LinkOf(Node node) => Link(node.Spec.Availability == NodeAvailability.Drain ? Activate : Drain, node.Id);
+
+    /// <summary>Returns the word for an action in paths and audit records.</summary>
+    internal static string VerbOf(string label) => label.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
+
+    /// <summary>Returns what can be done to a service or a node.</summary>
+    internal IEnumerable<PageAction> Of(StoreView view, string id)
+    {
+        if (view.Services.Find(id) is { PendingDelete: false } service)
+        {
+            return LabelsOf(service).Select(label => Of(view, service, label));
+        }
+
+        return view.Nodes.Find(id) is { } node ? Of(view, node) : [];
+    }
+
+    private static Html Link(string label, string id) => $"""<a class="button" href="actions/{VerbOf(label)}/{id}">{label}</a>""";
+
+    private static IEnumerable<string> LabelsOf(Service service)
+    {
+        if (service.Spec.Mode == ServiceMode.Replicated)
+        {
+            yield return Scale;
+        }
+
+        yield return Restart;
+        if (service.PreviousSpec is not null && !service.Spec.Mode.IsJob())
+        {
+            yield return RollBack;
+        }
+    }
+
+    private PageAction Of(StoreView view, Service service, string label)
+    {
+        var (spec, name) = (service.Spec, service.Spec.Annotations.Name);
+        var target = new ActionTarget("service", name, $"{service.SpecVersion}", $"services/{name}");
+        if (label == Scale)
+        {
+            Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>";
+            return new(label, target, effect, (count, end) => UpdateAsync(service, spec with { Replicas = count }, end)) { Replicas = spec.Replicas };
+        }
+
+        if (label == Restart)
+        {
+            var forced = spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + 1 } };
+            var effect = spec.Mode.IsJob() ? "The job runs again." : "New tasks replace the present ones, as in an update.";
+            return new(label, target, $"<p>{effect} The image and the settings stay.</p>", (_, end) => UpdateAsync(service, forced, end));
+        }
+
+        Html changes = $"<p>The service returns to its previous settings.</p>{ServiceSettings.Changes(view, spec, service.PreviousSpec!)}";
+        return new(label, target, changes, (_, end) => services.RollbackAsync(service.Id, service.Meta.Version, end));
+    }
+
+    private PageAction[] Of(StoreView view, Node node)
+    {
+        var target = new ActionTarget("node", node.Description.Hostname, $"{node.Spec.Availability}", "nodes");
+        var tasks = view.TasksOnNode(node.Id).Where(task => task.DesiredState == TaskState.Running).Select(ServicePages.NameOf);
+        var names = string.Join(", ", tasks.Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
+        var isLast = !view.Nodes.Any(other => other.Id != node.Id && other is { Spec.Availability: NodeAvailability.Active, Status.State: NodeState.Ready });
+        var warning = isLast ? Html.Of($"""<p class="banner">No other node can take them.</p>""") : Html.Empty;
+        return
+        [
+            Set(Drain, NodeAvailability.Drain, $"<p>The node takes no new tasks, and these leave it: {names}.</p>{warning}"),
+            Set(Activate, NodeAvailability.Active, $"<p>The node takes tasks again.</p>"),
+        ];
+
+        PageAction Set(string label, NodeAvailability availability, Html effect) =>
+            new(label, target, effect, (_, end) => nodes.UpdateAsync(node.Id, node.Meta.Version, node.Spec with { Availability = availability }, end));
+    }
+
+    private Task UpdateAsync(Service service, ServiceSpec spec, CancellationToken cancellation)
+    {
+        if (ScaleRule.Warning(spec, service.Spec) is { } ignored)
+        {
+            throw ControlException.Invalid(ignored);
+        }
+
+        return services.UpdateAsync(service.Id, service.Meta.Version, spec, cancellation);
+    }
+}

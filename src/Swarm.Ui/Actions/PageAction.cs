@@ -1,0 +1,18 @@
+using Swarm.Ui.Pages;
+
+namespace Swarm.Ui.Actions;
+
+/// <summary>A change that a user can make on the page, as it would be made now.</summary>
+/// <param name="Label">The text of its button.</param>
+/// <param name="Effect">Tells the user what will happen.</param>
+/// <param name="Run">Makes the change. Its argument is the number that the user has entered, if the action asks for one.</param>
+internal sealed record PageAction(string Label, ActionTarget Target, Html Effect, Func<ulong, CancellationToken, Task> Run)
+{
+    /// <summary>The present number of replicas, if the user chooses a new one.</summary>
+    internal ulong? Replicas { get; init; }
+}
+
+/// <param name="Kind">"service" or "node".</param>
+/// <param name="State">Changes with what the user has confirmed, so that a form which is sent twice does not undo a rollback.</param>
+/// <param name="Path">The page that shows the result.</param>
+internal sealed record ActionTarget(string Kind, string Name, string State, string Path);

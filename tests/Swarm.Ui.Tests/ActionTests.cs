@@ -1,0 +1,77 @@
+using Swarm.Model;
+
+namespace Swarm.Ui.Tests;
+
+public sealed class ActionTests : IAsyncLifetime
+{
+    private readonly PageRig _page = new();
+
+    private Service Web => _page.Store.View.Services.Single();
+
+    public async Task InitializeAsync()
+    {
+        await _page.Services.CreateAsync(SpecWith("first-value"), CancellationToken.None);
+        await _page.Services.UpdateAsync("web", Web.Meta.Version, SpecWith("second-value"), CancellationToken.None);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task Rollback_shows_what_changes_and_happens_once_if_its_form_is_sent_twice()
+    {
+        var (path, form) = ($"actions/rollback/{Web.Id}", $"state={Web.SpecVersion}");
+
+        Assert.Matches("Now.*KEY=second-value.*Afterwards.*KEY=first-value", (await _page.SendAsync(_page.Tokens, path)).Text);
+        Assert.Equal("KEY=second-value", Web.Spec.Task.Container.Env.Single());
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, path, form)).Status);
+        Assert.Equal(409, (await _page.SendAsync(_page.Tokens, path, form)).Status);
+        Assert.Equal("KEY=first-value", Web.Spec.Task.Container.Env.Single());
+    }
+
+    [Theory]
+    [InlineData("5", 303, 5)]
+    [InlineData("0", 303, 0)]
+    [InlineData("", 409, 2)]
+    [InlineData("-1", 409, 2)]
+    [InlineData("1.5", 409, 2)]
+    public async Task Scale_takes_only_whole_numbers(string typed, int status, ulong replicas)
+    {
+        var answer = await _page.SendAsync(_page.Tokens, $"actions/scale/{Web.Id}", $"state={Web.SpecVersion}&replicas={typed}");
+
+        Assert.Equal((status, replicas), (answer.Status, Web.Spec.Replicas));
+    }
+
+    [Theory]
+    [InlineData("actions/scale")]
+    [InlineData("actions/restart")]
+    [InlineData("actions/rollback")]
+    [InlineData("actions/drain")]
+    [InlineData("shell")]
+    public async Task Reader_has_no_actions_and_no_shells(string path)
+    {
+        var (reader, before) = (_page.Tokens.ForReaders(), Web);
+
+        Assert.Equal(403, (await _page.SendAsync(reader, $"{path}/{Web.Id}")).Status);
+        Assert.Equal(403, (await _page.SendAsync(reader, $"{path}/{Web.Id}", $"state={Web.SpecVersion}&replicas=0")).Status);
+        Assert.Same(before, Web);
+    }
+
+    [Fact]
+    public async Task Reader_sees_no_values_of_variables_and_no_commands()
+    {
+        var full = await _page.SendAsync(_page.Tokens, "services/web");
+        var limited = await _page.SendAsync(_page.Tokens.ForReaders(), "services/web");
+
+        Assert.Matches("(?s)actions/scale.*--key second-value.*KEY=second-value", full.Text);
+        Assert.Contains("<div>KEY</div>", limited.Text);
+        Assert.DoesNotMatch("-value|actions/", limited.Text);
+    }
+
+    private static ServiceSpec SpecWith(string key) =>
+        new()
+        {
+            Annotations = new() { Name = "web" },
+            Replicas = 2,
+            Task = new() { Container = new() { Image = "busybox", Env = [$"KEY={key}"], Args = ["--key", key], Healthcheck = new() { Test = ["CMD", key] } } },
+        };
+}
