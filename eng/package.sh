@@ -136,7 +136,7 @@ package_rpm() {
         die "rpmbuild failed (its output is above)"
 }
 
-# Swarm.Client, Swarm.Lab and Swarm.Chaos, and the packages that they depend on. They have the version of the last release.
+# Swarm.Client, Swarm.Lab and Swarm.Chaos, and the packages that they depend on.
 package_nuget() {
     local project
     require_sdk
@@ -144,7 +144,7 @@ package_nuget() {
     for project in chaos/Swarm.Chaos src/Swarm.Client; do
         dotnet build "$root/$project" "${build_flags[@]}" -c Release -v quiet >&2 || die "the build failed (its output is above)"
     done
-    dotnet pack "$root/Swarm.sln" --no-build --nologo -c Release -v quiet -o "$work/out" -p:PackageVersion="${version%%[-+]*}" >&2 ||
+    dotnet pack "$root/Swarm.sln" --no-build --nologo -c Release -v quiet -o "$work/out" -p:PackageVersion="$(nuget_version "$version")" >&2 ||
         die "packing failed (its output is above)"
     end_compiler
 }

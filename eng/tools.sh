@@ -48,9 +48,9 @@ from_conda() {
     timeout 300 micromamba create -q -y -p "$1" -c conda-forge --override-channels "${@:2}" >&2
 }
 
-fetch_ruff() {
-    PATH+=:$root/artifacts/linters/ruff/bin
-    is_there ruff || from_conda "$root/artifacts/linters/ruff" ruff
+fetch_linter() {
+    PATH+=:$root/artifacts/linters/$1/bin
+    is_there "$1" || from_conda "$root/artifacts/linters/$1" "$1"
 }
 
 fetch_dockerode() {

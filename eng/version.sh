@@ -2,24 +2,28 @@
 
 stamp_bytes=256
 
-# Prints "VERSION COMMIT TIME". The version is 1.2.0 at the tag v1.2.0, 1.2.0+5.gCOMMIT five commits later, and
-# 1.0.0-dev.COMMITS.gCOMMIT without a tag. Uncommitted changes add "dirty".
-source_version() {
-    local commit tag version later separator=.
-    if [ ! -e "$root/.git" ] || ! commit=$(git -C "$root" rev-parse HEAD 2>/dev/null); then
-        echo "1.0.0-dev unknown 1980-01-01T00:00:00Z"
+# Prints "VERSION COMMIT TIME". The version is 1.2.5+gCOMMIT five commits after eng/VERSION became 1.2. Sources that are not those of
+# a commit add a hash, so different contents never share a version.
+source_version() (
+    cd "$root"
+    read -r series <eng/VERSION
+    if [ ! -e .git ] || ! commit=$(git rev-parse --verify -q HEAD 2>/dev/null); then
+        hash=$(find . -type d \( -name .git -o -name artifacts -o -name bin -o -name obj \) -prune -o -type f -print0 | hash_of_files)
+        echo "$series.0+s$hash unknown 1980-01-01T00:00:00Z"
         return
     fi
-    commit=${commit:0:8}
-    if tag=$(git -C "$root" describe --tags --abbrev=0 --match 'v[0-9]*.[0-9]*.[0-9]*' 2>/dev/null); then
-        version=${tag#v} later=$(git -C "$root" rev-list --count "$tag..HEAD")
-        if [ "$later" -eq 0 ]; then separator=+; else version+=+$later.g$commit; fi
-    else
-        version=1.0.0-dev.$(git -C "$root" rev-list --count HEAD).g$commit
+    version=$series.$(git rev-list --count "$(git log -1 --format=%H -- eng/VERSION)..HEAD")+g${commit:0:8}
+    if [ -n "$(git --no-optional-locks status --porcelain)" ]; then
+        version+=.dirty$({ git diff --binary HEAD && git ls-files -zo --exclude-standard | hash_of_files; } | sha256sum | cut -c 1-8)
     fi
-    [ -z "$(git -C "$root" --no-optional-locks status --porcelain)" ] || version+=${separator}dirty
-    echo "$version $commit $(TZ=UTC git -C "$root" log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)"
-}
+    echo "$version ${commit:0:8} $(TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)"
+)
+
+# Reads names that end in NUL. Those that are no files, such as nested repositories, count by their name.
+hash_of_files() { LC_ALL=C sort -z | { xargs -0 -r sha256sum -- 2>&1 || true; } | sha256sum | cut -c 1-8; }
+
+# nuget_version VERSION: NuGet ignores what follows a plus sign, so a fourth number stands for it.
+nuget_version() { echo "${1%%+*}.$((16#$(sha256sum <<<"$1" | cut -c 1-7)))"; }
 
 # stamped_version FILE: prints what source_version printed when the file was stamped. Fails if it has no stamp.
 stamped_version() { tail -c $stamp_bytes "$1" | LC_ALL=C sed -n 's/^swarm-version \(.*[^ ]\) *$/\1/p' | grep .; }

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
@@ -8,6 +9,8 @@ namespace Swarm.EndToEnd;
 [Trait(Needs.Name, Needs.Tools)]
 public sealed class LibraryPackageTests : IAsyncLifetime
 {
+    private const string Version = "1.2.3.4";
+
     private static readonly string[] LabsOfExamples = ["page-tests", "client-tests"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-packages-");
@@ -30,7 +33,10 @@ public sealed class LibraryPackageTests : IAsyncLifetime
     public async Task Examples_of_client_lab_and_chaos_pass_with_the_packages()
     {
         var (root, feed) = (Repository(), Path.Combine(_folder.FullName, "feed"));
-        await RunAsync("dotnet", "pack", $"{root}/Swarm.sln", "--no-build", "--configuration=Release", "--output", feed);
+        await RunAsync("dotnet", "pack", $"{root}/Swarm.sln", "--no-build", "--configuration=Release", "--output", feed, $"-p:PackageVersion={Version}");
+        ZipFile.ExtractToDirectory($"{feed}/Swarm.Client.{Version}.nupkg", $"{_folder.FullName}/client");
+        Assert.Contains($"\"Swarm.Contracts\" version=\"[{Version}]\"", File.ReadAllText($"{_folder.FullName}/client/Swarm.Client.nuspec"));
+        Assert.Contains("<summary>", File.ReadAllText($"{_folder.FullName}/client/lib/net10.0/Swarm.Client.xml"));
         await RunAsync("cp", "--recursive", $"{root}/chaos/examples", _folder.FullName);
 
         // Other packages come from this machine's cache, which must not keep those of the test.

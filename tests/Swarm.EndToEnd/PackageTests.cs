@@ -55,20 +55,25 @@ public sealed class PackageTests : IDisposable
     }
 
     [Fact]
-    public async Task Versions_follow_the_tags_and_sort_in_their_order()
+    public async Task Different_sources_have_different_versions_and_commits_sort_in_their_order()
     {
-        var versions = await RunAsync(
+        var output = await RunAsync(
             """
-            root=$PWD; git init -q
-            commit() { git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m next; }
-            show() { source_version | cut -d' ' -f1; }
-            commit; show; git tag v1.0.0-rc.1; show; commit; git tag v1.0.0; show; touch change; show; rm change; commit; show
+            root=$PWD; mkdir eng; echo 1.1 >eng/VERSION
+            commit() { git add -A; git -c user.name=a -c user.email=a@example.com commit -q -m next; }
+            show() { version=$(source_version | cut -d' ' -f1); echo "$version $(nuget_version "$version")"; }
+            show; echo 1 >file; show; git init -q; commit; show
+            echo 2 >file; show; echo 3 >file; show; echo 1 >new; show; echo 2 >new; show
+            commit; show; echo 1.2 >eng/VERSION; commit; show
             """
         );
 
-        Assert.Matches(@"^1\.0\.0-dev\.1\.g\w{8}\n1\.0\.0-rc\.1\n1\.0\.0\n1\.0\.0\+dirty\n1\.0\.0\+1\.g\w{8}$", versions);
-        var ordered = versions.Replace('-', '~').Split('\n').Where(one => !one.EndsWith("dirty", StringComparison.Ordinal)).ToList();
-        await RunAsync(string.Join("; ", ordered.Zip(ordered.Skip(1), (one, next) => $"dpkg --compare-versions {one} lt {next}")));
+        var versions = output.Split(' ', '\n');
+        Assert.Distinct(versions);
+        var commits = versions.Where(one => one.Split('+') is [_, ['g', ..] and { Length: 9 }]).ToList();
+        Assert.Equal(["1.1.0", "1.1.1", "1.2.0"], commits.Select(one => one.Split('+')[0]));
+        var pairs = commits.Prepend("1.0.0~dev.1262.g3b693a1f").Zip(commits);
+        await RunAsync(string.Join("; ", pairs.Select(pair => $"dpkg --compare-versions {pair.First} lt {pair.Second}")));
     }
 
     [Fact]

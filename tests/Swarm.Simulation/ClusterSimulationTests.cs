@@ -6,7 +6,7 @@ namespace Swarm.Simulation;
 
 /// <summary>
 /// Simulates whole clusters under seeded faults. A failure prints its log and seed. SWARM_SIM_SEED=n replays that seed
-/// in each scenario and prints all changes, and SWARM_SIM_RUNS=n changes the number of seeds.
+/// in each scenario and prints all changes. SWARM_SIM_RUNS=n changes the number of seeds, and SWARM_SIM_FIRST_SEED=n the first.
 /// </summary>
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
@@ -81,7 +81,8 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
         var runs = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_RUNS"), out var asked) ? asked : seeds;
         var failures = new SortedDictionary<int, Exception>();
-        Parallel.For(1, runs + 1, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
+        var first = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_FIRST_SEED"), out var given) ? given : 1;
+        Parallel.For(first, first + runs, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
         {
             try
             {

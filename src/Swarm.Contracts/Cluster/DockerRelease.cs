@@ -9,5 +9,9 @@ internal static class DockerRelease
     internal static string Of(string ownVersion) => Prefix + ownVersion.Replace('+', '.');
 
     /// <summary>Earlier engines report their own version alone.</summary>
-    internal static string? OwnVersionIn(string? reported) => reported?.Split("+swarm.")[^1];
+    internal static string? OwnVersionIn(string? reported) => reported?.Split("+swarm.")[^1] switch
+{
+{ } own when !own.Contains('-') && !own.Contains('+') && own.Split('.', 4) is [var major, var minor, var patch, var suffix] => $"{major}.{minor}.{patch}+{suffix}",
+var own => own,
+};
 }

@@ -293,16 +293,41 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
         return [.. fields];
     }
 
+    private static long? ParseDigits(ReadOnlySpan<char> digits, int radix)
+    {
+        long value = 0;
+        foreach (var character in digits)
+        {
+            var digit = "0123456789abcdef".AsSpan(0, radix).IndexOf(char.ToLowerInvariant(character));
+            if (digit < 0 || value > (long.MaxValue - digit) / radix)
+            {
+                return null;
+            }
+
+            value = (value * radix) + digit;
+        }
+
+        return digits.IsEmpty ? null : value;
+    }
+
     private object ParseNumber(string text)
     {
         var digits = text.Replace("_", "", StringComparison.Ordinal);
         var isNegative = digits.StartsWith('-');
         var magnitude = digits.AsSpan().TrimStart("+-");
-        if (magnitude.StartsWith("0x", StringComparison.OrdinalIgnoreCase))
+        var (radix, prefix) = magnitude switch
         {
-            if (long.TryParse(magnitude[2..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var hex))
+            ['0', 'x' or 'X', ..] => (16, 2),
+            ['0', 'o' or 'O', ..] => (8, 2),
+            ['0', 'b' or 'B', ..] => (2, 2),
+            ['0', _, ..] when !magnitude.ContainsAny(".eE") => (8, 1),
+            _ => (10, 0),
+        };
+        if (radix != 10)
+        {
+            if (ParseDigits(magnitude[prefix..], radix) is { } value)
             {
-                return isNegative ? -hex : hex;
+                return isNegative ? -value : value;
             }
         }
         else if (long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole))

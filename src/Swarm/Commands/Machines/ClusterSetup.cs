@@ -33,10 +33,22 @@ internal sealed class ClusterSetup(Cli cli, IReadOnlyList<Server> servers, Func<
             throw new CommandException($"{hidden.Name}: other servers cannot use the address that ssh connects to: use --interface");
         }
 
+        // With autolock, a manager that restarts is locked.
+        var unlockKey = "";
+        if (manager is not null && needy.Intersect(members).Any())
+        {
+            unlockKey = await OnAsync(manager, engine => engine.UnlockKeyAsync(cancellation));
+        }
+
         foreach (var server in needy)
         {
             await SayAsync(server, server.WasInstalled ? "upgrading" : "installing");
             await server.InstallAsync(source!, cancellation);
+            if (unlockKey != "" && members.Contains(server))
+            {
+                await UnlockAsync(server, unlockKey, cancellation);
+            }
+
             var info = await SettledAsync(server, cancellation);
             if (manager is not null && members.Contains(server))
             {
@@ -160,6 +172,21 @@ internal sealed class ClusterSetup(Cli cli, IReadOnlyList<Server> servers, Func<
         });
         await WaitUntilReadyAsync(manager, server, cancellation);
         await SayAsync(server, "became a manager");
+    }
+
+    private async Task UnlockAsync(Server server, string key, CancellationToken cancellation)
+    {
+        if ((await StateAsync(server, cancellation)).LocalNodeState != "locked")
+        {
+            return;
+        }
+
+        await OnAsync(server, async engine =>
+        {
+            await engine.UnlockSwarmAsync(key, cancellation);
+            return true;
+        });
+        await SayAsync(server, "was unlocked");
     }
 
     /// <summary>Waits while a daemon connects to its cluster.</summary>

@@ -12,6 +12,14 @@ internal sealed class InstallSource
 
     private const string Folder = "cd \"$(mktemp -d -p /var/cache swarm-XXXXXX)\"; trap 'rm -rf \"$PWD\"' EXIT; ";
 
+    /// <summary>Defines `runs PROGRAM`, which succeeds if the daemon is that program. A repeated upgrade then restarts nothing.</summary>
+    private const string Runs =
+        "runs() { systemctl -q is-enabled swarm.service 2>/dev/null && "
+        + "cmp -s \"$1\" \"/proc/$(systemctl show -p MainPID --value swarm.service)/exe\"; }; ";
+
+    /// <summary>An installation that was interrupted leaves files.new.</summary>
+    private const string InstallFiles = "if [ -e /usr/local/lib/swarm/files.new ] || ! runs files/bin/swarm; then sh install.sh; fi";
+
     /// <summary>Offset of e_machine in the header of a program (elf(5)).</summary>
     private const int ElfMachine = 18;
 
@@ -19,7 +27,7 @@ internal sealed class InstallSource
     private readonly bool _isProgram;
 
     private InstallSource(string path, string tool, string script, string? processor = null) =>
-        (_path, _isProgram, Tool, Script, Processor) = (path, processor is not null, tool, Folder + script, processor);
+        (_path, _isProgram, Tool, Script, Processor) = (path, processor is not null, tool, Folder + Runs + script, processor);
 
     /// <summary>The program that a server needs to install this.</summary>
     public string Tool { get; }
@@ -52,16 +60,17 @@ internal sealed class InstallSource
                 path,
                 "apt-get",
                 "cat >swarm.deb; chmod 755 .; export DEBIAN_FRONTEND=noninteractive; apt-get -qq update; "
-                    + "apt-get -qq -y -o DPkg::Lock::Timeout=300 install --reinstall --no-install-recommends ./swarm.deb"
+                    + "dpkg-deb -x swarm.deb files; again=--reinstall; if runs files/usr/bin/swarm; then again=; fi; "
++ "apt-get -qq -y -o DPkg::Lock::Timeout=300 install $again --no-install-recommends ./swarm.deb"
             ),
             [0xed, 0xab, 0xee, 0xdb, ..] => new(path, "dnf", "cat >swarm.rpm; dnf -q -y install ./swarm.rpm"),
-            [0x1f, 0x8b, ..] => new(path, "tar", "tar -xzm --strip-components=1; sh install.sh"),
+            [0x1f, 0x8b, ..] => new(path, "tar", "tar -xzm --strip-components=1; " + InstallFiles),
             [0x7f, (byte)'E', (byte)'L', (byte)'F', ..] when File.Exists(path + ".dll") || Path.GetFileName(path) == "dotnet" =>
                 throw new CommandException($"{path} needs the .NET runtime, so it cannot be installed: name a package with --package"),
             [0x7f, (byte)'E', (byte)'L', (byte)'F', ..] => new(
                 path,
                 "tar",
-                "tar -xz; sh layout.sh \"$PWD\" /usr/local files; sh install.sh",
+                "tar -xz; sh layout.sh \"$PWD\" /usr/local files; " + InstallFiles,
                 BinaryPrimitives.ReadUInt16LittleEndian(head.AsSpan(ElfMachine)) switch
                 {
                     62 => "x86_64",
