@@ -203,7 +203,7 @@ public sealed class MisbehavingRegistryTests : IDisposable
     [InlineData(401, """{"errors":[{"Code":"UNAUTHORIZED","message":"not you"}]}""", "unauthorized: not you")]
     [InlineData(401, """{"error":"unauthorized"}""", "unauthorized: authentication required")]
     [InlineData(403, "no way", "error parsing HTTP 403 response body: \"no way\"")]
-    [InlineData(502, "<html>", "received unexpected HTTP status: 502 Bad Gateway")]
+    [InlineData(502, "<html>", "token server HOST: received unexpected HTTP status: 502 Bad Gateway")]
     [InlineData(200, """{"something":"wrong"}""", "authorization server did not include a token in the response")]
     public async Task Token_server_errors_are_reported_like_in_docker(int status, string body, string message)
     {
@@ -225,7 +225,7 @@ public sealed class MisbehavingRegistryTests : IDisposable
             var error = await Assert.ThrowsAsync<RegistryException>(() =>
                 _client.Repository(registry.Host, "a", null).GetManifestAsync("v1", default)
             );
-            Assert.Equal(message, error.Message);
+            Assert.Equal(message.Replace("HOST", registry.Host), error.Message);
         }
     }
 

@@ -88,6 +88,21 @@ public sealed class FairShareTests
     }
 
     [Fact]
+    public void Flood_of_requests_does_not_evict_the_few_idle_visitors()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var share = new FairShare(maxConnections: 3, long.MaxValue) { Time = time };
+        Enter(share, "visitor.1");
+        time.Advance(TimeSpan.FromMinutes(1));
+        foreach (var name in (string[])["flood.1", "flood.2", "flood.3"])
+        {
+            Enter(share, name).Charge(0, requests: 1);
+        }
+
+        Assert.Equal(["flood.1"], _evicted);
+    }
+
+    [Fact]
     public void Exempt_and_ended_connections_neither_count_nor_are_evicted()
     {
         var share = new FairShare(maxConnections: 1, maxBytes: Megabyte);

@@ -113,13 +113,13 @@ public sealed class FairShare(int maxConnections, long maxBytes)
                 return null;
             }
 
-            var victim = IdleVictim() ?? _clients.Values.MaxBy(client => Rank(client.Bytes, client.Stalest))!.Stalest;
+            var victim = IdleVictim() ?? Greediest().Stalest;
             victim.Exempt();
             return victim;
         }
     }
 
-    /// <summary>Spares a few fresh connections. Otherwise a client with endless requests would keep every newcomer out.</summary>
+    /// <summary>Spares the last few if they are fresh, or if another client floods the listener and would keep everybody out.</summary>
     private Place? IdleVictim()
     {
         var greediest = _clients
@@ -130,8 +130,16 @@ public sealed class FairShare(int maxConnections, long maxBytes)
             return null;
         }
 
-        return _idle > Math.Max(MinNewcomers, _connections / 8) || Time.GetElapsedTime(stalest.UsedAt) > NewcomerTime ? stalest : null;
+        if (_idle > Math.Max(MinNewcomers, _connections / 8))
+        {
+            return stalest;
+        }
+
+        var isFlooded = Greediest() is var other && other != greediest && other.Bytes > Math.Max(ModestBytes, _evictable / 2);
+        return !isFlooded && Time.GetElapsedTime(stalest.UsedAt) > NewcomerTime ? stalest : null;
     }
+
+    private Client Greediest() => _clients.Values.MaxBy(client => Rank(client.Bytes, client.Stalest))!;
 
     private static (long, long) Rank(long bytes, Place stalest) => (Math.Max(bytes, ModestBytes), -stalest.LastUse);
 
