@@ -58,7 +58,8 @@ public sealed class DataChaosTests : IDisposable
             at-once: 4
             setup: [{ command: "echo hello > /data/index.html", in: db }, { command: "echo $CHAOS_SEED > $CHAOS_DIR/seed" }]
             workloads:
-              - { kind: set, in: db, clients: 1, add: "printf ' {value}' >> /data/{key}", list: { http: "http://localhost/{key}" } }
+              - { kind: set, in: db, clients: 1, late: 0s,
+                  add: "printf ' {value}' >> /data/{key}", list: { http: "http://localhost/{key}" } }
             probes: [{ http: ["http://nowhere/", "http://db/"], expect: hello, errors: 100%, longest-gap: 1m, p99: 1m }]
             invariant: { command: "grep -x 1 $CHAOS_DIR/seed" }
             faults:

@@ -2,19 +2,16 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
 
-/// <summary>Finds what a run says nothing about: services that no probe asks, and services that no fault hit.</summary>
+/// <summary>Finds what a run says nothing about: services without a probe or a fault, unchecked data, and faults without effect.</summary>
 internal static class Coverage
 {
-    /// <summary>Returns each such service with the reason, such as "nginx (no fault hit it)".</summary>
+    /// <summary>Returns each of them with the reason, such as "nginx (no fault hit it)".</summary>
     public static IReadOnlyList<string> Untested(StackEvidence stack, IReadOnlyList<FaultEvent> faults)
     {
-        var asked = stack
-            .Probes.SelectMany(probe => probe.Spec.AnyOf.Prepend(probe.Spec))
-            .Select(stack.ServiceOf)
-            .Concat(stack.Used)
-            .ToHashSet();
+        var used = stack.Used.Select(address => stack.ServiceAt(address.Host, address.Port)).ToList();
+        var asked = stack.Probes.SelectMany(probe => probe.Spec.AnyOf.Prepend(probe.Spec)).Select(stack.ServiceOf).Concat(used).ToHashSet();
         var hit = faults
-            .Where(f => !f.Skipped && f.Error is null)
+            .Where(f => !f.Skipped && f.Error is null && f.Unfelt is null)
             .SelectMany(f => f.Hits.Select(h => h.Service).Concat(f.Peers))
             .ToHashSet();
         return
@@ -34,6 +31,13 @@ internal static class Coverage
                 .Where(service => service.Reasons.Any())
                 .OrderBy(service => service.Name, StringComparer.Ordinal)
                 .Select(service => $"{service.Name} ({string.Join(", ", service.Reasons)})"),
+            .. stack
+                .Services.Where(service => service is { Data.Count: > 0, IsJob: false, Replicas: not 0 } && !used.Contains(service.Name))
+                .Select(service =>
+                    $"the data of {service.Name} ({(stack.HasWorkloads ? "no workload reads it directly" : "no workload")})"
+                ),
+            .. faults.Where(fault => fault.Unfelt is not null).Select(fault => $"{fault.Kind} in fault {fault.Number} ({fault.Unfelt})"),
+            .. faults.Where(fault => fault.LacksFailover).Select(fault => $"a failover in fault {fault.Number} (none was seen)"),
         ];
     }
 }

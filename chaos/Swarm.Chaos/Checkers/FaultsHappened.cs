@@ -11,16 +11,13 @@ internal static class FaultsHappened
     public static Finding Check(IReadOnlyList<FaultEvent> events, bool hasStack = false)
     {
         var done = events.Where(e => !e.Skipped && e.Error is null).ToList();
-        var useful = done.Where(e => !hasStack || e.Hits.Count > 0 || e.IsOpaque).ToList();
+        var useful = done.Where(e => !hasStack || e is { Hits.Count: > 0, Unfelt: null } || e.IsOpaque).ToList();
         var rest = events
             .Except(useful)
-            .Select(e =>
-                $"{e.Number}. {e.Kind} {e.What}"
-                + (
-                    e.Error is not null ? ": " + e.Error
-                    : e.Skipped ? ""
-                    : ": no task of the application ran there"
-                )
+            .OrderBy(done.Contains)
+            .Select(fault =>
+                $"{fault.Number}. {fault.Kind} {fault.What}"
+                + (fault.Skipped ? "" : $": {fault.Error ?? fault.Unfelt ?? "no task of the application ran there"}")
             )
             .Take(Finding.MaxDetails)
             .ToList();

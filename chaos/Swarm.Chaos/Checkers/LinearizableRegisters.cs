@@ -45,7 +45,7 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
             {
                 inconclusive.Add(
                     $"{register.Key}: {calls.Count} operations; the search reached its limit of {bound.Steps} steps or "
-                        + $"{bound.Time.TotalSeconds:0} s"
+                        + $"{bound.Time.TotalSeconds:0} s: use fewer 'clients' or more 'objects'"
                 );
             }
         }

@@ -9,7 +9,7 @@ internal static class OutageCause
     /// The time after a fault in which an outage may still begin: until the cluster notices a lost node, moves its tasks and
     /// starts them.
     /// </summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(15);
 
     /// <summary>The time after a fault in which an outage is its direct effect.</summary>
     private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(2);
@@ -32,6 +32,7 @@ internal static class OutageCause
         "ring",
         "bridge",
         "data-path",
+        "lost-answer",
         "update",
         "command",
     ];
@@ -80,6 +81,11 @@ internal static class OutageCause
         }
 
         var depends = probed is null || probed == hit.Service ? "" : $" {probed} did not work without it.";
+        if (OutageRemedy.OfProgram(probed, service, fault, outage) is { } remedy)
+        {
+            return $"{fault.What}; {back}.{depends} {remedy}";
+        }
+
         if (Worsening.Contains(fault.Kind))
         {
             return $"{fault.What}; {back}.{depends}";

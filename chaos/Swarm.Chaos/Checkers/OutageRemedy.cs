@@ -5,6 +5,8 @@ namespace Swarm.Chaos.Checkers;
 /// <summary>Says what would have shortened or prevented the outage of a service. Advice that can be wrong is left out.</summary>
 internal static class OutageRemedy
 {
+    public const string OfUpdate = "On SIGTERM, a server must finish its open requests, and a new one needs a health check.";
+
     /// <summary>A shorter wait is not worth a change of the compose file.</summary>
     private static readonly TimeSpan Notable = TimeSpan.FromSeconds(0.5);
 
@@ -15,6 +17,25 @@ internal static class OutageRemedy
                 .Where(part => part is not null)
                 .Select(part => " " + part)
         );
+
+    public static string OfHang(string caller, string dependency) => $"Give the calls of {caller} to {dependency} a timeout.";
+
+    /// <summary>Returns what the program of the probed service must do, or <c>null</c> if it is not to blame.</summary>
+    public static string? OfProgram(string? probed, StackService hit, FaultEvent fault, Outage outage)
+    {
+        if (probed is null || probed == hit.Name)
+        {
+            return fault.Kind == "update" && hit.Replicas != 1 ? OfUpdate : null;
+        }
+
+        if (!outage.IsOver)
+        {
+            return $"If {hit.Name} is back, {probed} must connect to it again.";
+        }
+
+        var hangs = fault.Kind is "pause" or "cut" && outage.Error.StartsWith("no answer", StringComparison.Ordinal);
+        return hangs ? OfHang(probed, hit.Name) : null;
+    }
 
     /// <summary>For a service with other tasks. A health check helps only while its container and its node run.</summary>
     public static string OfPart(StackService service, FaultEvent fault) =>

@@ -16,19 +16,19 @@ public sealed record StackEvidence(IReadOnlyList<StackService> Services, IReadOn
     /// <summary>Its containers, in the order of their starts.</summary>
     public IReadOnlyList<TaskRun> Tasks { get; init; } = [];
 
-    /// <summary>The services that workloads use.</summary>
-    internal IReadOnlyList<string> Used { get; init; } = [];
+    /// <summary>The hosts that workloads use.</summary>
+    internal IReadOnlyList<(string Host, int Port)> Used { get; init; } = [];
+
+    internal bool HasWorkloads { get; init; }
+
+    internal Stalls Stalls { get; init; } = new([]);
 
     /// <summary>Returns the service that a probe asks, by any of its names or by a published port, or <c>null</c>.</summary>
-    public string? ServiceOf(ProbeSpec probe)
-    {
-        if (probe.Host is not { } host)
-        {
-            return null;
-        }
+    public string? ServiceOf(ProbeSpec probe) => probe.Host is { } host ? ServiceAt(host, probe.Port) : null;
 
+    internal string? ServiceAt(string host, int port)
+    {
         var name = host.StartsWith(TasksOf, StringComparison.Ordinal) ? host[TasksOf.Length..] : host;
-        var port = probe.Port;
         return (
             Services.FirstOrDefault(s => s.Name == name)
             ?? Services.FirstOrDefault(s =>

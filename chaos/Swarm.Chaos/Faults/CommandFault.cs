@@ -18,8 +18,19 @@ internal sealed class CommandFault : IFault
     public async Task<Injection> InjectAsync(FaultContext context, CancellationToken cancellation)
     {
         var (shell, spec) = (context.Shell!, context.Spec);
-        await shell.OutputAsync(spec.Command!, Limit, cancellation);
-        return new Injection($"ran {spec.Command}", spec.Undo is { } undo ? token => shell.OutputAsync(undo, Limit, token) : null);
+        try
+        {
+            await shell.OutputAsync(spec.Command!, Limit, cancellation);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException && cancellation.IsCancellationRequested)
+        {
+            // The command may have done a part of its work, so it is undone like one that has ended.
+        }
+
+        return new Injection($"ran {spec.Command}", spec.Undo is { } undo ? token => shell.OutputAsync(undo, Limit, token) : null)
+        {
+            OutlivesLab = true,
+        };
     }
 }
 

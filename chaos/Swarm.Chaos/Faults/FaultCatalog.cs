@@ -47,6 +47,7 @@ public static class FaultCatalog
         new TaskLossFault(),
         new TaskDnsFault(),
         new TaskRefuseFault(),
+        new TaskLostAnswerFault(),
         new TaskSlowFault(),
         new TaskRateFault(),
         new TaskCommandFault(),

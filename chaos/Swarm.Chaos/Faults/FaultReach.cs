@@ -6,19 +6,25 @@ namespace Swarm.Chaos.Faults;
 /// <summary>Records what a fault hit.</summary>
 internal static class FaultReach
 {
-    public static FaultEvent Add(FaultEvent happened, FaultContext context, Injection injection)
+    public static IReadOnlyList<ServiceHit> Hits(FaultContext context, Injection injection)
     {
         // A fault of the network that names no node affects all of them.
         var isEverywhere = context.Claimed is [Claims.Network];
+        return StackHits.Of(context.Stack?.Services ?? [], context.TasksBefore, task =>
+            isEverywhere || context.Claimed.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)
+        );
+    }
+
+    public static FaultEvent Add(FaultEvent happened, FaultContext context, Injection injection)
+    {
         var services = context.Stack?.Services ?? [];
         var nodes = context.Claimed.Intersect(context.Cluster.Nodes).ToList();
-        var hits = StackHits.Of(services, context.TasksBefore, task =>
-            isEverywhere || nodes.Contains(task.Node) || injection.Tasks.Any(hit => hit.Id == task.Id)
-        );
+        var hits = Hits(context, injection);
         return happened with
         {
             Hits = hits,
-            Error = happened.Error ?? Spared(FaultCatalog.Of(context.Spec), hits, services),
+            Error = happened.Error ?? SparedClocks(context) ?? Spared(FaultCatalog.Of(context.Spec), hits, services),
+            Unfelt = injection.Unfelt?.Invoke(),
             IsOnTasks = injection.Tasks.Count > 0,
             IsOpaque = FaultCatalog.Of(context.Spec) is CommandFault,
             Peers = Target.Names(context.Spec.To),
@@ -60,4 +66,9 @@ internal static class FaultReach
             .ToList();
         return residents.Count == nodes.Count ? TaskTarget.Of(residents, nodes.Count > 1, onNodes: true) : target;
     }
+
+    private static string? SparedClocks(FaultContext context) =>
+        context.Stack is not null && FaultCatalog.Of(context.Spec).NeedsClocks
+            ? "it spared the containers, which keep the clock of this machine"
+            : null;
 }

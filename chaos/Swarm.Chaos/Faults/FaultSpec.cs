@@ -53,6 +53,15 @@ public sealed record FaultSpec
     /// <summary>A command that prints which task of the target is hit.</summary>
     public CommandSpec? Which { get; init; }
 
+    /// <summary>Whether the task of the target is hit that acknowledges writes.</summary>
+    internal bool HitsWriter { get; init; }
+
+    /// <summary>How long the fault may go on after <see cref="For"/>, until another member takes writes.</summary>
+    internal TimeSpan? Failover { get; init; }
+
+    /// <summary>Whether <c>which</c> narrows the target when the fault happens.</summary>
+    internal bool IsAimed => HitsWriter || Which is not null;
+
     /// <summary>The command that is the fault.</summary>
     public CommandSpec? Command { get; init; }
 

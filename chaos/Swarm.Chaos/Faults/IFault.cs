@@ -58,5 +58,11 @@ public sealed record Injection(string What, Func<CancellationToken, Task>? Undo)
     /// <summary>Why a part of the target was not hit, or <c>null</c>.</summary>
     internal string? Problem { get; init; }
 
+    /// <summary>Returns why the fault had no effect, or <c>null</c>. That is known once it is undone.</summary>
+    internal Func<string?>? Unfelt { get; init; }
+
+    /// <summary>Indicates that it may have changed something outside the lab, so that an interrupted run must undo it.</summary>
+    internal bool OutlivesLab { get; init; }
+
     public static Injection Skip(string reason) => new(reason, null) { Skipped = true };
 }

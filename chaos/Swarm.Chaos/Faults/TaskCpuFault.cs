@@ -26,14 +26,18 @@ internal sealed class TaskCpuFault : TaskFault
     {
         // An engine accepts either NanoCpus or CpuQuota, depending on which one the container was created with.
         var nano = (await container.InspectAsync(cancellation)).GetProperty("HostConfig").GetProperty("NanoCpus").GetInt64();
+        var throttled = await container.ThrottledAsync(cancellation);
         await container.UpdateAsync(
             nano > 0
                 ? new JsonObject { ["NanoCpus"] = Percent(spec) * 10_000_000L }
                 : new JsonObject { ["CpuPeriod"] = Period, ["CpuQuota"] = Percent(spec) * Period / 100 },
             cancellation
         );
-        return token =>
-            container.UpdateAsync(nano > 0 ? new JsonObject { ["NanoCpus"] = nano } : new JsonObject { ["CpuQuota"] = -1 }, token);
+        return async token =>
+        {
+            await container.UpdateAsync(nano > 0 ? new JsonObject { ["NanoCpus"] = nano } : new JsonObject { ["CpuQuota"] = -1 }, token);
+            container.Unfelt = await container.ThrottledAsync(token) == throttled ? "the limit was never reached" : null;
+        };
     }
 
     private static int Percent(FaultSpec spec) => spec.Amount == 0 ? DefaultPercent : (int)spec.Amount;

@@ -8,6 +8,8 @@ namespace Swarm.Chaos.Faults;
 /// <summary>A fault of containers of the stack. Derived classes change one container and restore it.</summary>
 public abstract class TaskFault : IFault
 {
+    private protected const string NoPacket = "it matched no packet";
+
     /// <summary>The time limit for a request about one container. A stopping container may take its grace period.</summary>
     private protected static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
 
@@ -32,7 +34,8 @@ public abstract class TaskFault : IFault
             return Injection.Skip($"no running {context.Spec.Target} that is free of another {Kind}");
         }
 
-        var changes = await Task.WhenAll(tasks.Select(task => ChangeAsync(task, context, cancellation)));
+        var containers = tasks.ToDictionary(task => task, task => new ContainerAccess(context.Cluster, context.Stack!, task));
+        var changes = await Task.WhenAll(tasks.Select(task => ChangeAsync(task, containers[task], context, cancellation)));
         var done = tasks.Zip(changes).Where(pair => pair.Second.Error is null).ToList();
         if (done.Count == 0)
         {
@@ -46,6 +49,7 @@ public abstract class TaskFault : IFault
         {
             Tasks = [.. done.Select(pair => pair.First)],
             OutOfTouch = [],
+            Unfelt = () => containers.Values.All(container => container.Unfelt is not null) ? containers[tasks[0]].Unfelt : null,
             Problem = changes.Select(change => change.Error).FirstOrDefault(error => error is not null),
         };
     }
@@ -62,6 +66,7 @@ public abstract class TaskFault : IFault
 
     private async Task<(Func<CancellationToken, Task>? Undo, string? Error)> ChangeAsync(
         StackTask task,
+        ContainerAccess container,
         FaultContext context,
         CancellationToken cancellation
     )
@@ -70,7 +75,7 @@ public abstract class TaskFault : IFault
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return (await ChangeAsync(new ContainerAccess(context.Cluster, context.Stack!, task), context.Spec, both.Token), null);
+            return (await ChangeAsync(container, context.Spec, both.Token), null);
         }
         catch (Exception e) when (IsGone(e) && !cancellation.IsCancellationRequested)
         {

@@ -31,7 +31,11 @@ internal abstract class TaskLinkFault : TaskFault
         );
         return _ =>
         {
-            link.Dispose();
+            using (link)
+            {
+                container.Unfelt = link.CountPackets() == 0 ? NoPacket : null;
+            }
+
             return Task.CompletedTask;
         };
     }

@@ -31,7 +31,14 @@ internal abstract class TaskRulesFault : TaskFault
         {
             using (firewall)
             {
-                await firewall.ClearAsync(token);
+                try
+                {
+                    container.Unfelt = firewall.CountPackets() == 0 ? NoPacket : null;
+                }
+                finally
+                {
+                    await firewall.ClearAsync(token);
+                }
             }
         };
     }
@@ -48,6 +55,23 @@ internal sealed class TaskCutFault : TaskRulesFault
 
     protected override string Rules(FaultSpec spec, ContainerAccess container) =>
         ContainerFirewall.Cut([.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
+}
+
+/// <summary>Lets requests arrive, and resets their connections instead of some answers. The caller cannot know what happened.</summary>
+internal sealed class TaskLostAnswerFault : TaskRulesFault
+{
+    /// <summary>If all answers were lost, no session with a database would get as far as its commit.</summary>
+    public const double DefaultRatio = 0.3;
+
+    public override string Kind => "lost-answer";
+
+    public override FaultOptions Options => FaultOptions.Ratio | FaultOptions.To;
+
+    protected override string Describe(FaultSpec spec) =>
+        $"lost {spec.Ratio * 100:0.##} % of the answers{(spec.To is null ? "" : " to " + spec.To)}";
+
+    protected override string Rules(FaultSpec spec, ContainerAccess container) =>
+        ContainerFirewall.LoseAnswers(spec.Ratio, [.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
 }
 
 /// <summary>Makes the container's lookups of one name fail.</summary>

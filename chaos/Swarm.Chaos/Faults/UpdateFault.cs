@@ -37,7 +37,11 @@ internal sealed class UpdateFault : IFault
         var (id, start) = (stack.IdOf(name), cluster.Time.GetTimestamp());
         var old = stack.Tasks.Where(task => task.Service == name).Select(task => task.Id).ToHashSet();
         await BeginAsync(cluster, id, cancellation);
-        while (stack.Tasks.Any(task => old.Contains(task.Id)) || stack.Incomplete.Any(service => service.Key == id))
+        while (
+            stack.Tasks.Any(task => old.Contains(task.Id))
+            || stack.Incomplete.Any(service => service.Key == id)
+            || await IsStoppingAsync(context, old, cancellation)
+        )
         {
             var service = await cluster.AskAsync((client, token) => client.ServiceAsync(id, token), RequestLimit, cancellation);
             if (service.UpdateStatus?.State is not (null or "updating" or "completed") || cluster.Time.GetElapsedTime(start) > UpdateLimit)
@@ -48,6 +52,10 @@ internal sealed class UpdateFault : IFault
             await Task.Delay(PollInterval, cluster.Time, cancellation);
         }
     }
+
+    /// <summary>The last old task may drop its requests, or ignore its signal, after its replacement has started.</summary>
+    private static async Task<bool> IsStoppingAsync(FaultContext context, HashSet<string> old, CancellationToken cancellation) =>
+        (await context.Stack!.PastAsync(cancellation)).Any(task => old.Contains(task.Id) && task.IsRunning);
 
     private static Task BeginAsync(ClusterAccess cluster, string id, CancellationToken cancellation) =>
         cluster.AskAsync(

@@ -32,6 +32,15 @@ public sealed record FaultEvent(
     /// <summary>A target for a scenario that hits the same, such as "node of db.1".</summary>
     public string? Target { get; init; }
 
+    /// <summary>Why the application cannot have felt it, such as "it matched no packet". <c>null</c> if it can have.</summary>
+    public string? Unfelt { get; init; }
+
+    /// <summary>The time that the lab took to undo it, as by starting a node. It depends on this machine.</summary>
+    internal TimeSpan Undoing { get; init; }
+
+    /// <summary>Indicates that it waited in vain for another member to take writes.</summary>
+    internal bool LacksFailover { get; init; }
+
     /// <summary>The services at the other end of the links that it hit.</summary>
     internal IReadOnlyList<string> Peers { get; init; } = [];
 

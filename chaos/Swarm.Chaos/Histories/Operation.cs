@@ -34,6 +34,16 @@ public enum OperationKind
 
     /// <summary>Sets a register, whatever value it has.</summary>
     Write,
+
+    /// <summary>Moves an amount from one account to another.</summary>
+    Transfer,
+
+    /// <summary>Takes a lock if it is free.</summary>
+    Acquire,
+
+    /// <summary>Works on what a lock protects.</summary>
+    Use,
+    Release,
 }
 
 /// <summary>
@@ -80,6 +90,12 @@ public sealed record Operation
     /// <summary>The values returned by the list of a set.</summary>
     public IReadOnlyList<string>? Values { get; init; }
 
+    /// <summary>The accounts and the amount of a transfer, or the token with which a lock was used.</summary>
+    public string? Arguments { get; init; }
+
+    /// <summary>The beginning of a successful answer that had no value to read, or that granted a lock.</summary>
+    public string? Answer { get; init; }
+
     /// <summary>What a checker found wrong with the operation, such as "lost" or "stale".</summary>
     public string? Anomaly { get; init; }
 
@@ -92,10 +108,17 @@ public sealed record Operation
     [JsonIgnore]
     public bool IsWrite => Kind is not (OperationKind.Read or OperationKind.List);
 
+    /// <summary>Whether it tried the workload before the run, when the application may still have been starting.</summary>
+    internal bool IsTrial { get; init; }
+
+    /// <summary>Whether it shows that the store takes writes. A lock can be released by a client that never got it.</summary>
+    internal bool IsProgress => IsWrite && Outcome == Outcome.Ok && Kind != OperationKind.Release;
+
     public override string ToString()
     {
         var end = Outcome == Outcome.Unknown ? "?" : $"{Completed.TotalSeconds:0.000}";
         return $"client {Client} {Kind} {Key}{(Expected is null ? "" : $" {Expected} ->")}{(Value is null ? "" : " " + Value)}"
+            + (Arguments is null ? "" : $" ({Arguments})")
             + $"{(Node.Length == 0 ? "" : " through " + Node)} {Invoked.TotalSeconds:0.000}..{end} s {Outcome}";
     }
 }

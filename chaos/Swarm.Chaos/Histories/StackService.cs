@@ -30,6 +30,9 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
     /// <summary>The folders of <see cref="Data"/> that are directories of this machine, so that no fault of a disk reaches them.</summary>
     internal IReadOnlyList<string> BoundData { get; init; } = [];
 
+    /// <summary>Whether its signal to stop is SIGKILL.</summary>
+    internal bool StopsByKill { get; init; }
+
     /// <summary>The other members of its store.</summary>
     internal IReadOnlyList<string> Peers { get; init; } = [];
 }

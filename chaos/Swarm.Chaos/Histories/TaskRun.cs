@@ -8,6 +8,9 @@ public sealed record TaskRun(string Name, string Service, string Node, TimeSpan 
 {
     internal IReadOnlyList<TaskData> Data { get; init; } = [];
 
+    /// <summary>How it ended. <c>null</c> if it runs, or if the managers no longer know.</summary>
+    internal TaskEnd? End { get; init; }
+
     /// <summary>Why <see cref="Data"/> is unknown, or <c>null</c>.</summary>
     internal string? Problem { get; init; }
 
@@ -15,6 +18,9 @@ public sealed record TaskRun(string Name, string Service, string Node, TimeSpan 
     [JsonIgnore]
     public IReadOnlyList<LogLine> Log { get; init; } = [];
 }
+
+/// <param name="WasStopped">Whether the cluster ended it.</param>
+internal sealed record TaskEnd(int Status, bool WasStopped, bool WasUnhealthy = false);
 
 public sealed record LogLine(TimeSpan At, string Text);
 

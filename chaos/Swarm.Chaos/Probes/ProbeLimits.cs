@@ -25,6 +25,7 @@ internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan 
             Errors = map.Read("errors", Units.Share, Units.AShare, DefaultErrors),
             LongestGap = map.Read("longest-gap", Units.Duration, Units.ADuration, DefaultGap),
             P99 = p99,
+            ExcusesForced = map.Says("excuse", "forced"),
             Timeout = map.Read("timeout", Units.Positive, Units.APositive, p99 * 2 > timeout ? p99 * 2 : timeout),
         };
         if (spec.Every < ShortestInterval)

@@ -31,7 +31,7 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return $"no answer within {spec.Timeout.TotalSeconds:0.#} s";
+            return spec.Unanswered;
         }
     }
 
@@ -67,8 +67,9 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
         var invoked = history.Now;
         try
         {
-            _last = await TryAsync(stop);
-            _samples.Enqueue(new ProbeSample(invoked, history.Now, _last));
+            var problem = await TryAsync(stop);
+            _samples.Enqueue(new ProbeSample(invoked, history.Now, problem));
+            _last = problem;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

@@ -36,6 +36,12 @@ public sealed record ProbeSpec
     /// <summary>The port at that host, or 0 for a command.</summary>
     internal int Port => Http?.Port ?? Tcp?.Port ?? 0;
 
+    /// <summary>Whether <see cref="Errors"/> and <see cref="P99"/> leave out the questions that a fault can force to fail.</summary>
+    internal bool ExcusesForced { get; init; }
+
+    /// <summary>The error of a question that reaches <see cref="Timeout"/>.</summary>
+    internal string Unanswered => $"no answer within {Timeout.TotalSeconds:0.#} s";
+
     internal HttpOptions Request { get; init; } = HttpOptions.Get;
 
     /// <summary>A text that a good answer contains.</summary>

@@ -7,7 +7,7 @@ public sealed record CallFigures(int Ok, int Failed, int Unknown, TimeSpan Media
 {
     public static CallFigures Of(IEnumerable<Operation> operations)
     {
-        var all = operations.ToList();
+        var all = operations.Where(operation => !operation.IsTrial || operation.Outcome == Outcome.Ok).ToList();
         var latencies = all.Where(o => o.Outcome == Outcome.Ok).Select(o => o.Latency).Order().ToList();
         return new CallFigures(
             latencies.Count,

@@ -27,6 +27,18 @@ public static class ReportFiles
         }
     }
 
+    /// <summary>Replaces the report of an earlier run, and removes its logs.</summary>
+    internal static void Replace(string folder, RunReport report)
+    {
+        var logs = new DirectoryInfo(Path.Combine(folder, "logs"));
+        foreach (var log in logs.Exists ? logs.GetFiles("*.log") : [])
+        {
+            log.Delete();
+        }
+
+        Write(folder, report);
+    }
+
     /// <summary>Returns the path of the file.</summary>
     internal static string WriteLog(string folder, IEnumerable<ChronicleLine> lines)
     {

@@ -7,6 +7,8 @@ namespace Swarm.Chaos.Reports;
 /// <summary>The result of a run. Times are relative to the moment at which the first fault could happen.</summary>
 public sealed record RunReport
 {
+    internal const string Interruption = "it was interrupted";
+
     public required string Scenario { get; init; }
     public required string Story { get; init; }
     public required long Seed { get; init; }
@@ -22,7 +24,7 @@ public sealed record RunReport
     public required IReadOnlyList<FaultEvent> Faults { get; init; }
     public required IReadOnlyList<LeaderClaim> Leaders { get; init; }
 
-    /// <summary>The services of the application that no probe asks or no fault hit, with the reason.</summary>
+    /// <summary>The services, data and faults about which the run says nothing, with the reason.</summary>
     public IReadOnlyList<string> Untested { get; init; } = [];
 
     /// <summary>The probes of the application under test.</summary>
@@ -45,4 +47,41 @@ public sealed record RunReport
     /// <summary>What the verdict does not cover, such as "not tested: nginx (no fault hit it)". <c>null</c> for nothing.</summary>
     [JsonIgnore]
     public string? Gaps => Untested.Count == 0 ? null : "not tested: " + string.Join(", ", Untested);
+
+    /// <summary>Returns the report of a run that has no verdict.</summary>
+    /// <param name="path">The scenario's file.</param>
+    internal static RunReport Unfinished(string scenario, long seed, string path, string reason, DateTimeOffset start)
+    {
+        var lines = reason.Split('\n', StringSplitOptions.TrimEntries);
+        return new RunReport
+        {
+            Scenario = scenario,
+            Story = "",
+            Seed = seed,
+            Command = RepeatCommand.Of(path, seed, []),
+            StartedAt = start,
+            FaultsFrom = TimeSpan.Zero,
+            FaultsTo = TimeSpan.Zero,
+            WholeAt = TimeSpan.Zero,
+            End = TimeSpan.Zero,
+            Findings = [Finding.Unknown("the run was completed", lines[0], lines.Skip(1))],
+            Faults = [],
+            Leaders = [],
+            Writes = CallFigures.Of([]),
+            Reads = CallFigures.Of([]),
+            LongestWriteGap = TimeSpan.Zero,
+        };
+    }
+
+    internal RunReport WithFigures() =>
+        this with
+        {
+            Writes = CallFigures.Of(Operations.Where(operation => operation.IsWrite)),
+            Reads = CallFigures.Of(Operations.Where(operation => !operation.IsWrite)),
+            LongestWriteGap = Operations
+                .GroupBy(operation => operation.Workload)
+                .Select(calls => WriteGap.Of(calls, End).Length)
+                .DefaultIfEmpty()
+                .Max(),
+        };
 }

@@ -27,13 +27,24 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
     public IReadOnlyList<string> Unrecovered { get; private set; } = [];
 
     /// <summary>
-    /// Completes when every fault is undone. If cancelled, leaves the faults in place, because the lab is about to be
-    /// removed.
+    /// Completes when every fault is undone. If cancelled, undoes only those that outlive the lab, which is about to be removed.
     /// </summary>
     public async Task RunAsync(IReadOnlyList<PlannedFault> plan, CancellationToken cancellation)
     {
-        var (start, end) = (history.Now, TimeSpan.Zero);
         var running = new List<Task>();
+        try
+        {
+            await StartEachAsync(plan, running, cancellation);
+        }
+        finally
+        {
+            await Task.WhenAll(running);
+        }
+    }
+
+    private async Task StartEachAsync(IReadOnlyList<PlannedFault> plan, List<Task> running, CancellationToken cancellation)
+    {
+        var (start, end) = (history.Now, TimeSpan.Zero);
         foreach (var planned in plan)
         {
             if (running.Count == scenario.AtOnce || (running.Count > 0 && scenario.AtOnce is not null && planned.At > end))
@@ -58,7 +69,6 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         }
 
         await DelayUntilAsync(start + scenario.Duration, cancellation);
-        await Task.WhenAll(running);
     }
 
     /// <summary>A fault of an application waits for its target, unless the scenario needs it at an exact time.</summary>
@@ -83,11 +93,11 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
 
     private async Task<FaultEvent> TryAsync(PlannedFault planned, CancellationToken cancellation)
     {
-        if (planned.Spec.Which is not null)
+        if (planned.Spec.IsAimed)
         {
             try
             {
-                planned = planned with { Spec = await NamedTarget.ResolveAsync(planned.Spec, stack!.Shell, cancellation) };
+                planned = planned with { Spec = await AimAsync(planned.Spec, cancellation) };
             }
             catch (IOException e)
             {
@@ -109,19 +119,46 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             }
 
             Say($"{planned.Spec.Kind}: {injection.What}");
+            string? failover = null;
+            TimeSpan? due = null;
             if (injection.Undo is { } undo)
             {
-                // An application gets the whole fault, however long it took to begin.
-                await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
-                await undo(cancellation);
-                Say($"ended: {injection.What}");
+                try
+                {
+                    // An application gets the whole fault, however long it took to begin.
+                    await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
+                    if (planned.Spec.Failover is not null)
+                    {
+                        failover = await stack!.Writers.WaitFailoverAsync(planned.Spec, FaultReach.Hits(context, injection), cancellation);
+                        injection = injection with { What = $"{injection.What}, and {failover ?? "no failover was seen"}" };
+                    }
+                }
+                finally
+                {
+                    if (injection.OutlivesLab || !cancellation.IsCancellationRequested)
+                    {
+                        due = history.Now;
+                        await undo(injection.OutlivesLab ? CancellationToken.None : cancellation);
+                        Say($"ended: {injection.What}");
+                    }
+                }
             }
 
-            return FaultReach.Add(Event(planned, injection, started, injection.Problem), context, injection);
+            var happened = FaultReach.Add(Event(planned, injection, started, injection.Problem), context, injection);
+            return happened with
+            {
+                Undoing = (history.Now - due) ?? TimeSpan.Zero,
+                LacksFailover = planned.Spec.Failover is not null && failover is null,
+            };
         }
         catch (Exception e) when (e is LabException or IOException or TimeoutException || ClusterAccess.IsNoAnswer(e))
         {
-            cancellation.ThrowIfCancellationRequested();
+            // An interrupted run must still say that it could not undo a command.
+            if (!injection.OutlivesLab || e is OperationCanceledException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+            }
+
             Say($"{planned.Spec.Kind} failed: {e.Message}");
             return FaultReach.Add(Event(planned, injection, started, e.Message), context, injection);
         }
@@ -130,6 +167,9 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             context.ReleaseAll();
         }
     }
+
+    private Task<FaultSpec> AimAsync(FaultSpec spec, CancellationToken cancellation) =>
+        spec.HitsWriter ? stack!.Writers.AimAsync(spec, cancellation) : NamedTarget.ResolveAsync(spec, stack!.Shell, cancellation);
 
     /// <summary>The scenarios for the cluster itself plan more faults than fit beside each other.</summary>
     private FaultEvent Event(PlannedFault planned, Injection injection, TimeSpan started, string? error) =>

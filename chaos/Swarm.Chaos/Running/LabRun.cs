@@ -31,6 +31,34 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         }
 
         var history = new HistoryRecorder(cluster.Time, lead: QuietPeriod);
+        var injector = new Injector(scenario, cluster, history, stack, options.Say);
+        try
+        {
+            return await RunAsync(plan, history, injector, cancellation);
+        }
+        catch (OperationCanceledException) when (options.Interrupted is { } keep)
+        {
+            var report = RunReport.Unfinished(scenario.Name, seed, options.ScenarioPath, RunReport.Interruption, history.StartedAt) with
+            {
+                Story = scenario.Story,
+                FaultsTo = history.Now,
+                WholeAt = history.Now,
+                End = history.Now,
+                Faults = injector.Events,
+                Operations = history.Operations(),
+            };
+            keep((stack?.AddEvidence(report) ?? report).WithFigures());
+            throw;
+        }
+    }
+
+    private async Task<RunReport> RunAsync(
+        IReadOnlyList<PlannedFault> plan,
+        HistoryRecorder history,
+        Injector injector,
+        CancellationToken cancellation
+    )
+    {
         IReadOnlyList<IWorkload> workloads = [.. scenario.Workloads.Select(w => CreateWorkload(w, history))];
         foreach (var (i, workload) in workloads.Index())
         {
@@ -38,7 +66,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         }
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var (leaders, machine) = (new LeaderWatch(cluster, history), new MachineWatch(cluster.Time));
+        var (leaders, machine) = (new LeaderWatch(cluster, history), new MachineWatch(history, cluster.Time));
         var clients = workloads
             .SelectMany(w => Enumerable.Repeat(w, w.Clients))
             .Select((w, i) => ClientAsync(w, Session(history, i + 1), stop.Token));
@@ -48,11 +76,10 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             running.AddRange(stack.RunAsync(history, seed, stop.Token), machine.RunAsync(stop.Token));
         }
 
-        var injector = new Injector(scenario, cluster, history, stack, options.Say);
         Phases phases;
         try
         {
-            phases = await BreakAndRepairAsync(injector, plan, history, cancellation);
+            phases = await BreakAndRepairAsync(injector, plan, history, machine, cancellation);
         }
         finally
         {
@@ -64,8 +91,8 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         if (stack is not null)
         {
             // A store that has not recovered has had its time.
-            var patience = _ofApplication.TrueForAll(finding => finding.Verdict == Verdict.Held) ? scenario.Converge : TimeSpan.Zero;
-            application = await stack.FinishAsync(history, injector.Events, phases.End, machine.Late, patience, cancellation);
+            var patience = _ofApplication.TrueForAll(finding => finding.Verdict != Verdict.Violated) ? scenario.Converge : TimeSpan.Zero;
+            application = await stack.FinishAsync(history, injector.Events, phases.End, machine, patience, cancellation);
             _ofApplication.InsertRange(0, application.Findings);
         }
 
@@ -97,10 +124,10 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             Tasks = application?.Evidence.Tasks ?? [],
             Writes = CallFigures.Of(operations.Where(o => o.IsWrite)),
             Reads = CallFigures.Of(operations.Where(o => !o.IsWrite)),
-            LongestWriteGap = CallFigures.LongestGap(
-                operations.Where(o => o.Invoked >= -QuietPeriod),
-                stack is null ? phases.WholeAt : phases.End
-            ),
+            LongestWriteGap = (application?.Gaps ?? [])
+                .Select(gap => gap.Length)
+                .Append(CallFigures.LongestGap(evidence.Operations, stack is null ? phases.WholeAt : phases.End))
+                .Max(),
             Operations = operations,
         };
     }
@@ -109,6 +136,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         Injector injector,
         IReadOnlyList<PlannedFault> plan,
         HistoryRecorder history,
+        MachineWatch machine,
         CancellationToken cancellation
     )
     {
@@ -131,7 +159,12 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
 
         if (stack is not null)
         {
-            _ofApplication.Add(await RecoverAsync(stack, injector.Unrecovered, cancellation));
+            var recovery = await RecoverAsync(stack, injector.Unrecovered, cancellation);
+            var lastFault = injector.Events.Where(fault => !fault.Skipped).Select(fault => fault.End).DefaultIfEmpty().Max();
+            var isDoubtful = recovery.Verdict == Verdict.Violated && machine.Stalls.During(lastFault, history.Now) > scenario.Converge / 4;
+            _ofApplication.Add(
+                isDoubtful ? Finding.Unknown(recovery.Property, recovery.Summary, [Stalls.Doubt, .. recovery.Details]) : recovery
+            );
         }
 
         await Task.Delay(QuietPeriod, cluster.Time, cancellation);

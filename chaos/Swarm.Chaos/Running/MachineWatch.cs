@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
 using Task = System.Threading.Tasks.Task;
 
 namespace Swarm.Chaos.Running;
@@ -7,12 +9,15 @@ namespace Swarm.Chaos.Running;
 /// Measures how late this process wakes up. On a machine without a free processor, the application is late as well, and
 /// its outages are not the faults' doing.
 /// </summary>
-internal sealed class MachineWatch(TimeProvider time)
+internal sealed class MachineWatch(HistoryRecorder history, TimeProvider time)
 {
     private const string Property = "this machine kept up";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
+    private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _stalls = new();
     private TimeSpan _latest;
+
+    public Stalls Stalls => new([.. _stalls]);
 
     /// <summary>The longest delay so far.</summary>
     public TimeSpan Late => _latest;
@@ -32,12 +37,19 @@ internal sealed class MachineWatch(TimeProvider time)
     {
         try
         {
+            var before = history.Now;
             while (true)
             {
-                var start = time.GetTimestamp();
                 await Task.Delay(Interval, time, stop);
-                var late = time.GetElapsedTime(start) - Interval;
+                var now = history.Now;
+                var late = now - before - Interval;
                 _latest = late > _latest ? late : _latest;
+                if (late > Limit)
+                {
+                    _stalls.Enqueue((before, now));
+                }
+
+                before = now;
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

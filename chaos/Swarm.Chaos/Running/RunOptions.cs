@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Chaos.Reports;
 using Swarm.Lab;
 
 namespace Swarm.Chaos.Running;
@@ -39,4 +40,7 @@ public sealed record RunOptions
 
     /// <summary>The directory that commands find in CHAOS_DIR. It is emptied first. <c>null</c> for one that ends with the lab.</summary>
     public string? Folder { get; init; }
+
+    /// <summary>Receives what a run has seen when it is cancelled.</summary>
+    internal Action<RunReport>? Interrupted { get; init; }
 }

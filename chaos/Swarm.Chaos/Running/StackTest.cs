@@ -1,4 +1,3 @@
-using Swarm.Chaos.Access;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
@@ -15,7 +14,7 @@ internal sealed class StackTest : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The time limit for a command of the setup, or for an invariant.</summary>
+    /// <summary>The time limit for a command of the setup.</summary>
     private static readonly TimeSpan CommandLimit = TimeSpan.FromMinutes(2);
 
     private readonly StackSpec _spec;
@@ -23,12 +22,14 @@ internal sealed class StackTest : IDisposable
     private readonly TaskJournal _journal;
     private readonly Queue<CommandSpec> _setup;
     private readonly List<ProbeRun> _probes;
+    private readonly List<Invariant> _invariants;
     private readonly List<StoreWorkload> _stores = [];
 
     public StackTest(StackSpec spec, StackShell shell)
     {
         (_spec, Shell, _time, _setup) = (spec, shell, shell.Cluster.Time, new Queue<CommandSpec>(spec.Setup));
         _journal = new TaskJournal(shell.Cluster, shell.Stack);
+        _invariants = [.. spec.Invariants.Select(command => new Invariant(command, shell.RunAsync, _time))];
         _probes =
         [
             .. spec.Probes.Select(probe => new ProbeRun(
@@ -41,6 +42,7 @@ internal sealed class StackTest : IDisposable
 
     public StackShell Shell { get; }
     public StackWatch Watch => Shell.Stack;
+    public WriterWatch Writers => new(Shell, _stores);
 
     /// <summary>Waits until all tasks run, the setup is done, and every probe and workload has had a good answer.</summary>
     /// <param name="logs">The folder for the logs of a stack that fails, or <c>null</c>.</param>
@@ -62,6 +64,11 @@ internal sealed class StackTest : IDisposable
             throw new RunException(
                 $"the stack is not healthy after {waited.TotalSeconds:0} s, before any fault:\n  " + string.Join("\n  ", lines)
             );
+        }
+
+        foreach (var invariant in _invariants)
+        {
+            await invariant.TryAsync(cancellation);
         }
 
         await Watch.ReadAddressesAsync(cancellation);
@@ -96,22 +103,21 @@ internal sealed class StackTest : IDisposable
 
     /// <summary>Judges the application once its clients have stopped.</summary>
     /// <param name="end">When they stopped.</param>
-    /// <param name="late">The time for which this machine had no free processor.</param>
     /// <param name="limit">The time for which the members of a store may still catch up.</param>
     public async Task<StackResult> FinishAsync(
         HistoryRecorder history,
         IReadOnlyList<FaultEvent> faults,
         TimeSpan end,
-        TimeSpan late,
+        MachineWatch machine,
         TimeSpan limit,
         CancellationToken cancellation
     )
     {
         var stores = await Task.WhenAll(_stores.Select(store => store.FinishAsync(history.StartedAt, limit, cancellation)));
-        List<Finding> findings = [.. stores.Select(store => store.Finding)];
-        foreach (var invariant in _spec.Invariants)
+        List<Finding> findings = [.. stores.Select(store => WithOnset(store.Finding, store.Operations, faults))];
+        foreach (var invariant in _invariants)
         {
-            findings.Add(await CheckAsync(invariant, cancellation));
+            findings.Add(await invariant.CheckAsync(cancellation));
         }
 
         var tasks = await _journal.FinishAsync(history.StartedAt, cancellation);
@@ -121,19 +127,40 @@ internal sealed class StackTest : IDisposable
         var services = Watch.Services.Select(service => service with { Data = [.. service.Data.Union(volumes[service.Name])] });
         var seen = new StackEvidence([.. services], [.. _probes.Select(p => new ProbeHistory(p.Spec, p.Samples))], end)
         {
-            Late = late,
+            Late = machine.Late,
+            Stalls = machine.Stalls,
+            HasWorkloads = _stores.Count > 0,
             Tasks = tasks,
             Used = [.. _spec.Stores.SelectMany(store => store.Hosts)],
         };
         var evidence = new Evidence { Stack = seen, Faults = faults };
+        var gaps = Array.ConvertAll(stores, store => WriteGap.Of(store.Operations, end));
+        findings.AddRange(_spec.Stores.Zip(gaps, (store, gap) => gap.Judge(store.Name, store.LongestGap, seen.Stalls)));
         findings.AddRange(_probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)));
+        if (ContainerEnds.Check(seen, faults) is { } ends)
+        {
+            findings.Add(ends);
+        }
+
         if (seen.Services.Any(service => service.Data.Count > 0))
         {
             findings.Add(new VolumesKept().Check(evidence));
         }
 
-        return new StackResult(seen, findings, [.. stores.SelectMany(store => store.Operations)]);
+        return new StackResult(seen, findings, [.. stores.SelectMany(store => store.Operations)], gaps);
     }
+
+    /// <summary>Adds the operations and containers so far to the report of a run that was interrupted.</summary>
+    public RunReport AddEvidence(RunReport report) =>
+        report with
+        {
+            Operations =
+            [
+                .. report.Operations.Concat(_stores.SelectMany(store => store.Operations(report.StartedAt))).OrderBy(call => call.Invoked),
+            ],
+            Tasks = _journal.Known(report.StartedAt),
+            Probes = [.. _probes.Select(probe => ProbeFigures.Of(new ProbeHistory(probe.Spec, probe.Samples), report.End))],
+        };
 
     public void Dispose()
     {
@@ -142,21 +169,19 @@ internal sealed class StackTest : IDisposable
         Shell.Network.Dispose();
     }
 
-    private async Task<Finding> CheckAsync(CommandSpec invariant, CancellationToken cancellation)
+    /// <summary>Says so if a read was already wrong before the first fault. A write can be lost long after its answer.</summary>
+    private static Finding WithOnset(Finding finding, IReadOnlyList<Operation> operations, IReadOnlyList<FaultEvent> faults)
     {
-        var property = $"invariant {invariant}";
-        using var limit = new CancellationTokenSource(CommandLimit, _time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
-        try
+        var first = operations.FirstOrDefault(operation => operation is { Anomaly: not null, IsWrite: false });
+        if (first is null || faults.Any(fault => fault.Start <= first.Completed))
         {
-            var (status, output) = await Shell.RunAsync(invariant, both.Token);
-            var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(Finding.MaxDetails);
-            return new Finding(property, status == 0 ? Verdict.Held : Verdict.Violated, $"exit status {status}", [.. lines]);
+            return finding;
         }
-        catch (Exception e) when (e is IOException || (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested))
+
+        return finding with
         {
-            return Finding.Unknown(property, $"did not run to its end: {e.Message}");
-        }
+            Summary = finding.Summary + "; this began before the first fault",
+        };
     }
 
     /// <summary>A task without a health check runs before its program listens, so the next call repeats a step that fails.</summary>
@@ -174,7 +199,9 @@ internal sealed class StackTest : IDisposable
             }
         }
 
-        _stores.AddRange(_spec.Stores.Skip(_stores.Count).Select(store => new StoreWorkload(store, ClientPlace.All(store, Shell), _time)));
+        _stores.AddRange(
+            _spec.Stores.Skip(_stores.Count).Select(store => new StoreWorkload(store, [.. ClientPlace.All(store, Shell)], _time))
+        );
         var trials = await Task.WhenAll(_stores.Select(store => store.TryAsync(cancellation)));
         var answers = await Task.WhenAll(_probes.Select(async p => (p.Spec, Problem: await p.TryAsync(cancellation))));
         return
@@ -234,4 +261,9 @@ internal sealed class StackTest : IDisposable
 }
 
 /// <param name="Operations">Those of the workloads for stores.</param>
-internal sealed record StackResult(StackEvidence Evidence, IReadOnlyList<Finding> Findings, IReadOnlyList<Operation> Operations);
+internal sealed record StackResult(
+    StackEvidence Evidence,
+    IReadOnlyList<Finding> Findings,
+    IReadOnlyList<Operation> Operations,
+    IReadOnlyList<WriteGap> Gaps
+);

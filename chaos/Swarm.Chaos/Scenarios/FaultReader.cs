@@ -49,14 +49,16 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
                     ? until
                     : null,
             Chance = at is null ? map.Read("chance", Units.Share, Units.AShare, 1) : 1,
-            Ratio = fault.HasRatio || Takes(FaultOptions.Ratio) ? map.Read("ratio", Units.Share, Units.AShare) : 0,
+            Ratio = Ratio(map, fault),
             By =
                 fault.HasAmount ? map.Read("by", ReadSpan, Units.ASpan)
                 : Takes(FaultOptions.Delay) ? map.Read("delay", ReadSpan, Units.ASpan)
                 : default,
             To = Takes(FaultOptions.To) && stack!.Services(map, "to") is [_, ..] peers ? string.Join(", ", peers) : null,
             File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
-            Which = stack is not null && map.MapOrNull("which") is { } which ? which.Ended(stack.Command(which)) : null,
+            Which = stack is not null && map.HasMap("which") && map.Map("which") is var which ? which.Ended(stack.Command(which)) : null,
+            HitsWriter = stack is not null && !map.HasMap("which") && map.Says("which", "writer"),
+            Failover = stack is not null && fault.Lasts ? map.ReadOrNull("failover", Units.Positive, Units.APositive) : null,
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort)
@@ -72,18 +74,14 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
             spec = spec with { Command = calls.Line(map, "command") ?? throw map.Missing("command"), Undo = calls.Line(map, "undo") };
         }
 
-        if (spec.Which is not null && target != Target.Node && (TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target)) is null)
+        if (spec.IsAimed && target != Target.Node && (TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target)) is null)
         {
             throw map.Wrong("which", "'which' names a task: set 'target' to 'task' for its container, or to 'node' for its node");
         }
 
         if (
             fault is UpdateFault
-            && (
-                spec.Which is not null
-                || TaskTarget.Parse(target) is not { IsAll: true } all
-                || Target.Names(all.Service).Except(stack!.Names).Any()
-            )
+            && (spec.IsAimed || TaskTarget.Parse(target) is not { IsAll: true } all || Target.Names(all.Service).Except(stack!.Names).Any())
         )
         {
             throw map.Wrong("target", $"'{kind}' replaces whole services: set 'target' to 'service SERVICE', without 'which'");
@@ -108,6 +106,21 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
         return spec;
 
         bool Takes(FaultOptions option) => fault.Options.HasFlag(option);
+    }
+
+    private static double Ratio(YamlMap map, IFault fault)
+    {
+        if (fault is TaskLostAnswerFault)
+        {
+            return map.Read<double>(
+                "ratio",
+                text => Units.Share(text) is > 0 and var share ? share : null,
+                "a share above 0, such as 30%",
+                TaskLostAnswerFault.DefaultRatio
+            );
+        }
+
+        return fault.HasRatio || fault.Options.HasFlag(FaultOptions.Ratio) ? map.Read("ratio", Units.Share, Units.AShare) : 0;
     }
 
     /// <summary>A command names its service with <c>in</c>, as the other commands of a scenario do.</summary>

@@ -62,6 +62,8 @@ public static class FaultWriter
         Add("iops", options.HasFlag(FaultOptions.Operations) && fault.Amount > 0 ? Number(fault.Amount) : null);
         Add("limit", options.HasFlag(FaultOptions.Limit) ? Number(fault.Amount) + "B" : null);
         Add("rate", options.HasFlag(FaultOptions.Rate) ? Number(fault.Amount / 1000.0) + "kbit" : null);
+        Add("failover", fault.Failover is { } failover ? Time(failover) : null);
+        Add("which", fault.HitsWriter ? "writer" : null);
         Add("file", fault.File);
         AddCommand(map, "command", fault.Command);
         AddCommand(map, "undo", fault.Undo);

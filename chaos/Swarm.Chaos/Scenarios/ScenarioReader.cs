@@ -38,25 +38,28 @@ public static class ScenarioReader
     /// <param name="path">Used in messages. The scenario's name must match the file name.</param>
     public static Scenario Read(string path, TextReader text)
     {
+        (string Name, long Seed)? known = null;
         try
         {
-            return Read(path, YamlMap.Parse(path, text));
+            var map = YamlMap.Parse(path, text);
+            var name = map.Text("name");
+            if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
+            {
+                throw map.Wrong("name", "'name' is also the name of the report's folder, so it cannot contain '/'");
+            }
+
+            known = (name, map.Number("seed", 0, int.MaxValue, 1));
+            return Read(path, map, name) with { Seed = known.Value.Seed };
         }
         catch (YamlMapException e)
         {
-            throw new ScenarioException(e.Message, e.InnerException);
+            throw new ScenarioException(e.Message, e.InnerException) { Scenario = known };
         }
     }
 
-    private static Scenario Read(string path, YamlMap map)
+    private static Scenario Read(string path, YamlMap map, string name)
     {
-        var name = map.Text("name");
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
-        {
-            throw map.Wrong("name", "'name' is also the name of the report's folder, so it cannot contain '/'");
-        }
-
         if (map.Has("running"))
         {
             return Running(map, name, folder);
@@ -89,7 +92,6 @@ public static class ScenarioReader
             Workloads = workloads,
             Faults = faults,
             AtOnce = stack is not null && map.Number("at-once", 1, MaxAtOnce, 0) is > 0 and var limit ? limit : null,
-            Seed = map.Number("seed", 0, int.MaxValue, 1),
         };
         map.End();
         return scenario;
@@ -107,14 +109,14 @@ public static class ScenarioReader
         var reader = new FaultReader(DefaultCluster, duration, calls);
         var faults = map.Maps("faults")
             .Select(fault =>
-                reader.Read(fault) is { Which: null } spec
+                reader.Read(fault) is { IsAimed: false, Failover: null } spec
                 && RunningSpec.Kinds.Contains(spec.Kind)
                 && TaskTarget.Parse(spec.Target) is not null
                     ? spec
                     : throw fault.Wrong(
                         "kind",
                         $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}"
-                            + " and without 'which'"
+                            + " and without 'which' and 'failover'"
                     )
             )
             .ToList();

@@ -25,6 +25,7 @@ public static class StackReader
 
         var content = Compose(map, [.. files.Select(file => Path.GetFullPath(file, folder))]);
         var calls = Calls(content, folder);
+        var stores = map.AnyMaps("workloads").Where(StoreReader.IsForStore).Select(new StoreReader(calls).Read).ToList();
         var spec = new StackSpec
         {
             File = string.Join(", ", files),
@@ -32,7 +33,7 @@ public static class StackReader
             Images = [.. (map.TextsOrNull("images") ?? []).Select(image => Path.GetFullPath(image, folder))],
             Setup = calls.Commands(map, "setup"),
             Probes = map.Has("probes") ? ProbeCatalog.ReadAll(map, calls) : [],
-            Stores = [.. map.AnyMaps("workloads").Where(StoreReader.IsForStore).Select(new StoreReader(calls).Read)],
+            Stores = stores.ConvertAll(store => store with { Count = stores.Count }),
             Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invariants")],
             Start = map.Read("start", Units.Duration, Units.ADuration, DefaultStart),
         };

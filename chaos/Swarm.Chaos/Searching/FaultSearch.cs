@@ -52,7 +52,7 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
             from planned in FaultPlan.Draw(varied, varied.Seed)
             let seen = report.Faults.FirstOrDefault(fault => fault.Number == planned.Number)
             where seen?.Skipped != true
-            select planned.Spec.Which is null ? planned.Spec with { Target = seen?.Target ?? planned.Spec.Target } : planned.Spec;
+            select !planned.Spec.IsAimed ? planned.Spec with { Target = seen?.Target ?? planned.Spec.Target } : planned.Spec;
         return happened.ToList() is [_, ..] some ? some : [.. varied.Faults];
     }
 

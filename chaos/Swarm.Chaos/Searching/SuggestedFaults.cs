@@ -6,10 +6,17 @@ namespace Swarm.Chaos.Searching;
 /// <summary>Chooses the faults that a stack should survive one by one: first those that lose data, then those that cause outages.</summary>
 internal sealed partial class SuggestedFaults
 {
-    private const int MaxParts = 3;
+    /// <summary>The seconds after which a request counts as hanging. Calls with a timeout of five seconds end before.</summary>
+    public const int Timeout = 6;
 
-    /// <summary>In seconds, as all times here. Most stores elect another leader within a few.</summary>
+    private const int MaxParts = 3;
+    private const string Writer = ", which: writer";
+
+    /// <summary>In seconds, as all times here. Most stores elect a leader within a few, and some wait for a lease of 30.</summary>
     private const int Election = 8,
+        Failover = 45,
+        Hang = Timeout + 2,
+        Lossy = 3,
         PowerOff = 1,
         NodeOff = 5,
         Pause = 2;
@@ -20,7 +27,7 @@ internal sealed partial class SuggestedFaults
 
     private readonly List<string> _lines = [];
 
-    /// <param name="canCutPower">Whether nodes can have disks of their own, which needs root.</param>
+    /// <param name="canCutPower">Whether the run has root, which power cuts and pauses of containers need.</param>
     public SuggestedFaults(IReadOnlyList<StackPart> parts, bool canCutPower)
     {
         var sentinel = parts.FirstOrDefault(part => part.Program == KnownProgram.Sentinel);
@@ -28,6 +35,19 @@ internal sealed partial class SuggestedFaults
         foreach (var store in parts.Where(part => part.HasData).Take(MaxParts))
         {
             AddStore(store, Election + (sentinel is not null && store.Client == "redis" ? Patience(sentinel) : 0), canCutPower);
+        }
+
+        foreach (var part in parts.Where(part => part != sentinel))
+        {
+            if (parts.Count > 1)
+            {
+                AddDependency(part, canCutPower);
+            }
+
+            foreach (var member in part.Members.Where(member => member.Service.Replicas != 1))
+            {
+                Add("update", $"service {member.Name}");
+            }
         }
 
         var others = parts
@@ -55,6 +75,8 @@ internal sealed partial class SuggestedFaults
     /// <summary>The length of the longest fault.</summary>
     public int Longest { get; private set; }
 
+    private static string Aim(StackPart store) => store.IsSingle ? "" : Writer;
+
     private static int Patience(StackPart sentinel)
     {
         var setting = DownAfter().Match(sentinel.Members[0].Settings);
@@ -71,13 +93,14 @@ internal sealed partial class SuggestedFaults
 
         if (!store.IsSingle)
         {
-            Add("isolate", $"node of {store.Primaries}", partition);
+            Add("isolate", $"node of {store.Primaries}", partition, $"{Writer}, failover: {Failover}s");
+            Longest = Math.Max(Longest, partition + Failover);
         }
 
         // One power cut may come just after a flush.
         for (var cuts = store.IsSingle && canCutPower ? 2 : 1; cuts > 0; cuts--)
         {
-            Add(canCutPower ? "power-cut" : "kill", $"node of {store.Names}", PowerOff);
+            Add(canCutPower ? "power-cut" : "kill", $"node of {store.Names}", PowerOff, Aim(store));
         }
 
         if (!canCutPower)
@@ -85,7 +108,38 @@ internal sealed partial class SuggestedFaults
             _lines.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
         }
 
-        Add("kill", $"task of {store.Names}");
+        Add("kill", $"task of {store.Names}", more: Aim(store));
+    }
+
+    /// <summary>Compose files rarely say who calls whom, so each service beside another one counts as a dependency.</summary>
+    private void AddDependency(StackPart part, bool canPause)
+    {
+        var isCalled = part.HasData || part.Members[0].Port > 0;
+        if (isCalled)
+        {
+            Add("lost-answer", $"service {part.Names}", Lossy);
+        }
+
+        if (!canPause)
+        {
+            _lines.Add($"# As root, also pause {part.Names}, which finds calls without a timeout.");
+        }
+        else if (part.HasData)
+        {
+            Add("pause", $"task of {part.Names}", Hang, Aim(part));
+        }
+        else if (!isCalled && part.Members is [{ Service.Replicas: > 1 and var workers }])
+        {
+            // Any of them may hold a lease, and another one must run to take it over.
+            foreach (var slot in Enumerable.Range(1, Math.Min(workers, MaxParts)))
+            {
+                Add("pause", $"task of {part.Names}.{slot}", Hang);
+            }
+        }
+        else
+        {
+            Add("pause", $"service {part.Names}", Hang);
+        }
     }
 
     private void Add(string kind, string target, int length = 0, string more = "")

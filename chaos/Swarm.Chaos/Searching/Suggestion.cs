@@ -11,8 +11,11 @@ public static partial class Suggestion
     private const int Managers = 3,
         Workers = 2;
 
-    /// <summary>The seconds in which a node returns and a program starts.</summary>
-    private const int Start = 20;
+    /// <summary>The seconds in which a node returns and a program starts, also on a busy machine.</summary>
+    private const int Start = 40;
+
+    private const string AnyWorkload =
+        """# - { kind: set, add: { http: "http://SERVICE/PATH", body: "{value}" }, list: { http: "http://SERVICE/PATH" } }""";
 
     /// <summary>
     /// The ports that rarely speak anything but HTTP. A connection is enough for others, because a service that does not speak
@@ -48,16 +51,17 @@ public static partial class Suggestion
         var restart = parts
             .SelectMany(part => part.Members)
             .Max(member => (member.Service.RestartDelay ?? TimeSpan.Zero) + member.Service.FirstCheck);
-        var outage = faults.Longest + Start + (int)restart.TotalSeconds;
+        var recovery = Start + (int)restart.TotalSeconds;
+        var outage = faults.Longest + recovery;
         string[] lines =
         [
             $"name: {Quoted(name)}",
             $"stack: {OneOrList(files)}",
             .. Cluster(stack, parts),
             $"duration: {faults.End}s",
-            $"converge: {outage + Start}s",
+            $"converge: {recovery}s",
             "at-once: 1   # each fault waits until the stack has recovered from the one before",
-            .. Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads)),
+            .. Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads).DefaultIfEmpty(AnyWorkload)),
             .. Probes(parts, outage),
             .. Section("faults", faults.Lines),
         ];
@@ -132,20 +136,13 @@ public static partial class Suggestion
             return Section("probes", lines);
         }
 
-        var fragile = parts.Where(part => part.IsSingle || part.HasData).Select(part => part.Names).ToList();
+        var gap = parts is [{ IsSingle: false, HasData: false }] ? SuggestedFaults.Timeout : outage;
         string[] limits =
-            fragile.Count == 0
-                ?
-                [
-                    "# Requests to a lost node fail until the cluster notices it.",
-                    "x-limits: &limits { longest-gap: 6s, errors: 20%, timeout: 3s, p99: 4s }",
-                ]
-                :
-                [
-                    $"# These limits allow an outage for each restart or failover of {string.Join(", ", fragile)}.",
-                    "# Lower them to what you promise.",
-                    $"x-limits: &limits {{ longest-gap: {outage}s, errors: 100%, timeout: 3s, p99: 4s }}",
-                ];
+        [
+            "# A fault excuses errors, except in a rolling update and for a request that hangs because another service does.",
+            "# The gap allows a restart or a failover. Lower it to what you promise, and add probes for requests that do real work.",
+            $"x-limits: &limits {{ longest-gap: {gap}s, errors: 0%, excuse: forced, timeout: {SuggestedFaults.Timeout}s, p99: 5s }}",
+        ];
         return [.. limits, .. Section("probes", lines)];
     }
 

@@ -88,6 +88,10 @@ public static class Variation
             yield return Line("stop", $"task of {name}");
             yield return Line("pause", $"task of {name}", Short);
             yield return Line("kill", $"node of {name}", Short);
+            yield return Line("lost-answer", whole, Short) with
+            {
+                Ratio = TaskLostAnswerFault.DefaultRatio,
+            };
             yield return Line("cpu", whole, Short) with
             {
                 Amount = 5,

@@ -12,6 +12,9 @@ public sealed class ContainerAccess(ClusterAccess cluster, StackWatch stack, Sta
 
     public TimeProvider Time => cluster.Time;
 
+    /// <summary>Why the fault had no effect on the container, or <c>null</c>. The fault sets it when it is undone.</summary>
+    internal string? Unfelt { get; set; }
+
     /// <summary>Sends a request such as <c>pause</c>.</summary>
     public async Task ActAsync(string action, CancellationToken cancellation) =>
         await Engine.BytesAsync(HttpMethod.Post, $"/containers/{task.Container}/{action}", cancellation);
@@ -34,6 +37,13 @@ public sealed class ContainerAccess(ClusterAccess cluster, StackWatch stack, Sta
             .. stack.VirtualAddresses.GetValueOrDefault(service) ?? [],
             .. stack.Tasks.Where(t => t.Service == service).SelectMany(t => t.Addresses).Distinct(),
         ];
+
+    /// <summary>Returns how often the container has had to wait for its limit of processor time.</summary>
+    internal async Task<long> ThrottledAsync(CancellationToken cancellation)
+    {
+        var stats = await Engine.JsonAsync(HttpMethod.Get, $"/containers/{task.Container}/stats?stream=false&one-shot=true", cancellation);
+        return stats.GetProperty("cpu_stats").GetProperty("throttling_data").GetProperty("throttled_periods").GetInt64();
+    }
 
     internal Task<(int Status, string Output)> ExecAsync(IReadOnlyList<string> command, CancellationToken cancellation) =>
         Engine.ExecAsync(task.Container, command, cancellation);

@@ -41,6 +41,7 @@ internal static class ServiceDescription
                     .Where(mount => IsLocalData(mount) && mount.Type == "bind")
                     .Select(mount => mount.Target!),
             ],
+            StopsByKill = template.ContainerSpec.StopSignal is "SIGKILL" or "KILL" or "9",
             Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],
             PublishedPorts = [.. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => (int)(port.PublishedPort ?? 0))],
         };

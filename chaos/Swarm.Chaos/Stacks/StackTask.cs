@@ -18,6 +18,8 @@ public sealed record StackTask(
 {
     internal string Hostname { get; init; } = "";
 
+    internal int ExitStatus { get; init; }
+
     public bool IsRunning => State == "running" && Container.Length > 0;
 
     /// <summary>The name that a replacement inherits, such as "db.1". A service with a task on each node has "proxy on w2".</summary>

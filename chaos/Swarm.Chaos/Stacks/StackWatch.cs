@@ -145,6 +145,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         )
         {
             Hostname = HostnameOf(task),
+            ExitStatus = task.Status?.ContainerStatus?.ExitCode ?? 0,
         };
 
     /// <summary>Members that are replicas of one service tell each other apart by a host name with their slot.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Swarm.Chaos.Access;
 using Swarm.Engine.Containers.Wire;
 
@@ -27,6 +28,15 @@ internal sealed class TaskContainer
     public bool IsAlive => _network is not null && _network == Network;
 
     private string? Network => new FileInfo($"/proc/{Details.State.Pid}/ns/net").LinkTarget;
+
+    /// <summary>Returns the bytes that it has sent to others, from the ninth figure of each interface (proc_net(5)).</summary>
+    /// <exception cref="IOException">It has ended.</exception>
+    public long SentBytes() =>
+        File.ReadLines($"/proc/{Details.State.Pid}/net/dev")
+            .Skip(2)
+            .Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
+            .Where(fields => fields[0] != "lo")
+            .Sum(fields => long.Parse(fields[9], CultureInfo.InvariantCulture));
 
     /// <exception cref="IOException">The node does not answer, or no longer has the container.</exception>
     public static async Task<TaskContainer> InspectAsync(ClusterAccess cluster, StackTask task, CancellationToken cancellation)

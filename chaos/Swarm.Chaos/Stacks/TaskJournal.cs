@@ -37,16 +37,27 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
     /// <param name="zero">The moment from which the times count.</param>
     public async Task<IReadOnlyList<TaskRun>> FinishAsync(DateTimeOffset zero, CancellationToken cancellation)
     {
+        var past = await stack.PastAsync(cancellation);
         await Task.WhenAll(
-            Entries([.. stack.Tasks, .. await stack.PastAsync(cancellation)])
+            Entries([.. stack.Tasks, .. past])
                 .Select(async entry =>
                 {
                     await ExamineAsync(entry, cancellation);
                     await entry.Log.ReadAsync(follow: false, cancellation);
                 })
         );
-        return [.. _entries.Values.Select(entry => Describe(entry, zero)).OfType<TaskRun>().OrderBy(run => run.From)];
+        foreach (var task in past.Where(task => task.State is "failed" or "complete" or "shutdown" && _entries.ContainsKey(task.Container)))
+        {
+            var wasUnhealthy = task.Error?.Contains("unhealthy", StringComparison.Ordinal) == true;
+            _entries[task.Container].End = new TaskEnd(task.ExitStatus, WasStopped: task.State == "shutdown", wasUnhealthy);
+        }
+
+        return Known(zero);
     }
+
+    /// <summary>Returns the containers as far as they were seen, without asking the cluster.</summary>
+    public IReadOnlyList<TaskRun> Known(DateTimeOffset zero) =>
+        [.. _entries.Values.Select(entry => Describe(entry, zero)).OfType<TaskRun>().OrderBy(run => run.From)];
 
     private List<Entry> Entries(IEnumerable<StackTask> tasks) =>
         [
@@ -136,6 +147,7 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
         {
             Data = entry.Data ?? [],
             Problem = entry.Problem,
+            End = entry.End,
             Log = entry.Log.Lines(zero),
         };
     }
@@ -148,6 +160,7 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
         public TaskContainer? Container { get; set; }
         public IReadOnlyList<TaskData>? Data { get; set; }
         public string? Problem { get; set; }
+        public TaskEnd? End { get; set; }
         public DateTimeOffset? Ended { get; set; }
     }
 }

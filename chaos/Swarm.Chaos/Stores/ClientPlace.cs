@@ -12,6 +12,9 @@ internal interface IClientPlace : IDisposable
     /// <summary>False if the last connection was made from a container that has ended.</summary>
     bool IsAlive { get; }
 
+    /// <summary>Returns a place for a further client of the same member.</summary>
+    IClientPlace Another();
+
     /// <exception cref="IOException">The member does not run, or the program does not start.</exception>
     Task<IStoreConnection> OpenAsync(CancellationToken cancellation);
 }
@@ -24,6 +27,7 @@ internal sealed class ClientPlace(StoreSpec spec, string member, StackShell shel
 {
     private TaskContainer? _container;
     private ClientNetwork? _network;
+    private Dictionary<string, string> _settings = [];
 
     public string Member => member;
 
@@ -43,6 +47,8 @@ internal sealed class ClientPlace(StoreSpec spec, string member, StackShell shel
         var each = (spec.Clients + members.Count - 1) / members.Count;
         return Enumerable.Repeat(members, each).SelectMany(names => names).Select(name => new ClientPlace(spec, name, shell));
     }
+
+    public IClientPlace Another() => new ClientPlace(spec, member, shell);
 
     public async Task<IStoreConnection> OpenAsync(CancellationToken cancellation)
     {
@@ -82,6 +88,13 @@ internal sealed class ClientPlace(StoreSpec spec, string member, StackShell shel
             throw new IOException($"{member} is not running");
         }
 
+        if (spec.Program is not null)
+        {
+            _settings = await MemberSettings.ReadAsync(container.Details.Config.Env ?? [], container.Details.Args ?? [], path =>
+                shell.Cluster.Client(task.Node).ExecAsync(task.Container, ["cat", path], cancellation)
+            );
+        }
+
         _network = new ClientNetwork(container.Details.State.Pid, shell.Cluster.Lab.OutsideNamespace, shell.Cluster.Lab.Address(task.Node));
         _container = container;
     }
@@ -90,9 +103,9 @@ internal sealed class ClientPlace(StoreSpec spec, string member, StackShell shel
     {
         var variables = shell.Variables();
         variables["CHAOS_MEMBER"] = member;
-        foreach (var parts in (_container?.Details.Config.Env ?? []).Select(variable => variable.Split('=', 2)))
+        foreach (var (name, value) in _settings)
         {
-            variables["MEMBER_" + parts[0]] = parts[^1];
+            variables["MEMBER_" + name] = value;
         }
 
         foreach (var (name, value) in spec.Variables)

@@ -3,18 +3,24 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Stores;
 
-/// <summary>A kind of workload: what its clients do, and what a correct store answers. Implementations are pure.</summary>
+/// <summary>A kind of workload: what its clients do, and what a correct store answers. It has no state.</summary>
 internal interface IStoreModel
 {
-    IReadOnlyList<string> Keys { get; }
+    /// <summary>The requests that read everything.</summary>
+    IReadOnlyList<StoreRequest> Reads { get; }
 
-    StoreRequest Write(string key, string value);
+    /// <summary>Performs the writes of the trial that are still missing. Returns what failed, or <c>null</c>.</summary>
+    Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation);
 
-    StoreRequest Read(string key);
+    /// <summary>Returns why a successful read does not fit the writes of the trial, or <c>null</c>.</summary>
+    string? Misfit(Operation read, IReadOnlyList<Operation> trial);
 
-    /// <summary>Chooses a client's next operation.</summary>
-    /// <param name="last">Its previous operation.</param>
-    StoreRequest Next(SeededRandom dice, StoreValues values, Operation? last);
+    /// <summary>Returns the endless requests of one client.</summary>
+    /// <param name="last">Returns the result of the previous request.</param>
+    IEnumerable<StoreRequest> Requests(SeededRandom dice, StoreValues values, Func<Operation> last);
+
+    /// <summary>Adds what a successful answer says to its operation.</summary>
+    Operation Understand(Operation operation, string answer, StoreValues values);
 
     /// <param name="history">All operations, in the order of their starts.</param>
     /// <param name="final">The last reads, of each key through each member, after all writes have ended.</param>
@@ -28,6 +34,28 @@ internal sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation,
     public TimeSpan Patience { get; init; }
 
     public static Judgement Of(Finding finding) => new(finding, new Dictionary<Operation, string>());
+
+    /// <summary>Returns the violation with a few operations of each kind as its proof, or <c>null</c> if no kind has any.</summary>
+    public static Judgement? Violated(string property, IEnumerable<AnomalyKind> kinds, params IEnumerable<string> notes)
+    {
+        var found = kinds.Where(kind => kind.Operations.Count > 0).ToList();
+        if (found.Count == 0)
+        {
+            return null;
+        }
+
+        return new Judgement(
+            Finding.Violated(
+                property,
+                string.Join(", ", found.Select(kind => kind.Summary)),
+                found.SelectMany(kind => kind.Proof).Concat(notes)
+            ),
+            found
+                .SelectMany(kind => kind.Operations, (kind, operation) => (operation, kind.Word))
+                .DistinctBy(pair => pair.operation)
+                .ToDictionary()
+        );
+    }
 
     /// <summary>Returns <c>null</c> if all final reads were answered.</summary>
     public static Judgement? Unread(string property, IReadOnlyList<Operation> final)

@@ -9,11 +9,11 @@ namespace Swarm.Chaos.Stores;
 internal sealed class RegisterModel(IReadOnlyList<string> keys, bool canSwap) : IStoreModel
 {
     private const double SwapsAfterRead = 0.3;
-    private const double Reads = 0.7;
+    private const double ShareOfReads = 0.7;
     private const int DefaultRegisters = 3,
         MaxRegisters = 100;
 
-    public IReadOnlyList<string> Keys => keys;
+    public IReadOnlyList<StoreRequest> Reads => [.. keys.Select(Read)];
 
     public static RegisterModel FromYaml(YamlMap map, int index, Dictionary<string, CallSpec> operations)
     {
@@ -30,23 +30,68 @@ internal sealed class RegisterModel(IReadOnlyList<string> keys, bool canSwap) : 
         );
     }
 
-    public StoreRequest Write(string key, string value) => new(StoreRequest.Write, key, value);
-
-    public StoreRequest Read(string key) => new(StoreRequest.Read, key);
-
-    public StoreRequest Next(SeededRandom dice, StoreValues values, Operation? last)
+    public Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation)
     {
-        if (canSwap && last is { Kind: OperationKind.Read, Value: { } seen } && dice.Chance(SwapsAfterRead))
-        {
-            return new StoreRequest(StoreRequest.Swap, last.Key, values.Next(), seen);
-        }
-
-        // After an outage, a write would hide what the store has lost.
-        var key = dice.Pick(keys);
-        return last?.Outcome != Outcome.Ok || dice.Chance(Reads) ? Read(key) : Write(key, values.Next());
+        var written = trial.Earlier.Where(operation => operation.IsProgress).Select(write => write.Key);
+        return trial.CallAsync(keys.Except(written).Select(key => Write(key, trial.Values)), cancellation);
     }
 
-    public Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time)
+    /// <summary>An earlier attempt without an answer may have replaced the acknowledged value.</summary>
+    public string? Misfit(Operation read, IReadOnlyList<Operation> trial)
+    {
+        var writes = trial.Where(operation => operation.IsWrite && operation.Key == read.Key).ToList();
+        return writes.Exists(write => write.Value == read.Value) ? null : $"it lacks the value of {writes[^1]}";
+    }
+
+    public IEnumerable<StoreRequest> Requests(SeededRandom dice, StoreValues values, Func<Operation> last)
+    {
+        yield return Read(dice.Pick(keys));
+        while (true)
+        {
+            if (canSwap && last() is { Kind: OperationKind.Read, Value: { } seen } read && dice.Chance(SwapsAfterRead))
+            {
+                yield return new StoreRequest(StoreRequest.Swap, read.Key, values.Next(), seen);
+            }
+
+            // After an outage, a write would hide what the store has lost.
+            var key = dice.Pick(keys);
+            yield return last().Outcome != Outcome.Ok || dice.Chance(ShareOfReads) ? Read(key) : Write(key, values);
+        }
+    }
+
+    public Operation Understand(Operation operation, string answer, StoreValues values)
+    {
+        if (operation.IsWrite || string.IsNullOrWhiteSpace(answer))
+        {
+            return operation;
+        }
+
+        // A document may have its value in several fields.
+        if (values.In(answer).Distinct().ToList() is [var value])
+        {
+            return operation with { Value = value };
+        }
+
+        return operation with
+        {
+            Answer = StoreClient.Shortened(answer),
+        };
+    }
+
+    public Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time) =>
+        Judgement.Violated(property, [AnomalyKind.Garbled(history)])
+        ?? JudgeOrder(property, [.. history.Where(operation => operation.Answer is null)], final, time);
+
+    private static StoreRequest Write(string key, StoreValues values) => new(StoreRequest.Write, key, values.Next());
+
+    private static StoreRequest Read(string key) => new(StoreRequest.Read, key);
+
+    private static Judgement JudgeOrder(
+        string property,
+        IReadOnlyList<Operation> history,
+        IReadOnlyList<Operation> final,
+        TimeProvider time
+    )
     {
         if (StaleRead.In(history) is [_, ..] stale)
         {

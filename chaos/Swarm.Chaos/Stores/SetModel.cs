@@ -1,59 +1,142 @@
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
+using Swarm.Chaos.Yaml;
 
 namespace Swarm.Chaos.Stores;
 
-/// <summary>Adds values to a set. In the end, every member has all that were acknowledged, and none that was refused.</summary>
+/// <summary>Adds values to a set. In the end, every member has all that were acknowledged. No list has what was not added.</summary>
 internal sealed class SetModel(string name) : IStoreModel
 {
-    private const int Shown = 2;
+    /// <summary>The trial writes more values than most pages of a list have, unless that takes long.</summary>
+    private const int TrialValues = 101;
+
+    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(3);
 
     /// <summary>A store may answer before it has replayed its log.</summary>
     private static readonly TimeSpan Replay = TimeSpan.FromSeconds(5);
 
-    public IReadOnlyList<string> Keys => [name];
+    public bool AllowsDuplicates { get; init; }
 
-    public StoreRequest Write(string key, string value) => new(StoreRequest.Add, key, value);
+    /// <summary>How long a list may lack an acknowledged value. Without it, only values that a member has shown must stay.</summary>
+    public TimeSpan? Late { get; init; }
 
-    public StoreRequest Read(string key) => new(StoreRequest.List, key);
+    public IReadOnlyList<StoreRequest> Reads => [new(StoreRequest.List, name)];
 
-    public StoreRequest Next(SeededRandom dice, StoreValues values, Operation? last) => Write(name, values.Next());
+    public static SetModel FromYaml(YamlMap map, int index) =>
+        new($"s{index + 1}")
+        {
+            AllowsDuplicates = map.Says("duplicates", "allow"),
+            Late = map.ReadOrNull("late", Units.Duration, Units.ADuration),
+        };
+
+    public Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation)
+    {
+        var start = trial.Time.GetTimestamp();
+        var wanted = (int)Math.Clamp(trial.Spec.Clients * TrialTime / trial.Spec.Every, 1, TrialValues);
+        var adds = Enumerable
+            .Range(0, wanted)
+            .Skip(trial.Earlier.Count(operation => operation.IsProgress))
+            .TakeWhile(done => done == 0 || trial.Time.GetElapsedTime(start) < TrialTime);
+        return trial.CallAsync(adds.Select(_ => Add(trial.Values)), cancellation);
+    }
+
+    public string? Misfit(Operation read, IReadOnlyList<Operation> trial)
+    {
+        var adds = trial.Where(operation => operation.IsProgress).ToList();
+        var missing = adds.ExceptBy(read.Values!, add => add.Value).ToList();
+        if (missing.Count == 0)
+        {
+            return null;
+        }
+
+        return $"it lacks the value of {missing[0]}, and has {adds.Count - missing.Count} of {adds.Count}: 'list' must return all pages";
+    }
+
+    public IEnumerable<StoreRequest> Requests(SeededRandom dice, StoreValues values, Func<Operation> last)
+    {
+        while (true)
+        {
+            yield return Add(values);
+        }
+    }
+
+    public Operation Understand(Operation operation, string answer, StoreValues values) =>
+        operation.IsWrite ? operation : operation with { Values = values.In(answer) };
 
     public Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time)
     {
-        var adds = history.Where(operation => operation.Kind == OperationKind.Add).ToLookup(add => add.Outcome);
         var lists = final.Where(list => list.Outcome == Outcome.Ok).ToList();
-        var copies = lists.SelectMany(list => list.Values!).CountBy(value => value).ToDictionary();
-        var acknowledged = adds[Outcome.Ok].ToList();
-        var missing = acknowledged.FindAll(add => copies.GetValueOrDefault(add.Value!) < lists.Count);
-        var lost = missing.FindAll(add => !copies.ContainsKey(add.Value!));
-        var appeared = adds[Outcome.Failed].Where(add => copies.ContainsKey(add.Value!)).ToList();
-        (List<Operation> Adds, string Anomaly, string Summary)[] kinds =
-        [
-            (lost, "lost", $"{lost.Count} of {acknowledged.Count} acknowledged writes are lost"),
-            (
-                [.. missing.Except(lost)],
-                "missing on a member",
-                $"{missing.Count - lost.Count} acknowledged writes are missing on some members"
-            ),
-            (appeared, "refused but stored", $"{appeared.Count} refused writes are stored"),
-        ];
-        var found = kinds.Where(kind => kind.Adds.Count > 0).ToList();
-        if (found.Count == 0)
+        var set = new SetHistory([.. history.Union(lists)], lists);
+        var absences = set.Absences();
+        var lasting = Lasting(set, absences);
+        if (lasting.All(kind => kind.Operations.Count == 0) && set.FullPage() is { } size)
         {
-            var summary =
-                $"none of {acknowledged.Count} acknowledged writes is lost; "
-                + $"{adds[Outcome.Failed].Count()} refused, {adds[Outcome.Unknown].Count()} unknown";
-            return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, summary));
+            var reason = $"the lists stopped growing at exactly {size} values, like a full page: 'list' must return all pages";
+            return Judgement.Of(Finding.Unknown(property, reason)) with { Patience = TimeSpan.MaxValue };
         }
 
-        var proof = found
-            .SelectMany(kind => kind.Adds.Take(Shown).Union(kind.Adds.TakeLast(1)).Select(add => $"{kind.Anomaly}: {add}"))
-            .Concat(lists.Select(list => $"{list}: {list.Values!.Count} values"));
-        var finding = Finding.Violated(property, string.Join(", ", found.Select(kind => kind.Summary)), proof);
-        return new Judgement(finding, found.SelectMany(kind => kind.Adds.Select(add => (add, kind.Anomaly))).ToDictionary())
+        AnomalyKind[] pending =
+        [
+            new(set.Lost, "lost", $"{set.Lost.Count} of {set.Acknowledged.Count} acknowledged writes are lost"),
+            new(set.Partial, "missing on a member", $"{set.Partial.Count} acknowledged writes are missing on some members"),
+        ];
+        var sizes = lists.Select(list => $"{list}: {list.Values!.Count} values");
+        if (Judgement.Violated(property, [.. pending, .. lasting], sizes) is { } violated)
         {
-            Patience = lists.Count == final.Count && lost.Count + appeared.Count > 0 ? Replay : TimeSpan.MaxValue,
-        };
+            return violated with { Patience = lists.Count < final.Count ? TimeSpan.MaxValue : Patience(set) };
+        }
+
+        return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, Summary(set, absences)));
+    }
+
+    private static string Invisible(IReadOnlyList<Absence> absences) =>
+        $"{absences.DistinctBy(absence => absence.Add.Value).Count()} values were invisible for up to "
+        + $"{absences.Select(absence => absence.Length).DefaultIfEmpty().Max().TotalSeconds:0.00} s";
+
+    private static string Summary(SetHistory set, IReadOnlyList<Absence> absences) =>
+        $"none of {set.Acknowledged.Count} acknowledged writes is lost; "
+        + $"{set.Count(Outcome.Failed)} refused, {set.Count(Outcome.Unknown)} unknown"
+        + (set.Duplicated.Count == 0 ? "" : $", {set.Duplicated.Count} stored more than once")
+        + (absences.Count == 0 ? "" : "; " + Invisible(absences));
+
+    private StoreRequest Add(StoreValues values) => new(StoreRequest.Add, name, values.Next());
+
+    /// <summary>Returns the anomalies that no later list can undo.</summary>
+    private AnomalyKind[] Lasting(SetHistory set, IReadOnlyList<Absence> absences)
+    {
+        var late = absences.Where(absence => Late is null ? absence.WasShown && absence.Length > Replay : absence.Length > Late).ToList();
+        var invented = set.Invented();
+        return
+        [
+            new(set.Appeared, "refused but stored", $"{set.Appeared.Count} refused writes are stored"),
+            new(
+                AllowsDuplicates ? [] : set.Duplicated,
+                "duplicated",
+                $"{set.Duplicated.Count} writes are stored more than once",
+                "Each was sent once. Give repeated requests an idempotency key, or set 'duplicates: allow'."
+            ),
+            new(
+                [.. invented.Select(value => value.List)],
+                "invented",
+                $"{invented.Count} listed values had not been sent, such as {invented.FirstOrDefault().Value}"
+            ),
+            new(
+                [.. late.Select(absence => absence.Add)],
+                "invisible",
+                $"{Invisible(late)} (limit {(Late ?? Replay).TotalSeconds:0.##} s)",
+                "They were there in the end. 'late' sets how long a list may lack an acknowledged value."
+            ),
+        ];
+    }
+
+    /// <summary>A value that no list has shown may still wait in a queue.</summary>
+    private TimeSpan Patience(SetHistory set)
+    {
+        if (set.Lost.Count + set.Partial.Count == 0)
+        {
+            return TimeSpan.Zero;
+        }
+
+        return (Late + Replay) ?? (set.Lost.Any(set.WasListed) ? Replay : TimeSpan.MaxValue);
     }
 }

@@ -4,7 +4,14 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>Performs one operation at a time, within a time limit, and records it. Not thread-safe.</summary>
-internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place, HistoryRecorder history, TimeProvider time) : IDisposable
+internal sealed class StoreClient(
+    StoreSpec spec,
+    int number,
+    IClientPlace place,
+    StoreValues values,
+    HistoryRecorder history,
+    TimeProvider time
+) : IDisposable
 {
     private const int MaxError = 300;
 
@@ -24,12 +31,6 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
         var invoked = history.Now;
         var (outcome, text) = await AskAsync(request, cancellation);
         var completed = history.Now;
-        var values = StoreValues.In(text);
-        if (outcome == Outcome.Ok && request.ReturnsOne && values.Count != 1 && !string.IsNullOrWhiteSpace(text))
-        {
-            (outcome, text) = (Outcome.Unknown, "the answer is neither empty nor has it one value: " + text);
-        }
-
         var isOk = outcome == Outcome.Ok;
         var operation = new Operation
         {
@@ -42,10 +43,11 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
             Completed = completed,
             Outcome = outcome,
             Expected = request.Old,
-            Value = isOk && request.ReturnsOne ? values.SingleOrDefault() : request.Value,
-            Values = isOk && request.ReturnsMany ? values : null,
+            Value = request.Value,
+            Arguments = request.Arguments,
             Error = isOk ? null : Shortened(text),
         };
+        operation = isOk ? spec.Model.Understand(operation, text, values) : operation;
         history.Add(operation);
         return operation;
     }
@@ -84,7 +86,7 @@ internal sealed class StoreClient(StoreSpec spec, int number, IClientPlace place
         place.Dispose();
     }
 
-    private static string Shortened(string text) => text[..Math.Min(text.Length, MaxError)].Trim().ReplaceLineEndings(" ");
+    public static string Shortened(string text) => text[..Math.Min(text.Length, MaxError)].Trim().ReplaceLineEndings(" ");
 
     private void Disconnect()
     {

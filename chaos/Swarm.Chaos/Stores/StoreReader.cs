@@ -18,8 +18,10 @@ internal sealed class StoreReader(CallReader calls)
     /// <summary>The kinds of workloads, each with the operations that a client must offer.</summary>
     private static readonly Dictionary<string, (string[] Verbs, ReadModel Read)> Kinds = new()
     {
-        ["set"] = ([StoreRequest.Add, StoreRequest.List], (_, index, _) => new SetModel($"s{index + 1}")),
+        ["set"] = ([StoreRequest.Add, StoreRequest.List], (map, index, _) => SetModel.FromYaml(map, index)),
         ["register"] = ([StoreRequest.Read, StoreRequest.Write, StoreRequest.Swap], RegisterModel.FromYaml),
+        ["transfer"] = ([StoreRequest.Transfer, StoreRequest.Balances], (map, index, _) => TransferModel.FromYaml(map, index)),
+        ["lock"] = ([StoreRequest.Acquire, StoreRequest.Use, StoreRequest.Release], LockModel.FromYaml),
     };
 
     private readonly HashSet<string> _names = [];
@@ -53,10 +55,15 @@ internal sealed class StoreReader(CallReader calls)
             );
         }
 
+        if (map.Has("store") && kind is not ("set" or "register"))
+        {
+            throw map.Wrong("store", $"the ready-made clients have no {kind}: name a 'program', or {string.Join(", ", verbs)}");
+        }
+
         var members = calls.Services(map, "in");
         var program = Program(map, members);
         var operations = verbs
-            .Where(verb => program is null && (verb != StoreRequest.Swap || map.Has(verb)))
+            .Where(verb => program is null && (verb is not (StoreRequest.Swap or StoreRequest.Use) || map.Has(verb)))
             .ToDictionary(verb => verb, verb => Call(map, verb));
         var name = members.Count == 0 ? kind : $"{kind} in {string.Join(", ", members)}";
         var hasCommands = operations.Values.Any(call => call.Command is not null);
@@ -69,9 +76,10 @@ internal sealed class StoreReader(CallReader calls)
             Program = program,
             Variables = program is null ? [] : map.Pairs("env"),
             Calls = operations,
-            Clients = map.Number("clients", 1, MaxClients, DefaultClients),
+            Clients = map.Number("clients", kind == "lock" ? 2 : 1, MaxClients, DefaultClients),
             Every = map.Read("every", Units.Positive, Units.APositive, hasCommands ? CommandPause : RequestPause),
             Timeout = map.Read("timeout", Units.Positive, Units.APositive, DefaultTimeout),
+            LongestGap = map.ReadOrNull("longest-gap", Units.Positive, Units.APositive),
         };
         return map.Ended(spec);
     }

@@ -11,23 +11,40 @@ internal sealed record StoreRequest(string Verb, string Key = "", string? Value 
         List = "list",
         Read = "read",
         Write = "write",
-        Swap = "cas";
+        Swap = "cas",
+        Transfer = "transfer",
+        Balances = "balances",
+        Acquire = "acquire",
+        Use = "use",
+        Release = "release";
 
     public const string KeyMark = "{key}",
         ValueMark = "{value}",
         OldMark = "{old}";
 
+    /// <summary>Further placeholders with their texts, in the order in which a program gets them.</summary>
+    public IReadOnlyList<(string Mark, string Text)> More { get; init; } = [];
+
+    /// <summary>How long the client waits before it, in addition to its usual pause.</summary>
+    public TimeSpan After { get; init; }
+
+    public string? Arguments => More.Count == 0 ? null : string.Join(' ', More.Select(argument => argument.Text));
+
     /// <summary>The line for a program, such as `cas KEY OLD NEW`.</summary>
-    public string Line => string.Join(' ', new[] { Verb, Key, Old, Value }.Where(word => !string.IsNullOrEmpty(word)));
+    public string Line => string.Join(' ', new[] { Verb, Key, Old, Value, Arguments }.Where(word => !string.IsNullOrEmpty(word)));
 
     public OperationKind Kind =>
         Verb switch
         {
             Add => OperationKind.Add,
             List => OperationKind.List,
-            Read => OperationKind.Read,
+            Read or Balances => OperationKind.Read,
             Write => OperationKind.Write,
             Swap => OperationKind.CompareAndSet,
+            Transfer => OperationKind.Transfer,
+            Acquire => OperationKind.Acquire,
+            Use => OperationKind.Use,
+            Release => OperationKind.Release,
             _ => throw new InvalidOperationException($"'{Verb}' is not recorded"),
         };
 
@@ -41,14 +58,14 @@ internal sealed record StoreRequest(string Verb, string Key = "", string? Value 
     public static string[] MarksOf(string verb) =>
         verb switch
         {
-            Add or Write => [ValueMark],
+            Add or Write or Acquire or Release => [ValueMark],
             Swap => [OldMark, ValueMark],
             _ => [],
         };
 
     /// <summary>Replaces the placeholders. Keys and values are letters and digits, so they need no quotes anywhere.</summary>
     public string Fill(string template) =>
-        template
+        More.Aggregate(template, (text, argument) => text.Replace(argument.Mark, argument.Text, StringComparison.Ordinal))
             .Replace(KeyMark, Key, StringComparison.Ordinal)
             .Replace(ValueMark, Value, StringComparison.Ordinal)
             .Replace(OldMark, Old, StringComparison.Ordinal);

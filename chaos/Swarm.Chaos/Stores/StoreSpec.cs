@@ -11,6 +11,9 @@ internal sealed record StoreSpec
     /// <summary>Its position among the scenario's workloads for stores, from 0.</summary>
     public required int Index { get; init; }
 
+    /// <summary>The number of those workloads.</summary>
+    public int Count { get; init; } = 1;
+
     public required IStoreModel Model { get; init; }
 
     /// <summary>The services whose tasks have clients. If it is empty, the clients are where the probes are.</summary>
@@ -23,6 +26,9 @@ internal sealed record StoreSpec
 
     public required TimeSpan Timeout { get; init; }
 
+    /// <summary>The longest time without an acknowledged write. <c>null</c> for no limit.</summary>
+    public TimeSpan? LongestGap { get; init; }
+
     /// <summary>The program that performs all operations, or <c>null</c> if each has its own call.</summary>
     public CommandSpec? Program { get; init; }
 
@@ -31,9 +37,13 @@ internal sealed record StoreSpec
 
     public required IReadOnlyDictionary<string, CallSpec> Calls { get; init; }
 
-    /// <summary>The names of the services that it uses, as far as they are known.</summary>
-    public IEnumerable<string> Hosts =>
-        Members.Concat(Calls.Values.Where(call => call.Http is not null).Select(call => new Uri(call.Http!).Host));
+    /// <summary>The hosts that it uses, as far as they are known. The port of a member is zero.</summary>
+    public IEnumerable<(string Host, int Port)> Hosts =>
+        Calls
+            .Values.Where(call => call.Http is not null)
+            .Select(call => new Uri(call.Http!))
+            .Select(address => (address.Host, address.Port))
+            .Concat(Members.Select(member => (member, 0)));
 }
 
 /// <summary>The command or the HTTP request of one operation. Its texts contain the placeholders of <see cref="StoreRequest"/>.</summary>

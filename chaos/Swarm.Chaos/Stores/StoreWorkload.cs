@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Swarm.Chaos.Access;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
 
@@ -12,68 +13,79 @@ internal sealed class StoreWorkload : IDisposable
 
     private static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);
 
-    private readonly StoreSpec _spec;
+    /// <summary>The pause after a list for each of its values, so that the history of a long run does not grow with its square.</summary>
+    private static readonly TimeSpan PausePerValue = TimeSpan.FromMilliseconds(1);
+
     private readonly TimeProvider _time;
     private readonly StoreValues _values;
     private readonly List<StoreClient> _clients;
 
+    /// <summary>One client for each member that only lists, because a list that hangs must not stop the writes.</summary>
+    private readonly List<StoreClient> _listers;
+
     /// <summary>Has its own clock, because the first operations happen before that of the run starts.</summary>
     private readonly HistoryRecorder _history;
 
-    /// <summary>The acknowledged write of each key before the faults.</summary>
-    private readonly Dictionary<string, Operation> _trials = [];
-
     /// <summary>When the latest acknowledged write of each client began.</summary>
-    private readonly ConcurrentDictionary<int, TimeSpan> _written = new();
+    private readonly ConcurrentDictionary<StoreClient, TimeSpan> _written = new();
 
     private volatile string? _lastError;
+    private bool _hasWritten;
+    private TimeSpan _trialEnd;
 
     /// <param name="places">One for each client.</param>
-    public StoreWorkload(StoreSpec spec, IEnumerable<IClientPlace> places, TimeProvider time)
+    public StoreWorkload(StoreSpec spec, IReadOnlyList<IClientPlace> places, TimeProvider time)
     {
-        (_spec, _time, _values, _history) = (spec, time, new StoreValues(spec.Index), new HistoryRecorder(time));
-        _clients = [.. places.Select((place, i) => new StoreClient(spec, i + 1, place, _history, time))];
+        (Spec, _time, _values, _history) = (spec, time, new StoreValues(spec.Index, spec.Count), new HistoryRecorder(time));
+        var listed = spec.Model.Reads is [{ ReturnsMany: true }] ? places.DistinctBy(place => place.Member) : [];
+        var all = places
+            .Concat(listed.Select(place => place.Another()))
+            .Select((place, i) => new StoreClient(spec, i + 1, place, _values, _history, time))
+            .ToList();
+        (_clients, _listers) = (all[..places.Count], all[places.Count..]);
     }
+
+    public StoreSpec Spec { get; }
 
     private IEnumerable<StoreClient> Readers => _clients.DistinctBy(client => client.Member);
 
-    /// <summary>
-    /// Writes each key, and reads it through each member. Returns what failed, and resumes there in the next call. Without this
-    /// trial, a mistake in the operations would look like lost writes.
-    /// </summary>
+    /// <summary>Writes through one member, and reads through each. Returns what failed, and resumes there in the next call.</summary>
     public async Task<IReadOnlyList<string>> TryAsync(CancellationToken cancellation)
     {
-        var problems = new List<string>();
-        foreach (var client in Readers.TakeWhile(_ => _trials.Count < _spec.Model.Keys.Count))
+        var problems = new List<string?>();
+        foreach (var client in Readers.TakeWhile(_ => !_hasWritten))
         {
-            if (await TryWritesAsync(client, cancellation) is { } problem)
-            {
-                problems.Add($"{_spec.Name}: {problem}");
-            }
+            problems.Add(await TryWritesAsync(client, cancellation));
+            _hasWritten = problems[^1] is null;
         }
 
-        if (_trials.Count < _spec.Model.Keys.Count)
+        if (_hasWritten)
         {
-            return problems;
+            problems = (await ReadAllAsync(cancellation)).ConvertAll(read => StoreTrial.Problem(read) ?? Misfit(read));
         }
 
-        // An earlier attempt without an answer may have replaced the acknowledged value.
-        var written = _history.Operations().Where(operation => operation.IsWrite).ToLookup(write => write.Key, write => write.Value);
-        return
-        [
-            .. (await ReadAllAsync(cancellation))
-                .Where(read => !written[read.Key].Intersect(read.Values ?? [read.Value ?? ""]).Any())
-                .Select(read => $"{_spec.Name}: {read}: {read.Error ?? $"it lacks the value of {_trials[read.Key]}"}"),
-        ];
+        _trialEnd = _history.Now;
+        return [.. problems.OfType<string>().Select(problem => $"{Spec.Name}: {problem}")];
+
+        string? Misfit(Operation read) => Spec.Model.Misfit(read, _history.Operations()) is { } reason ? $"{read}: {reason}" : null;
     }
 
-    /// <summary>Runs the clients until <paramref name="stop"/>, and waits for the answers that are open.</summary>
+    /// <summary>Runs the clients until <paramref name="stop"/>, and waits for the writes that are open.</summary>
     public Task RunAsync(long seed, CancellationToken stop) =>
-        Task.WhenAll(_clients.Select(client => RunAsync(client, SeededRandom.For(seed, $"{_spec.Name} {client.Number}"), stop)));
+        Task.WhenAll([
+            .. _clients.Select(client => RunAsync(client, SeededRandom.For(seed, $"{Spec.Name} {client.Number}"), stop)),
+            .. _listers.Select(client => ListAsync(client, stop)),
+        ]);
+
+    /// <summary>Returns the members that have acknowledged a write that began after a moment.</summary>
+    public IEnumerable<string> Writers(DateTimeOffset since) =>
+        _written.Where(write => _history.StartedAt + write.Value >= since).Select(write => write.Key.Member).Distinct();
 
     /// <summary>Returns a problem unless a write that began after a moment was acknowledged.</summary>
-    public string? Unwritten(DateTimeOffset since) =>
-        _written.Values.Any(at => _history.StartedAt + at >= since) ? null : $"{_spec.Name}: no write is acknowledged: {_lastError}";
+    public string? Unwritten(DateTimeOffset since) => Writers(since).Any() ? null : $"{Spec.Name}: no write is acknowledged: {_lastError}";
+
+    /// <param name="zero">The moment from which the times of the result count.</param>
+    public List<Operation> Operations(DateTimeOffset zero) => Shifted(_history.Operations(), zero);
 
     /// <summary>Reads the store until the verdict is final, at most for <paramref name="limit"/>.</summary>
     /// <param name="zero">The moment from which the times of the result count.</param>
@@ -86,15 +98,16 @@ internal sealed class StoreWorkload : IDisposable
         var (start, changed, summary) = (_history.Now, _history.Now, "");
         while (true)
         {
-            var final = Shifted(await ReadAllAsync(cancellation));
-            var history = Shifted(_history.Operations());
-            var judged = _spec.Model.Judge(_spec.Name, history, final, _time);
+            var asked = _history.Now;
+            var final = Shifted(await ReadAllAsync(cancellation), zero);
+            var history = Operations(zero);
+            var judged = Spec.Model.Judge(Spec.Name, history, final, _time);
             if (judged.Finding.Summary != summary)
             {
-                (changed, summary) = (_history.Now, judged.Finding.Summary);
+                (changed, summary) = (asked, judged.Finding.Summary);
             }
 
-            if (_history.Now - changed >= judged.Patience || _history.Now - start > limit)
+            if (asked - changed >= judged.Patience || asked - start >= limit)
             {
                 return (
                     judged.Finding,
@@ -104,24 +117,29 @@ internal sealed class StoreWorkload : IDisposable
 
             await Task.Delay(RereadInterval, _time, cancellation);
         }
-
-        List<Operation> Shifted(IEnumerable<Operation> operations)
-        {
-            var lead = zero - _history.StartedAt;
-            return
-            [
-                .. operations.Select(operation =>
-                    operation with
-                    {
-                        Invoked = operation.Invoked - lead,
-                        Completed = operation.Completed - lead,
-                    }
-                ),
-            ];
-        }
     }
 
-    public void Dispose() => _clients.ForEach(client => client.Dispose());
+    public void Dispose()
+    {
+        _clients.ForEach(client => client.Dispose());
+        _listers.ForEach(client => client.Dispose());
+    }
+
+    private List<Operation> Shifted(IEnumerable<Operation> operations, DateTimeOffset zero)
+    {
+        var lead = zero - _history.StartedAt;
+        return
+        [
+            .. operations.Select(operation =>
+                operation with
+                {
+                    Invoked = operation.Invoked - lead,
+                    Completed = operation.Completed - lead,
+                    IsTrial = operation.Invoked < _trialEnd,
+                }
+            ),
+        ];
+    }
 
     private async Task<string?> TryWritesAsync(StoreClient client, CancellationToken cancellation)
     {
@@ -130,26 +148,16 @@ internal sealed class StoreWorkload : IDisposable
             return $"the setup of client {client.Number} failed: {failed.Text}";
         }
 
-        foreach (var key in _spec.Model.Keys.Where(key => !_trials.ContainsKey(key)))
-        {
-            var write = await client.CallAsync(_spec.Model.Write(key, _values.Next()), cancellation);
-            if (write.Outcome != Outcome.Ok)
-            {
-                return $"{write}: {write.Error}";
-            }
-
-            _trials[key] = write;
-        }
-
-        return null;
+        var rival = _clients.MaxBy(other => (other != client, other.Member == client.Member))!;
+        return await Spec.Model.TryAsync(new StoreTrial(Spec, client, rival, _values, _history.Operations(), _time), cancellation);
     }
 
-    private async Task<IEnumerable<Operation>> ReadAllAsync(CancellationToken cancellation)
+    private async Task<List<Operation>> ReadAllAsync(CancellationToken cancellation)
     {
         var reads = new List<Operation>();
-        foreach (var key in _spec.Model.Keys)
+        foreach (var read in Spec.Model.Reads)
         {
-            reads.AddRange(await Task.WhenAll(Readers.Select(client => client.CallAsync(_spec.Model.Read(key), cancellation))));
+            reads.AddRange(await Task.WhenAll(Readers.Select(client => client.CallAsync(read, cancellation))));
         }
 
         return reads;
@@ -158,21 +166,43 @@ internal sealed class StoreWorkload : IDisposable
     private async Task RunAsync(StoreClient client, SeededRandom dice, CancellationToken stop)
     {
         Operation? last = null;
-        while (!stop.IsCancellationRequested)
+        var pause = TimeSpan.Zero;
+        foreach (var request in Spec.Model.Requests(dice, _values, () => last!))
         {
-            last = await client.CallAsync(_spec.Model.Next(dice, _values, last), CancellationToken.None);
-            var pause = dice.Between(TimeSpan.Zero, _spec.Every * 2);
+            await Task.Delay(pause + request.After, _time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            if (stop.IsCancellationRequested)
+            {
+                return;
+            }
+
+            last = await client.CallAsync(request, CancellationToken.None);
+            pause = dice.Between(TimeSpan.Zero, Spec.Every * 2);
             if (last.Outcome != Outcome.Ok)
             {
                 (_lastError, pause) = (last.Error, pause + Backoff);
             }
-            else if (last.IsWrite)
+            else if (last.IsProgress)
             {
-                _written[client.Number] = last.Invoked;
+                _written[client] = last.Invoked;
             }
+        }
+    }
 
-            await Task.Delay(pause, _time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+    private async Task ListAsync(StoreClient client, CancellationToken stop)
+    {
+        try
+        {
+            while (true)
+            {
+                var list = await client.CallAsync(Spec.Model.Reads[0], stop);
+                var pause = PausePerValue * (list.Values?.Count ?? 0);
+                await Task.Delay(pause > RereadInterval ? pause : RereadInterval, _time, stop);
+            }
+        }
+        catch (Exception e) when ((e is IOException || ClusterAccess.IsNoAnswer(e)) && stop.IsCancellationRequested)
+        {
+            // The final lists replace one that is still open.
         }
     }
 }

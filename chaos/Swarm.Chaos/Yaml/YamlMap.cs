@@ -118,6 +118,12 @@ internal sealed class YamlMap(ComposeMap map)
     public T Read<T>(string key, Func<string, T?> read, string expected, T otherwise)
         where T : struct => Has(key) ? Read(key, read, expected) : Otherwise(key, otherwise);
 
+    public T? ReadOrNull<T>(string key, Func<string, T?> read, string expected)
+        where T : struct => Has(key) ? Read(key, read, expected) : Otherwise<T?>(key, null);
+
+    /// <summary>Reads a key that is absent or has one word as its value, such as `duplicates: allow`.</summary>
+    public bool Says(string key, string word) => Read<bool>(key, text => text == word ? true : null, $"'{word}'", otherwise: false);
+
     public int Number(string key, int least, int most) =>
         Read(key, text => ParseInt(text, least, most), $"a number from {least} to {most}");
 

@@ -40,6 +40,10 @@ public sealed class ContainerFirewall : IDisposable
 
     public Task ClearAsync(CancellationToken cancellation) => ApplyAsync($"table {Table}\ndelete table {Table}\n", cancellation);
 
+    /// <summary>Returns the number of packets that the rules have hit.</summary>
+    /// <exception cref="IOException">There are no rules.</exception>
+    public long CountPackets() => RuleCounters.Sum(_space, Table);
+
     public void Dispose() => _space.Dispose();
 
     /// <summary>Drops all packets to and from the addresses.</summary>
@@ -47,8 +51,8 @@ public sealed class ContainerFirewall : IDisposable
     {
         var set = $"{{ {string.Join(", ", addresses)} }}";
         return $$"""
-            chain out { type filter hook output {{Early}}; ip daddr {{set}} drop; }
-            chain in { type filter hook input {{Early}}; ip saddr {{set}} drop; }
+            chain out { type filter hook output {{Early}}; ip daddr {{set}} counter drop; }
+            chain in { type filter hook input {{Early}}; ip saddr {{set}} counter drop; }
             """;
     }
 
@@ -56,8 +60,34 @@ public sealed class ContainerFirewall : IDisposable
     public static string Refuse(int port) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $$"""chain in { type filter hook input {{Early}}; tcp dport {{port}} reject with tcp reset; }"""
+            $$"""chain in { type filter hook input {{Early}}; tcp dport {{port}} counter reject with tcp reset; }"""
         );
+
+    /// <summary>
+    /// Lets a share of the requests arrive, and resets their connections when the container answers. Such a request is not even
+    /// acknowledged, so the caller's kernel repeats its packet, and learns of the reset. Each message ends with the flag PSH.
+    /// </summary>
+    /// <param name="share">Above 0, and at most 1.</param>
+    /// <param name="callers">Their addresses. Empty for all outside the container.</param>
+    public static string LoseAnswers(double share, IReadOnlyList<string> callers)
+    {
+        const int steps = 10_000;
+        var from = callers.Count == 0 ? "iifname != lo" : $"ip saddr {{ {string.Join(", ", callers)} }}";
+        var chance = string.Create(CultureInfo.InvariantCulture, $"numgen random mod {steps} <= {Math.Ceiling(share * steps) - 1}");
+        return $$"""
+            set chosen { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1m; }
+            chain in {
+                type filter hook input {{Early}};
+                tcp flags & syn != 0 delete @chosen { ip saddr . tcp sport }
+                {{from}} ct direction original tcp flags & psh != 0 {{chance}} add @chosen { ip saddr . tcp sport }
+            }
+            chain out {
+                type filter hook output {{Early}};
+                ip daddr . tcp dport @chosen tcp flags & (psh | fin) != 0 counter reject with tcp reset
+                ip daddr . tcp dport @chosen tcp flags & rst == 0 drop
+            }
+            """;
+    }
 
     /// <summary>Drops the container's questions for a name, also with a search domain behind it.</summary>
     public static string HideName(string name)
@@ -74,7 +104,7 @@ public sealed class ContainerFirewall : IDisposable
             );
         }
 
-        return rule.Append(" drop; }").ToString();
+        return rule.Append(" counter drop; }").ToString();
     }
 
     private async Task ApplyAsync(string transaction, CancellationToken cancellation)

@@ -94,6 +94,10 @@ public sealed class ContainerLink : IDisposable
         }
     }
 
+    /// <summary>Returns the number of packets that have taken the link.</summary>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public long CountPackets() => RuleCounters.Sum(_space, "ip " + Name);
+
     /// <summary>Restores the container's own routes. Packets that are held are lost.</summary>
     public void Dispose()
     {
@@ -151,7 +155,9 @@ public sealed class ContainerLink : IDisposable
         });
 
         // Tracking would take the returned packets for connections of their own.
-        var rules = $"table ip {Name} {{ chain pre {{ type filter hook prerouting priority -300; iifname {Name} notrack; }}; }}";
+        var rules =
+            $"table ip {Name} {{ chain pre {{ type filter hook prerouting priority -300; iifname {Name} notrack; }}; "
+            + $"chain post {{ type filter hook postrouting priority 0; oifname {Name} counter; }}; }}";
         if (NetworkTool.Run(_space.Start, "nft", rules) is { } error)
         {
             throw new IOException($"nft cannot change the container's network: {error}");

@@ -29,6 +29,22 @@ public sealed class CoverageTests
             Untested("web", 80, Hit("web") with { Skipped = true }, Hit("grafana") with { Error = "gone" })
         );
 
+    [Fact]
+    public void Fault_without_an_effect_is_named_and_hits_nothing()
+    {
+        var fault = Hit("web") with { Kind = "dns", Unfelt = "it matched no packet" };
+        Assert.Equal(["web (no fault hit it)", "dns in fault 1 (it matched no packet)"], Untested("web", 80, fault).Skip(1));
+        Assert.Equal(Verdict.Unknown, FaultsHappened.Check([fault], hasStack: true).Verdict);
+    }
+
+    [Fact]
+    public void Data_without_a_workload_is_named()
+    {
+        var stack = new StackEvidence([Web with { Data = ["/data"] }], [], default);
+        Assert.Contains("the data of web (no workload)", Coverage.Untested(stack, [Hit("web")]));
+        Assert.Empty(Coverage.Untested(stack with { Used = [("localhost", 8080)] }, [Hit("web")]));
+    }
+
     [Theory]
     [InlineData("www", 80, true)]
     [InlineData("tasks.web", 80, true)]

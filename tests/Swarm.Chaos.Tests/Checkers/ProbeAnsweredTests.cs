@@ -92,8 +92,8 @@ public sealed class ProbeAnsweredTests
         var finding = Check(Samples(failsFrom: 5, failsTo: 10), [Kill("db", 1, 1)], replicas: 1);
         Assert.Equal(Verdict.Violated, finding.Verdict);
         Assert.Equal(
-            "db had one replica; its only task was hit (db.1 on w1 killed); the probe was not answered again. "
-                + "web did not work without it. If it keeps no state, run 2 replicas and add a health check.",
+            "db.1 on w1 killed; the probe was not answered again. "
+                + "web did not work without it. If db is back, web must connect to it again.",
             Assert.Single(finding.Details)
         );
     }
@@ -150,18 +150,59 @@ public sealed class ProbeAnsweredTests
         );
     }
 
-    private static Finding Check(IReadOnlyList<ProbeSample> samples, IReadOnlyList<FaultEvent> faults, int replicas, double late = 0) =>
+    [Theory]
+    [InlineData(5, Verdict.Unknown)]
+    [InlineData(8, Verdict.Violated)]
+    public void Errors_in_a_stall_of_the_machine_prove_nothing(double from, Verdict verdict) =>
+        Assert.Equal(verdict, Check(Samples(5, 6.5), [], replicas: 1, late: 1, stalls: new([(Seconds(from), Seconds(from + 1))])).Verdict);
+
+    [Theory]
+    [InlineData("kill", "web", 4, "Connection reset", null)]
+    [InlineData("kill", "web", 7, "Connection reset", "no fault explains it")]
+    [InlineData("pause", "web", 4, "no answer within 2 s", null)]
+    [InlineData("pause", "db", 4, "status 503", null)]
+    [InlineData("pause", "db", 4, "no answer within 2 s", "Give the calls of web to db a timeout")]
+    [InlineData("update", "web", 4, "Connection reset", "On SIGTERM")]
+    [InlineData("update", "web", 4, "Connection refused", null)]
+    public void Fault_excuses_only_the_errors_that_it_forces(string kind, string service, double at, string error, string? advice)
+    {
+        var samples = Samples(0, 0);
+        samples[50] = Sample(5, 1, error);
+        var fault = Kill(service, 2, 2, at) with { Kind = kind, End = Seconds(8), IsOnTasks = true };
+        var finding = Check(samples, [fault], replicas: 2, probe: Web with { Errors = 0, ExcusesForced = true });
+        Assert.Equal(advice is null ? Verdict.Held : Verdict.Violated, finding.Verdict);
+        Assert.Contains(advice ?? "", string.Concat(finding.Details), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0.5, Verdict.Violated)]
+    [InlineData(2, Verdict.Unknown)]
+    public void Time_in_which_the_lab_starts_a_node_is_not_blamed_on_the_application(double start, Verdict verdict)
+    {
+        var fault = Kill("web", 1, 1) with { Undoing = Seconds(start) };
+        Assert.Equal(verdict, Check(Samples(5, 8), [fault], replicas: 1, probe: Web with { Errors = 1 }).Verdict);
+    }
+
+    private static Finding Check(
+        IReadOnlyList<ProbeSample> samples,
+        IReadOnlyList<FaultEvent> faults,
+        int replicas,
+        double late = 0,
+        ProbeSpec? probe = null,
+        Stalls? stalls = null
+    ) =>
         new ProbeAnswered(0).Check(
             new Evidence
             {
                 Faults = faults,
                 Stack = new StackEvidence(
                     [new StackService("web", replicas, HasHealthCheck: false), new StackService("db", 1, HasHealthCheck: false)],
-                    [new ProbeHistory(Web, samples)],
+                    [new ProbeHistory(probe ?? Web, samples)],
                     Seconds(10)
                 )
                 {
                     Late = Seconds(late),
+                    Stalls = stalls ?? new([]),
                 },
             }
         );

@@ -49,7 +49,7 @@ public sealed class ScenarioReaderTests
     [InlineData(
         "story: All at once.",
         "story: All at once.\nstroy: x",
-        "storm.yaml:3: unknown key 'stroy': expected name, stack, story, cluster, duration"
+        "storm.yaml:3: unknown key 'stroy': expected name, seed, stack, story, cluster, duration"
     )]
     [InlineData("managers: 3", "managers: 3, mangers: 5", "storm.yaml:3: unknown key 'mangers'")]
     [InlineData("chance: 0.5", "chances: 0.5", "storm.yaml:9: unknown key 'chances'")]

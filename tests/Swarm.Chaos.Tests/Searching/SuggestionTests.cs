@@ -1,3 +1,4 @@
+using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 
 namespace Swarm.Chaos.Tests.Searching;
@@ -6,7 +7,11 @@ public sealed class SuggestionTests
 {
     [Theory]
     [InlineData("postgres", "{ kind: set, store: postgres, in: db }", "kind: power-cut, target: \"node of db\"")]
-    [InlineData("sentinel", "store: redis, in: [primary, replica]", "kind: isolate, target: \"node of primary\", at: 12s, for: 10s")]
+    [InlineData(
+        "sentinel",
+        "store: redis, in: [primary, replica]",
+        "kind: isolate, target: \"node of primary\", which: writer, failover: 45s, at: 12s, for: 10s"
+    )]
     [InlineData("sentinel", "tcp: \"sentinel:26379\"", "kind: kill, target: \"task of primary, replica\"")]
     [InlineData("etcd", "kind: register, store: etcd, in: [etcd1, etcd2, etcd3]", "isolate, target: \"node of etcd1, etcd2, etcd3\"")]
     [InlineData("nats", "store: nats, in: [nats1, nats2, nats3]", "# - { kind: power-cut, target: \"nodes of nats1, nats2, nats3\"")]
@@ -18,6 +23,29 @@ public sealed class SuggestionTests
         Assert.Contains(fault, text, StringComparison.Ordinal);
         Assert.Equal(1, folder.Read(text).AtOnce);
         Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, one => one.Kind == "power-cut");
+    }
+
+    [Fact]
+    public void Dependencies_hang_and_lose_answers_and_replicas_are_updated()
+    {
+        using var folder = new StackFolder("services: { ads: { image: a, expose: [80] }, worker: { image: b, deploy: { replicas: 2 } } }");
+        var scenario = folder.Read(folder.Suggest());
+        Assert.Equal(
+            ["lost-answer service ads", "pause service ads", "pause task of worker.1", "pause task of worker.2", "update service worker"],
+            scenario.Faults.Where(fault => fault.Kind != "kill").Select(fault => $"{fault.Kind} {fault.Target}")
+        );
+        var probe = Assert.Single(scenario.Stack!.Probes);
+        Assert.True(probe is { Errors: 0, ExcusesForced: true } && probe.P99 < probe.Timeout && probe.Timeout < scenario.Faults[1].For.Low);
+        Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, fault => fault.Kind == "pause");
+    }
+
+    [Fact]
+    public void Aim_of_a_fault_survives_the_file_that_a_search_writes()
+    {
+        using var folder = StackFolder.OfExample("sentinel");
+        var faults = folder.Read(folder.Suggest()).Faults;
+        Assert.Contains(faults, fault => fault is { HitsWriter: true, Failover: not null });
+        Assert.Equal(faults, folder.Read(FaultWriter.Replace(new StringReader(folder.Suggest()), "x", faults)).Faults);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class SetModelTests
     [Theory]
     [InlineData("ab ab", Verdict.Held, "", false)]
     [InlineData("abu ab", Verdict.Held, "", false)]
-    [InlineData("a a", Verdict.Violated, "b lost", false)]
+    [InlineData("a a", Verdict.Violated, "b lost", true)]
     [InlineData("ab a", Verdict.Violated, "b missing on a member", true)]
     [InlineData("abr ab", Verdict.Violated, "r refused but stored", false)]
     [InlineData("a ?", Verdict.Violated, "b lost", true)]
@@ -43,7 +43,51 @@ public sealed class SetModelTests
 
     [Fact]
     public void Values_are_found_among_other_numbers() =>
-        Assert.Equal(["70000001", "70000002"], StoreValues.In("""[{"id":7,"at":1770000003,"day":20261227,"item":"n70000001"},70000002]"""));
+        Assert.Equal(["70000001", "70000002"], Sent(2).In("""[{"id":7,"at":1770000003,"day":20261227,"item":"n70000001"},70000002]"""));
+
+    [Theory]
+    [InlineData("70000001 70000001", "70000001 70000001")]
+    [InlineData("70000001 70000009 79999999", "70000001 70000009 79999999")]
+    [InlineData("70000001 71000001", "70000001")]
+    [InlineData("70000001 70123456-ab 1.70123456 f70123456", "70000001")]
+    [InlineData("70000001 70123456 912345678", "70000001")]
+    public void Answer_keeps_its_duplicates_and_strangers_unless_they_may_be_chance(string answer, string values) =>
+        Assert.Equal(values, string.Join(' ', Sent(2).In(answer)));
+
+    [Theory]
+    [InlineData(20, Verdict.Unknown)]
+    [InlineData(200, Verdict.Unknown)]
+    [InlineData(199, Verdict.Violated)]
+    public void List_that_stops_at_a_round_size_is_taken_for_a_page(int size, Verdict verdict)
+    {
+        var adds = Enumerable
+            .Range(0, 300)
+            .Select(i => Add($"v{i}", Outcome.Ok) with { Invoked = Ops.Ms(i), Completed = Ops.Ms(i) })
+            .ToList();
+        var lists = Enumerable
+            .Range(4, 3)
+            .Select(i => Ops.List(i * 50, i * 50) with { Values = [.. adds.Take(size).Select(add => add.Value!)] })
+            .ToList();
+        Assert.Equal(verdict, new SetModel("s").Judge("set", [.. adds, .. lists], [lists[^1]], TimeProvider.System).Finding.Verdict);
+    }
+
+    [Fact]
+    public void Value_that_was_listed_is_in_no_queue_so_its_loss_is_soon_final() =>
+        Assert.Equal(
+            TimeSpan.FromSeconds(5),
+            new SetModel("s").Judge("set", [.. Adds, List("ab")], [List("a")], TimeProvider.System).Patience
+        );
+
+    private static StoreValues Sent(int count)
+    {
+        var values = new StoreValues(0, workloads: 2);
+        for (var i = 0; i < count; i++)
+        {
+            values.Next();
+        }
+
+        return values;
+    }
 
     private static Operation Add(string value, Outcome outcome) => Ops.Cas(null, value, 1, 2, outcome) with { Kind = OperationKind.Add };
 

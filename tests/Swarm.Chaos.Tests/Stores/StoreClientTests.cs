@@ -77,11 +77,37 @@ public sealed class StoreClientTests : IDisposable
         );
 
     [Fact]
-    public async Task Error_text_is_not_taken_for_an_empty_register() =>
-        Assert.Equal(
-            Outcome.Unknown,
-            (await CallAsync("kind: register, write: ': {value}', read: echo LOADING", new(StoreRequest.Read))).Outcome
+    public async Task Wrong_answer_is_recorded_as_it_came()
+    {
+        var read = await CallAsync("kind: register, write: ': {value}', read: echo null", new(StoreRequest.Read));
+        Assert.Equal((Outcome.Ok, "null"), (read.Outcome, read.Answer));
+    }
+
+    [Theory]
+    [InlineData("kind: set, add: 'echo {value} >> data', list: head -1 data", "must return all pages")]
+    [InlineData("kind: register, write: ': {value}', read: echo LOADING", "cannot be understood: 'LOADING'")]
+    [InlineData("kind: transfer, transfer: 'echo {amount} >> data', balances: cat data", "was 9 before a transfer")]
+    [InlineData("kind: lock, lease: 1m, acquire: ': {value}', release: ': {value}'", "was not refused while 70000001 held")]
+    public async Task Mistake_in_the_operations_is_named_by_the_trial(string operations, string problem)
+    {
+        _folder.Write("data", "9\n");
+        using var workload = Workload(operations);
+        Assert.Contains(problem, Assert.Single(await workload.TryAsync(CancellationToken.None)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("kind: transfer, accounts: [a, b]", "balances t1|transfer t1 70000001 a b 1|balances t1")]
+    [InlineData("kind: lock, lease: 1m", "acquire l1 70000001|acquire l1 70000002|release l1 70000001 42")]
+    public async Task Program_gets_each_operation_as_a_line(string kind, string lines)
+    {
+        _folder.Write(
+            "client",
+            "while read line; do echo $line >> lines; case $line in *70000002) echo fail ;; *) echo ok 42 ;; esac; done"
         );
+        using var workload = Workload(kind + ", program: [sh, client]");
+        Assert.Empty(await workload.TryAsync(CancellationToken.None));
+        Assert.Equal("setup|" + lines, string.Join('|', await File.ReadAllLinesAsync(_folder.PathOf("lines"))));
+    }
 
     [Fact]
     public async Task Operations_that_do_not_fit_together_fail_before_the_faults()
@@ -108,7 +134,14 @@ public sealed class StoreClientTests : IDisposable
     private async Task<Operation> CallAsync(string workload, StoreRequest request)
     {
         var spec = Spec(workload);
-        using var client = new StoreClient(spec, 1, new ThisMachine(spec), new HistoryRecorder(TimeProvider.System), TimeProvider.System);
+        using var client = new StoreClient(
+            spec,
+            1,
+            new ThisMachine(spec),
+            new StoreValues(0),
+            new HistoryRecorder(TimeProvider.System),
+            TimeProvider.System
+        );
         return await client.CallAsync(request, CancellationToken.None);
     }
 
@@ -125,6 +158,8 @@ public sealed class StoreClientTests : IDisposable
                     )
                     : new ProgramConnection(LocalCommand.Start(null, spec.Program, spec.Variables))
             );
+
+        public IClientPlace Another() => this;
 
         public void Dispose() { }
 

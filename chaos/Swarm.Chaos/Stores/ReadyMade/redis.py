@@ -30,8 +30,10 @@ class Connection:
         try:
             self.call("PING")
         except RefusedError as error:
-            if not (PASSWORD and str(error).startswith("NOAUTH")):
+            if not str(error).startswith("NOAUTH"):
                 raise
+            if not PASSWORD:
+                raise RefusedError("the server needs a password: set REDIS_PASSWORD in 'env' of the workload") from error
             self.call("AUTH", PASSWORD)
 
     def call(self, *words: str) -> Any:

@@ -43,9 +43,10 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     /// <summary>Returns the worst verdict. Runs all seeds, except that it stops after the first if its lab is kept.</summary>
     public async Task<Verdict> RunAsync(string path, IReadOnlyList<long> seeds, CancellationToken cancellation)
     {
-        var scenario = ScenarioReader.Load(path);
+        var scenario = Load(path, seeds);
         CheckConsent(scenario, path);
         await PrepareAsync(scenario, cancellation);
+        Withdraw(scenario.Name, seeds.DefaultIfEmpty(scenario.Seed), path, "it has not begun");
         var worst = Verdict.Held;
         var table = new List<string>();
         foreach (var seed in seeds.DefaultIfEmpty(scenario.Seed))
@@ -80,13 +81,80 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     public async Task<RunReport> RunOnceAsync(Scenario scenario, string path, long seed, Action<string> say, CancellationToken cancellation)
     {
         var folder = ReportFiles.Folder(settings.Reports, scenario.Name, seed);
-        if (scenario.Running is not null)
+
+        // This report stays if the process is killed.
+        ReportFiles.Replace(folder, Unfinished(scenario.Name, seed, path, "it has not ended"));
+        RunReport? partial = null;
+        try
         {
-            var live = await RunLiveAsync(scenario, path, seed, say, cancellation);
-            ReportFiles.Write(folder, live);
-            return live;
+            var running = scenario.Running is null
+                ? RunInLabAsync(scenario, path, seed, say, Keep, cancellation)
+                : RunLiveAsync(scenario, path, seed, say, cancellation);
+            var report = await running;
+            ReportFiles.Write(folder, report);
+            return report;
+        }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            ReportFiles.Write(folder, partial ?? Unfinished(scenario.Name, seed, path, RunReport.Interruption));
+            throw;
+        }
+        catch (Exception e)
+        {
+            ReportFiles.Write(folder, Unfinished(scenario.Name, seed, path, e.Message));
+            throw;
         }
 
+        void Keep(RunReport seen) => partial = seen;
+    }
+
+    /// <summary>Writes the files of a report again, after later runs have replaced them. Returns the path of its page.</summary>
+    public string Restore(RunReport report)
+    {
+        var folder = ReportFiles.Folder(settings.Reports, report.Scenario, report.Seed);
+        ReportFiles.Write(folder, report);
+        return Path.Combine(folder, "report.html");
+    }
+
+    private Scenario Load(string path, IReadOnlyList<long> seeds)
+    {
+        try
+        {
+            return ScenarioReader.Load(path);
+        }
+        catch (ScenarioException e) when (e.Scenario is var (name, seed))
+        {
+            Withdraw(name, seeds.DefaultIfEmpty(seed), path, e.Message);
+            throw;
+        }
+    }
+
+    /// <summary>Replaces the reports that earlier runs with these seeds have left.</summary>
+    private void Withdraw(string name, IEnumerable<long> seeds, string path, string reason)
+    {
+        foreach (var seed in seeds)
+        {
+            var folder = ReportFiles.Folder(settings.Reports, name, seed);
+            if (Directory.Exists(folder))
+            {
+                ReportFiles.Replace(folder, Unfinished(name, seed, path, reason));
+            }
+        }
+    }
+
+    private RunReport Unfinished(string name, long seed, string path, string reason) =>
+        RunReport.Unfinished(name, seed, path, reason, cli.Time.GetUtcNow());
+
+    private Task<RunReport> RunInLabAsync(
+        Scenario scenario,
+        string path,
+        long seed,
+        Action<string> say,
+        Action<RunReport> interrupted,
+        CancellationToken cancellation
+    )
+    {
+        var folder = ReportFiles.Folder(settings.Reports, scenario.Name, seed);
         var run = new ChaosRun(
             scenario,
             seed,
@@ -103,22 +171,13 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
                 ScenarioPath = path,
                 Images = settings.Images,
                 Say = say,
+                Interrupted = interrupted,
                 Logs = Path.Combine(folder, "logs"),
                 Folder = Path.Combine(folder, "run"),
             },
             cli.Time
         );
-        var report = await run.RunAsync(cancellation);
-        ReportFiles.Write(folder, report);
-        return report;
-    }
-
-    /// <summary>Writes the files of a report again, after later runs have replaced them. Returns the path of its page.</summary>
-    public string Restore(RunReport report)
-    {
-        var folder = ReportFiles.Folder(settings.Reports, report.Scenario, report.Seed);
-        ReportFiles.Write(folder, report);
-        return Path.Combine(folder, "report.html");
+        return run.RunAsync(cancellation);
     }
 
     private async Task<RunReport> RunLiveAsync(
@@ -194,6 +253,11 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         catch (RunException e)
         {
             await cli.Error.WriteLineAsync(e.Message);
+            if (settings.Format != ReportFormat.Text)
+            {
+                Unfinished(scenario.Name, seed, path, e.Message).Write(settings.Format, cli.Out);
+            }
+
             return (Verdict.Unknown, $"{scenario.Name, -24} seed {seed, -5} could not run: {e.Message}");
         }
     }

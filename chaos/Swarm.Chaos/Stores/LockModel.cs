@@ -1,0 +1,146 @@
+using System.Text.RegularExpressions;
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Yaml;
+
+namespace Swarm.Chaos.Stores;
+
+/// <summary>Takes a lock, holds it and releases it, each time as a new owner. It never has two holders.</summary>
+/// <param name="lease">The time after which the lock is free again by itself. <c>null</c> if it never is.</param>
+/// <param name="hasUse">Whether holders also work on what the lock protects.</param>
+internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUse) : IStoreModel
+{
+    private const int ReleaseAttempts = 50;
+
+    /// <summary>A holder must outlast a restart of the store to see that the lock was forgotten.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(4);
+
+    /// <summary>Holders do not outstay a longer lease, because the run would see too few of them.</summary>
+    private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(10);
+
+    public IReadOnlyList<StoreRequest> Reads => [];
+
+    public static LockModel FromYaml(YamlMap map, int index, Dictionary<string, CallSpec> operations) =>
+        new(
+            $"l{index + 1}",
+            map.ReadOrNull("lease", Units.Positive, Units.APositive),
+            hasUse: operations.Count == 0 || operations.ContainsKey(StoreRequest.Use)
+        );
+
+    public async Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation)
+    {
+        var first = await trial.Client.CallAsync(Acquire(trial.Values), cancellation);
+        var problem = StoreTrial.Problem(first) ?? await TryHoldingAsync(first, trial, cancellation);
+        var unreleased = await trial.CallAsync([Release(first)], cancellation);
+        return problem ?? unreleased;
+    }
+
+    public string? Misfit(Operation read, IReadOnlyList<Operation> trial) => null;
+
+    public IEnumerable<StoreRequest> Requests(SeededRandom dice, StoreValues values, Func<Operation> last)
+    {
+        // A request without an answer may take the lock at any time, and without a lease nobody else would free it.
+        var doubts = new Queue<Operation>();
+        while (true)
+        {
+            yield return Acquire(values);
+            var acquire = last();
+            if (acquire.Outcome == Outcome.Failed)
+            {
+                if (doubts.TryDequeue(out var doubt))
+                {
+                    doubts.Enqueue(doubt);
+                    yield return Release(doubt);
+                }
+
+                continue;
+            }
+
+            foreach (var request in acquire.Outcome == Outcome.Ok ? Holding(acquire, dice) : [Release(acquire)])
+            {
+                yield return request;
+            }
+
+            for (var attempt = 1; attempt < ReleaseAttempts && last().Outcome == Outcome.Unknown; attempt++)
+            {
+                yield return Release(acquire);
+            }
+
+            if (!(lease <= ShortLease) && (acquire.Outcome != Outcome.Ok || last().Outcome != Outcome.Ok))
+            {
+                doubts.Enqueue(acquire);
+            }
+        }
+    }
+
+    public Operation Understand(Operation operation, string answer, StoreValues values) =>
+        operation.Kind == OperationKind.Acquire && answer.Length > 0
+            ? operation with
+            {
+                Answer = StoreClient.Shortened(answer),
+            }
+            : operation;
+
+    public Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time)
+    {
+        var holders = LockHolder.In(history.Where(operation => !operation.IsTrial), lease);
+        if (Judgement.Violated(property, [LockHolder.Overlaps(holders), LockHolder.LateUses(holders)]) is { } violated)
+        {
+            return violated;
+        }
+
+        if (holders.Count < 2)
+        {
+            return Judgement.Of(Finding.Unknown(property, "the lock never passed from one holder to another"));
+        }
+
+        var uses = holders.Sum(holder => holder.Uses.Count);
+        return Judgement.Of(Finding.Held(property, $"{holders.Count} holders had the lock one at a time, and used it {uses} times"));
+    }
+
+    private async Task<string?> TryHoldingAsync(Operation first, StoreTrial trial, CancellationToken cancellation)
+    {
+        if (hasUse && trial.Spec.Program is null && await trial.CallAsync([Use(first)], cancellation) is { } problem)
+        {
+            return problem;
+        }
+
+        // A lease that the scenario does not name shows here.
+        await Task.Delay(lease is null ? LongestHold : TimeSpan.Zero, trial.Time, cancellation);
+        var second = await trial.Rival.CallAsync(Acquire(trial.Values), cancellation);
+        if (second.Outcome == Outcome.Failed)
+        {
+            return null;
+        }
+
+        await trial.Rival.CallAsync(Release(second), cancellation);
+        return $"{second} was not refused while {first.Value} held the lock: name the text of a refusal with 'refused', or set 'lease'";
+    }
+
+    /// <summary>Half of the holders outstay a short lease, as a process does that hangs.</summary>
+    private StoreRequest[] Holding(Operation acquire, SeededRandom dice)
+    {
+        var hold = dice.Between(LongestHold / 2, LongestHold);
+        if (lease is { } length && length <= ShortLease)
+        {
+            hold = length * (dice.Chance(0.5) ? 1.5 : 0.8);
+        }
+
+        return hasUse ? [Use(acquire), Use(acquire) with { After = hold }, Release(acquire)] : [Release(acquire) with { After = hold }];
+    }
+
+    private StoreRequest Acquire(StoreValues values) => new(StoreRequest.Acquire, name, values.Next());
+
+    private StoreRequest Use(Operation acquire) => AsHolder(StoreRequest.Use, acquire);
+
+    private StoreRequest Release(Operation acquire) => AsHolder(StoreRequest.Release, acquire);
+
+    private StoreRequest AsHolder(string verb, Operation acquire)
+    {
+        var token = Number().Matches(acquire.Answer ?? "").Select(number => number.Value).FirstOrDefault(text => text != acquire.Value);
+        return new StoreRequest(verb, name, acquire.Value) { More = [("{token}", token ?? "0")] };
+    }
+
+    [GeneratedRegex(@"\b[0-9]+\b")]
+    private static partial Regex Number();
+}
