@@ -8,7 +8,7 @@ namespace Swarm.EndToEnd;
 [Trait(Needs.Name, Needs.Tools)]
 public sealed class LibraryPackageTests : IAsyncLifetime
 {
-    private static readonly string[] LabsOfExamples = ["page-tests", "client-tests"];
+    private static readonly string[] LabsOfExamples = ["page-tests"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-packages-");
 

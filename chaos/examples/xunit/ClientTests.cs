@@ -11,34 +11,14 @@ using Xunit;
 
 /// <summary>Swarm.Lab starts a cluster of one node, and Swarm.Client runs a service on it.</summary>
 [SupportedOSPlatform("linux")]
-public sealed class ClientTests : IAsyncLifetime
+public sealed class ClientTests(TemporaryLabFixture lab) : IClassFixture<TemporaryLabFixture>
 {
-    private const string Name = "client-tests";
-
-    private readonly LabHost _host = LabHost.Default(TimeProvider.System);
-
-    public Task InitializeAsync()
-    {
-        var binary = Environment.GetEnvironmentVariable("SWARM_BINARY") ?? "/usr/local/bin/swarm";
-        var options = new LabOptions
-        {
-            Name = Name,
-            Binary = binary,
-            Offline = true,
-            Managers = 1,
-            Workers = 0,
-        };
-        return Lab.UpAsync(_host, options, Console.WriteLine, CancellationToken.None);
-    }
-
-    public Task DisposeAsync() => Lab.DownAsync(_host, Name, CancellationToken.None);
-
     [Fact]
     public async Task Service_runs_and_its_log_can_be_followed()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var cancellation = limit.Token;
-        using var client = new EngineClient(EngineEndpoint.Resolve(_host.Paths(Name, "m1").DockerHost));
+        var client = lab.Client;
         var spec = new ServiceSpec
         {
             Name = "greeter",
