@@ -85,6 +85,27 @@ public sealed class DataChaosTests : IDisposable
         Assert.Contains(slowed, sample => sample.Latency >= TimeSpan.FromMilliseconds(495));
     }
 
+    [Fact]
+    public Task Gallery_finds_two_bugs_and_their_twins_hold() =>
+        Task.WhenAll(ScoreAsync("pay-twice", "writes are stored more than once"), ScoreAsync("transfer", "another total than 10000"));
+
+    private async Task ScoreAsync(string bug, string verdict)
+    {
+        var script = Path.GetFullPath("../../../../../chaos/examples/bugs/run", AppContext.BaseDirectory);
+        var run = await Shell.RunAsync(
+            script,
+            [bug],
+            ("SWARM_BINARY", LabFixture.Binary),
+            ("SWARM_CHAOS_LAB", "e2e-" + bug),
+            ("SWARM_CHAOS_REPORTS", _folder.FullName)
+        );
+        var logs = string.Concat(
+            _folder.GetFiles($"{bug}-1.log", SearchOption.AllDirectories).Select(log => File.ReadAllText(log.FullName))
+        );
+        Assert.True(run.ExitCode == 0, $"{run}\n{logs}");
+        Assert.Contains(verdict, logs, StringComparison.Ordinal);
+    }
+
     private static string Text(RunReport report)
     {
         using var text = new StringWriter();
