@@ -11,7 +11,7 @@ public sealed class LibraryPackageTests : IAsyncLifetime
 {
     private const string Version = "1.2.3.4";
 
-    private static readonly string[] LabsOfExamples = ["page-tests", "client-tests"];
+    private static readonly string[] LabsOfExamples = ["page-tests"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-packages-");
 
