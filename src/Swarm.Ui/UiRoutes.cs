@@ -4,7 +4,6 @@ using Swarm.Manager.Load;
 using Swarm.Manager.Logs;
 using Swarm.Model;
 using Swarm.Store;
-using Swarm.Ui.Actions;
 using Swarm.Ui.Pages;
 using Swarm.Ui.Streams;
 
@@ -43,19 +42,27 @@ internal sealed partial class UiRoutes(
             ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context, id, end),
             ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, visitor.Session, end),
             ["shell", var id] when view.Tasks.Find(id) is { } task => ShowAsync(ServicePages.ShellOf(task)),
-            ["actions", var verb, var id] when actions?.Find(verb, id) is { } action => actions.RespondAsync(context, action, visitor, ShowAsync),
+            ["actions", var verb, var id] when actions?.Find(verb, id) is { } action => actions.RespondAsync(
+                context,
+                action,
+                visitor,
+                ShowAsync
+            ),
             ["reports"] => ShowAsync(ReportPages.List),
             ["reports", var name] when ReportPages.Find(view, name) is { } report => SendReportAsync(context.Response, report.Data),
             _ => ShowAsync(new Page("Not found", "none", _ => $"<p>The cluster has no {path}.</p>"), StatusCodes.Status404NotFound),
         };
 
         Task RefuseAsync() =>
-            ShowAsync(new Page("Read-only", "none", _ => $"<p>This session has no actions and no shells.</p>"), StatusCodes.Status403Forbidden);
+            ShowAsync(
+                new Page("Read-only", "none", _ => $"<p>This session has no actions and no shells.</p>"),
+                StatusCodes.Status403Forbidden
+            );
 
         Task ShowAsync(Page page, int status = StatusCodes.Status200OK) =>
             EventStream.IsRequested(context.Request)
                 ? _live.SendAsync(context.Response, page, end)
-                : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), visitor.Entrance), status);
+                : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), visitor.Entrance.Home, isReadOnly), status);
     }
 
     internal static Task SendAsync(HttpResponse response, Html html, int status)

@@ -20,7 +20,7 @@ using Swarm.Security;
 using Swarm.Security.Audit;
 using Swarm.Security.Strangers;
 using Swarm.Store;
-using Swarm.Ui.Actions;
+using Swarm.Ui.Pages;
 
 namespace Swarm.Ui;
 

@@ -72,6 +72,15 @@ public sealed class ActionTests : IAsyncLifetime
         {
             Annotations = new() { Name = "web" },
             Replicas = 2,
-            Task = new() { Container = new() { Image = "busybox", Env = [$"KEY={key}"], Args = ["--key", key], Healthcheck = new() { Test = ["CMD", key] } } },
+            Task = new()
+            {
+                Container = new()
+                {
+                    Image = "busybox",
+                    Env = [$"KEY={key}"],
+                    Args = ["--key", key],
+                    Healthcheck = new() { Test = ["CMD", key] },
+                },
+            },
         };
 }

@@ -9,7 +9,7 @@ using Swarm.Manager.Ui;
 using Swarm.Model;
 using Swarm.Security.Audit;
 using Swarm.Store;
-using Swarm.Ui.Actions;
+using Swarm.Ui.Pages;
 
 namespace Swarm.Ui.Tests;
 
@@ -25,7 +25,14 @@ internal sealed class PageRig
         Services = new ServiceControl(Store, new IdSource(new Random(1)), new ServiceValidation(_ => null), Time);
         var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store, Time)), audit);
         var routes = new UiRoutes(Store, new NodeTaskAccess(Store, null!, Time), actions, audit, Time, log);
-        _gate = new UiGate([new(Tokens, false), new(Tokens.ForReaders(), true)], new SpentTokens(Store, Time, log), routes, audit, Time, log);
+        _gate = new UiGate(
+            [new(Tokens, false), new(Tokens.ForReaders(), true)],
+            new SpentTokens(Store, Time, log),
+            routes,
+            audit,
+            Time,
+            log
+        );
     }
 
     internal FakeTimeProvider Time { get; } = new();

@@ -17,8 +17,8 @@ public sealed class TableTests
     [Fact]
     public void Nodes_have_the_columns_of_top_and_their_own() =>
         Assert.Equal(
-            "Node=<m1>|Role=leader|State=ready|Availability=drain|Address=|Version=|Tasks=3|CPU=25 %|Memory=1kB of 8kB|Note=a & b",
-            Cells(ClusterPages.Nodes)
+            "Node=<m1>|Role=leader|State=ready|Availability=drain|=|Address=|Version=|Tasks=3|CPU=25 %|Memory=1kB of 8kB|Note=a & b",
+            Cells(ClusterPages.Nodes(isReadOnly: true))
         );
 
     [Fact]

@@ -24,7 +24,8 @@ public sealed class UiGateTests
         Assert.Equal(403, await StatusAsync(_page.Tokens.NewSession(), origin: "https://m1:8443"));
 
     [Fact]
-    public async Task Read_only_session_does_not_pass_for_a_full_one() => Assert.Equal(303, await StatusAsync(_page.Tokens.ForReaders().NewSession()));
+    public async Task Read_only_session_does_not_pass_for_a_full_one() =>
+        Assert.Equal(303, await StatusAsync(_page.Tokens.ForReaders().NewSession()));
 
     private async Task<int> StatusAsync(string cookie, string origin = "https://m1") =>
         (await _page.SendAsync(_page.Tokens.Home + "nodes", cookie, origin, form: null)).Status;

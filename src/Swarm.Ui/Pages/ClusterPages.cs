@@ -1,6 +1,5 @@
 using Swarm.Api.Wire;
 using Swarm.Manager.Sites;
-using Swarm.Ui.Actions;
 using static Swarm.Ui.Pages.Parts;
 
 namespace Swarm.Ui.Pages;
@@ -76,7 +75,9 @@ internal static class ClusterPages
                     [
                         ("State", node => State(node.State)),
                         ("Availability", node => Text(node.Availability)),
-("", node => !isReadOnly && snapshot.View.Nodes.Find(node.ID) is { } found ? ClusterActions.LinkOf(found) : Html.Empty),
+                        ("", node =>
+                            !isReadOnly && snapshot.View.Nodes.Find(node.ID) is { } found ? ClusterActions.LinkOf(found) : Html.Empty
+                        ),
                         ("Address", node => Text(snapshot.View.Nodes.Find(node.ID)?.Status.Address)),
                         ("Version", node => Text(snapshot.View.Nodes.Find(node.ID)?.Description.EngineVersion)),
                     ],

@@ -13,19 +13,20 @@ internal static class Layout
         ("reports", "Chaos"),
     ];
 
-    internal static Html Of(Page page, Snapshot snapshot, Entrance entrance)
+    /// <param name="home">The path from which all links start.</param>
+    internal static Html Of(Page page, Snapshot snapshot, string home, bool isReadOnly)
     {
         var links = Sections.Select(section =>
             Html.Of($"""<a href="./{section.Path}" aria-current="{(section.Path == page.Section ? "page" : "false")}">{section.Name}</a>""")
         );
         return Document(
             page.Title,
-            entrance.Home,
+            home,
             $"""
             <header><nav>{links}</nav><form method="post" action="logout"><button>Log out</button></form></header>
             <main>
             <p id="offline" class="banner" hidden>This manager does not respond. Reconnecting…</p>
-            <h1>{page.Title} <small>{(entrance.IsReadOnly ? "read-only" : "")}</small></h1>
+            <h1>{page.Title} <small>{(isReadOnly ? "read-only" : "")}</small></h1>
             <div id="live">{page.Render(snapshot)}</div>
             {page.Fixed}
             </main>

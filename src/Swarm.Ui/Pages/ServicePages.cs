@@ -1,6 +1,5 @@
 using Swarm.Api.Wire;
 using Swarm.Model;
-using Swarm.Ui.Actions;
 using static Swarm.Ui.Pages.Parts;
 using static Swarm.Ui.Pages.ServiceSettings;
 using Service = Swarm.Model.Service;
@@ -40,14 +39,20 @@ internal static class ServicePages
 
     private static Html RenderList(Snapshot snapshot)
     {
-        var stacks = snapshot.Overview.Services.ToLookup(service => snapshot.View.Services.Find(service.ID)?.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label));
+        var stacks = snapshot.Overview.Services.ToLookup(service =>
+            snapshot.View.Services.Find(service.ID)?.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label)
+        );
         if (stacks.All(stack => stack.Key is null))
         {
             return TableOf(snapshot, snapshot.Overview.Services);
         }
 
-        var sections = stacks.OrderBy(stack => stack.Key is null).ThenBy(stack => stack.Key, StringComparer.Ordinal)
-            .Select(stack => Html.Of($"<h2>{(stack.Key is null ? "In no stack" : "Stack " + stack.Key)}</h2>{TableOf(snapshot, [.. stack])}"));
+        var sections = stacks
+            .OrderBy(stack => stack.Key is null)
+            .ThenBy(stack => stack.Key, StringComparer.Ordinal)
+            .Select(stack =>
+                Html.Of($"<h2>{(stack.Key is null ? "In no stack" : "Stack " + stack.Key)}</h2>{TableOf(snapshot, [.. stack])}")
+            );
         return $"{sections}";
     }
 
@@ -109,7 +114,13 @@ internal static class ServicePages
             rows.TryGetValue(task.Id, out var row) ? column.Text(row) : ""
         ));
         return Table<SwarmTask>(
-            [.. snapshot.View.TasksOfService(serviceId).Where(task => rows.ContainsKey(task.Id) || !task.Status.State.IsTerminal()).OrderBy(task => task.Slot).ThenByDescending(task => task.Meta.CreatedAt)],
+            [
+                .. snapshot
+                    .View.TasksOfService(serviceId)
+                    .Where(task => rows.ContainsKey(task.Id) || !task.Status.State.IsTerminal())
+                    .OrderBy(task => task.Slot)
+                    .ThenByDescending(task => task.Meta.CreatedAt),
+            ],
             $"This service has no tasks.",
             Replace(
                 shared,
@@ -120,11 +131,7 @@ internal static class ServicePages
                     ["State"] =
                     [
                         ("State", task =>
-                            State(
-                                task is { Restarts: > 0, Status.State: TaskState.Ready }
-                                    ? "restarting"
-                                    : Word(task.Status.State)
-                            )
+                            State(task is { Restarts: > 0, Status.State: TaskState.Ready } ? "restarting" : Word(task.Status.State))
                         ),
                         ("Since", task => Time(task.Status.Timestamp)),
                     ],

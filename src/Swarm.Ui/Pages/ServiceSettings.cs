@@ -29,7 +29,12 @@ internal static class ServiceSettings
         );
 
         Setting[] All(ServiceSpec spec) =>
-            [new("Replicas", $"{spec.Replicas}"), new("Image", ImageOf(spec)), new("Ports", PortsOf(spec.Endpoint?.Ports ?? [])), .. Read(view, spec, isReadOnly: false)];
+            [
+                new("Replicas", $"{spec.Replicas}"),
+                new("Image", ImageOf(spec)),
+                new("Ports", PortsOf(spec.Endpoint?.Ports ?? [])),
+                .. Read(view, spec, isReadOnly: false),
+            ];
     }
 
     internal static string ImageOf(ServiceSpec? spec) =>
@@ -42,7 +47,8 @@ internal static class ServiceSettings
     internal static IEnumerable<string> PortsOf(IEnumerable<PortConfig> ports) =>
         from port in ports
         let published = port.PublishedPort == 0 ? "any" : $"{port.PublishedPort}"
-        select $"{published} → {port.TargetPort}/{Word(port.Protocol)}{(port.PublishMode == PublishMode.Host ? " on the task's node" : "")}";
+        let place = port.PublishMode == PublishMode.Host ? " on the task's node" : ""
+        select $"{published} → {port.TargetPort}/{Word(port.Protocol)}{place}";
 
     /// <summary>Returns a line for each mount. The options of volumes may hold passwords, and are left out.</summary>
     internal static IEnumerable<string> MountsOf(IEnumerable<Mount> mounts) =>
@@ -62,7 +68,10 @@ internal static class ServiceSettings
             new("Mounts", MountsOf(container.Mounts)),
             new("Secrets", container.Secrets.Select(file => $"{file.Name} at {file.TargetPath}")),
             new("Configs", container.Configs.Select(file => $"{file.Name} at {file.TargetPath}")),
-            new("Networks", task.Networks.Concat(spec.Networks).Select(one => view.Networks.Find(one.Target)?.Annotations.Name ?? one.Target)),
+            new(
+                "Networks",
+                task.Networks.Concat(spec.Networks).Select(one => view.Networks.Find(one.Target)?.Annotations.Name ?? one.Target)
+            ),
             new("Constraints", task.Placement.Constraints),
             new("Limits", AmountsOf(task.Limits)),
             new("Reservations", AmountsOf(task.Reservations)),

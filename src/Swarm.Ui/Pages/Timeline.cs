@@ -12,8 +12,14 @@ internal static class Timeline
     internal static Html Of(StoreView view, Service service)
     {
         var slots = view.TasksOfService(service.Id).GroupBy(task => (task.Slot, Node: task.Slot == 0 ? task.NodeId : ""));
-        var entries = OfUpdates(service).Concat(slots.SelectMany(slot => OfSlot(view, [.. slot.OrderBy(task => task.Meta.CreatedAt)]))).ToList();
-        var items = entries.OrderBy(entry => entry.At).Reverse().Take(MaxEntries).Select(entry => Html.Of($"<li><time>{Time(entry.At)}</time><span>{entry.Text}</span></li>"));
+        var entries = OfUpdates(service)
+            .Concat(slots.SelectMany(slot => OfSlot(view, [.. slot.OrderBy(task => task.Meta.CreatedAt)])))
+            .ToList();
+        var items = entries
+            .OrderBy(entry => entry.At)
+            .Reverse()
+            .Take(MaxEntries)
+            .Select(entry => Html.Of($"<li><time>{Time(entry.At)}</time><span>{entry.Text}</span></li>"));
         return $"""<ol class="timeline">{items}</ol>{More(entries.Count - MaxEntries)}""";
     }
 
@@ -41,7 +47,10 @@ internal static class Timeline
             if (status.State >= TaskState.Running || status.Error.Length > 0)
             {
                 var place = view.Nodes.Find(task.NodeId) is { } node ? $" on {node.Description.Hostname}" : "";
-                yield return new(status.Timestamp, $"{name} {State(Word(status.State))}{place}{(status.Error.Length > 0 ? ": " + status.Cause : "")}");
+                yield return new(
+                    status.Timestamp,
+                    $"{name} {State(Word(status.State))}{place}{(status.Error.Length > 0 ? ": " + status.Cause : "")}"
+                );
             }
         }
     }
@@ -66,7 +75,8 @@ internal static class Timeline
             _ when !Codec.AreEqual(before.Spec with { ForceUpdate = task.Spec.ForceUpdate }, task.Spec) => "the settings changed",
             _ when before.Spec.ForceUpdate != task.Spec.ForceUpdate => "the service was restarted",
             _ when node?.DrainedAt <= task.Meta.CreatedAt => $"{node.Description.Hostname} was drained",
-            { Status.State: TaskState.Running or TaskState.Orphaned } when node is { Status.State: not NodeState.Ready } => $"{node.Description.Hostname} does not respond",
+            { Status.State: TaskState.Running or TaskState.Orphaned } when node is { Status.State: not NodeState.Ready } =>
+                $"{node.Description.Hostname} does not respond",
             { IsRelocating: true } => "the tasks were rebalanced",
             _ => null,
         };

@@ -15,7 +15,8 @@ namespace Swarm.Ui.Streams;
 internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
 {
     /// <summary>Number of earlier lines of each task that are shown, and that are searched.</summary>
-    private const int Tail = 100, SearchedTail = 10_000;
+    private const int Tail = 100,
+        SearchedTail = 10_000;
 
     /// <summary>The length of an RFC 3339 time up to its seconds.</summary>
     private const int TimeLength = 19;
@@ -40,7 +41,14 @@ internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
     {
         var (response, search) = (context.Response, context.Request.Query["search"].ToString());
         await EventStream.StartAsync(response, cancellation);
-        var options = new TaskLogOptions(Stdout: true, Stderr: true, Follow: true, Since: null, Until: null, search == "" ? Tail : SearchedTail);
+        var options = new TaskLogOptions(
+            Stdout: true,
+            Stderr: true,
+            Follow: true,
+            Since: null,
+            Until: null,
+            search == "" ? Tail : SearchedTail
+        );
         List<string> missing = [];
         await foreach (var line in tasks.Logs.OfServiceAsync(serviceId, options, missing.Add, cancellation))
         {

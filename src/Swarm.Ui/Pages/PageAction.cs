@@ -1,6 +1,4 @@
-using Swarm.Ui.Pages;
-
-namespace Swarm.Ui.Actions;
+namespace Swarm.Ui.Pages;
 
 /// <summary>A change that a user can make on the page, as it would be made now.</summary>
 /// <param name="Label">The text of its button.</param>

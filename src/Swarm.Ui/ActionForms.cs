@@ -5,7 +5,7 @@ using Swarm.Security.Audit;
 using Swarm.Store;
 using Swarm.Ui.Pages;
 
-namespace Swarm.Ui.Actions;
+namespace Swarm.Ui;
 
 /// <summary>Asks for the confirmation of an action, carries it out, and records it.</summary>
 internal sealed class ActionForms(IObjectStore store, ClusterActions actions, PageAudit audit)
@@ -25,7 +25,13 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         var form = await context.Request.ReadFormAsync(context.RequestAborted);
         var problem = await TryRunAsync(action, form);
         var details = $"{action.Target.Kind}={action.Target.Name}" + (ReplicasIn(form) is { } count ? $" replicas={count}" : "");
-        audit.Add(context, visitor.Session, "page " + ClusterActions.VerbOf(action.Label), details, problem is null ? AuditTrail.Ok : "failed");
+        audit.Add(
+            context,
+            visitor.Session,
+            "page " + ClusterActions.VerbOf(action.Label),
+            details,
+            problem is null ? AuditTrail.Ok : "failed"
+        );
         if (problem is null)
         {
             UiGate.Redirect(context.Response, visitor.Entrance.Home + action.Target.Path);

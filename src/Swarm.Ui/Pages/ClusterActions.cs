@@ -3,9 +3,8 @@ using Swarm.Manager.Requests;
 using Swarm.Manager.Scaling;
 using Swarm.Model;
 using Swarm.Store;
-using Swarm.Ui.Pages;
 
-namespace Swarm.Ui.Actions;
+namespace Swarm.Ui.Pages;
 
 /// <summary>The actions on services and nodes. They go through the same checks as requests to the API.</summary>
 internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
@@ -57,7 +56,10 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         if (label == Scale)
         {
             Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>";
-            return new(label, target, effect, (count, end) => UpdateAsync(service, spec with { Replicas = count }, end)) { Replicas = spec.Replicas };
+            return new(label, target, effect, (count, end) => UpdateAsync(service, spec with { Replicas = count }, end))
+            {
+                Replicas = spec.Replicas,
+            };
         }
 
         if (label == Restart)
@@ -76,7 +78,9 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         var target = new ActionTarget("node", node.Description.Hostname, $"{node.Spec.Availability}", "nodes");
         var tasks = view.TasksOnNode(node.Id).Where(task => task.DesiredState == TaskState.Running).Select(ServicePages.NameOf);
         var names = string.Join(", ", tasks.Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
-        var isLast = !view.Nodes.Any(other => other.Id != node.Id && other is { Spec.Availability: NodeAvailability.Active, Status.State: NodeState.Ready });
+        var isLast = !view.Nodes.Any(other =>
+            other.Id != node.Id && other is { Spec.Availability: NodeAvailability.Active, Status.State: NodeState.Ready }
+        );
         var warning = isLast ? Html.Of($"""<p class="banner">No other node can take them.</p>""") : Html.Empty;
         return
         [
@@ -85,7 +89,9 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         ];
 
         PageAction Set(string label, NodeAvailability availability, Html effect) =>
-            new(label, target, effect, (_, end) => nodes.UpdateAsync(node.Id, node.Meta.Version, node.Spec with { Availability = availability }, end));
+            new(label, target, effect, (_, end) =>
+                nodes.UpdateAsync(node.Id, node.Meta.Version, node.Spec with { Availability = availability }, end)
+            );
     }
 
     private Task UpdateAsync(Service service, ServiceSpec spec, CancellationToken cancellation)
