@@ -74,6 +74,22 @@ public sealed class ServiceWatchTests
         Assert.EndsWith(error, Look(3, Replicated, ended)?.Failure, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("none", true)]
+    [InlineData("on-failure", true)]
+    [InlineData("any", false)]
+    public void Step_of_a_stack_may_end_if_it_is_not_restarted(string condition, bool mayEnd)
+    {
+        var spec = Replicated.Spec! with
+        {
+            Labels = new Dictionary<string, string?> { ["com.docker.stack.namespace"] = "shop" },
+            TaskTemplate = Template("busybox") with { RestartPolicy = new() { Condition = condition } },
+        };
+        var (step, ended) = (Replicated with { Spec = spec }, Task("complete", desired: "shutdown"));
+        Assert.Null(Look(0, step, ended));
+        Assert.EndsWith(mayEnd ? "converged" : "restart: \"no\"", Look(5, step, ended)!.Failure ?? "converged", StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Unschedulable_task_ends_the_wait()
     {

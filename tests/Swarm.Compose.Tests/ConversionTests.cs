@@ -281,7 +281,7 @@ public sealed class ConversionTests : IDisposable
     [InlineData("deploy: {mode: global-job, update_config: {}}", "update_config and rollback_config are not supported for jobs")]
     [InlineData("deploy: {mode: all}", "'all' is not one of replicated, global, replicated-job, global-job")]
     [InlineData("ports: [\"127.0.0.1:80:80\"]", "services.web.ports[0].host_ip: services are published on all addresses")]
-    [InlineData("volumes: [\"data:/data\"]", "undefined volume 'data'")]
+    [InlineData("volumes: [\"data:/data\"]", "undefined volume 'data': declare it under volumes, or write ./data for a path")]
     [InlineData("networks: [back]", "undefined network 'back'")]
     [InlineData("secrets: [key]", "undefined secret 'key'")]
     [InlineData("depends_on: [db]", "services.web.depends_on.db: undefined service")]

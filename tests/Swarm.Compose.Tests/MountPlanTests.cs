@@ -71,6 +71,16 @@ public sealed class MountPlanTests : IDisposable
         Assert.Contains("cannot share", Files.ErrorOf(() => Plan("./conf:/t", 2)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("./conf/a")]
+    [InlineData("./link")]
+    public void Copy_that_misses_the_writes_to_a_volume_is_named(string copy)
+    {
+        File.CreateSymbolicLink($"{_files.Root}/link", "conf");
+        Plan($"./conf:/t, {copy}:/u:ro");
+        Assert.Contains($"{copy} does not show what tasks write to ./conf", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
     private void Deployed(string source)
     {
         var container = new ContainerSpec

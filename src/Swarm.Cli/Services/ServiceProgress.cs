@@ -15,7 +15,8 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     private const string WaitingForNetwork = "waiting for network ",
         WaitingForService = "waiting for service ";
 
-    private const string FailedMove = " did not move to node ";
+    private const string FailedMove = " did not move to node ",
+        Exited = "container exited";
 
     private static readonly string[] Ended = ["complete", "failed", "rejected"];
     private static readonly string[] Unplaced = ["new", "pending"];
@@ -42,7 +43,11 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             .Select(slot => slot.OrderByDescending(IsMeantToRun).ThenByDescending(task => task.CreatedAt).ToList())
             .Where(slot => !Abandoned.Contains(slot[0].Status?.State))
             .ToList();
-        var open = slots.Where(slot => !IsDone(slot, isJob)).ToList();
+
+        // Compose files have steps that end, such as one that creates buckets.
+        var isOfStack = service.Spec?.Labels?.ContainsKey(Model.StackName.Label) == true;
+        var mayEnd = isOfStack && service.Spec?.TaskTemplate?.RestartPolicy?.Condition is "none" or "on-failure";
+        var open = slots.Where(slot => !IsDone(slot, isJob) && !(mayEnd && slot[0].Status?.State == "complete")).ToList();
         var done = (ulong)(slots.Count - open.Count);
         var (wanted, unit) = service.Spec?.Mode switch
         {
@@ -66,6 +71,11 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
                 ? message
                 : null;
         var problem = dependency ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
+        if (isOfStack && problem?.EndsWith(Exited, StringComparison.Ordinal) == true)
+        {
+            problem += " with status 0, and is restarted: if it should run once, write restart: \"no\"";
+        }
+
         var reasons = open.Select(slot => slot[0].Status?.Err).Append(service.UpdateStatus?.Message);
         return new ServiceProgress(done, wanted, unit, problem, !open.Exists(slot => slot.Exists(IsMeantToRun)))
         {
@@ -96,7 +106,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         // A task that waits for its turn or has just started says nothing about the earlier ones.
         var isTried = !Ended.Contains(state) && (newest.DesiredState != "ready") && (isJob || state != "running");
         return !isTried && !isJudged && slot.Find(task => Ended.Contains(task.Status?.State)) is { } ended
-            ? WithTaskId(ended, TaskErrors.Of(ended) ?? "container exited")
+            ? WithTaskId(ended, TaskErrors.Of(ended) ?? Exited)
             : null;
     }
 

@@ -79,7 +79,8 @@ internal static class MountConversion
 
     private static Mount Named(Mount mount, string key, Section from, ConversionContext context)
     {
-        var section = context.Copy("volumes", key) ?? throw from.Error($"undefined volume '{key}'");
+        var section = context.Copy("volumes", key)
+            ?? throw from.Error($"undefined volume '{key}': declare it under volumes, or write ./{key} for a path");
         var (name, options) = Volume(key, section, context);
         return mount with
         {

@@ -37,7 +37,7 @@ internal sealed class MountPlan
         }
     }
 
-    /// <summary>A line for each path that is a volume.</summary>
+    /// <summary>Says where the writes of tasks go.</summary>
     internal List<string> Notes { get; } = [];
 
     /// <exception cref="ComposeException">Sources cannot reach their tasks. The message has a line for each.</exception>
@@ -55,10 +55,23 @@ internal sealed class MountPlan
             if (rules.HasData(volume.Name) && volume.Root.HasContent)
             {
                 _warn(
-                    $"{volume.Root} is not sent, because tasks have written to its volume. If that does not matter, "
+                    $"{volume.Root} is not sent, because tasks have written to its volume, so your changes do not arrive. To send them, "
                         + $"add :ro to the mount, or {Model.VolumeLabel.Name}=disposable to deploy.labels"
                 );
             }
+        }
+
+        foreach (var use in _uses.DistinctBy(use => use.Path))
+        {
+            WarnIfSeparate(use, rules);
+        }
+
+        var files = _uses.Where(use =>
+            use is { Writes: true, Path.MayHoldData: false } && rules.Homes.GetValueOrDefault(use.Path) is InCopy
+        );
+        if (string.Join(", ", files.Select(use => use.Path).Distinct()) is { Length: > 0 } copies)
+        {
+            Notes.Add($"What a task writes to {copies} ends with it. Mount a directory for data, or add :ro");
         }
 
         List<StackService> services = [.. _stack.Services.Select(service => Rewrite(service, rules))];
@@ -72,6 +85,19 @@ internal sealed class MountPlan
             Services = services,
             Secrets = [.. _stack.Secrets, .. _archives.Values],
         };
+    }
+
+    /// <summary>On one machine, a file of a directory and the target of a link show what is written through another mount.</summary>
+    private void WarnIfSeparate(BindUse use, MountRules rules)
+    {
+        var (path, home) = (use.Path, rules.Homes.GetValueOrDefault(use.Path));
+        var other = rules.Homes.FirstOrDefault(entry => entry.Value is InVolume && entry.Value != home && Overlaps(entry.Key)).Key;
+        if (home is InCopy or InVolume && other is not null)
+        {
+            _warn($"{use.Bind.Place}: {path} does not show what tasks write to {other}. If it must, mount {other} instead");
+        }
+
+        bool Overlaps(ProjectPath written) => written.Real == path.Real || (home is InCopy && written.Contains(path.Full));
     }
 
     private StackService Rewrite(StackService service, MountRules rules)

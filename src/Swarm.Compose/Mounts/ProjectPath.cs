@@ -39,6 +39,9 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
     /// <summary>Most files are settings, even if their mount is writable. An empty one is a place for data, such as acme.json.</summary>
     internal bool MayHoldData => !IsFile || new FileInfo(Full).Length == 0 || Path.GetExtension(Full) is ".db" or ".sqlite" or ".sqlite3";
 
+    /// <summary>The path, or its target if it is a link.</summary>
+    internal string Real => Exists && File.ResolveLinkTarget(Full, returnFinalTarget: true) is { } target ? target.FullName : Full;
+
     internal bool IsInProject => (this with { Full = Folder }).Contains(Full);
 
     internal string SecretName => NameOf("files");
@@ -71,7 +74,7 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
     internal byte[] Pack(IReadOnlyCollection<string> omitted)
     {
         using var archive = new MemoryStream();
-        var real = File.ResolveLinkTarget(Full, returnFinalTarget: true)?.FullName ?? Full;
+        var real = Real;
         var isFile = IsFile;
         using var folder = OpenRoot(isFile ? Path.GetDirectoryName(real)! : real);
         var name = Encoding.UTF8.GetBytes(isFile ? Path.GetFileName(real) : ".");

@@ -66,8 +66,9 @@ internal static class DataRisks
         from mounted in NamedVolume.Of(task)
         where !IsIntended(spec, mounted.Mount)
         let isClaimed = VolumeMap.ClaimsOf(spec, task).Any(claim => claim.Name == mounted.Name)
-        let owners = map.Named(mounted.Name).Where(volume => volume.HasData()).SelectMany(map.UsersOf)
-        from other in owners.Where(owner => owner.ServiceName != task.ServiceName && MayBeApart(map.View, task, owner, isClaimed)).Take(1)
+        from other in OwnersOf(map, mounted.Name, mounted.Mount)
+            .Where(owner => owner.ServiceName != task.ServiceName && MayBeApart(map.View, task, owner, isClaimed))
+            .Take(1)
         select Condition.Warning(
             Topic,
             $"{task.ServiceName} {mounted.Name}",
@@ -75,6 +76,19 @@ internal static class DataRisks
                 + $"have another volume {mounted.Name}, without its data",
             $"give both one replica and constraints with a node in common. {Consent}"
         );
+
+    /// <summary>A directory of a project is meant to be one, so its services count before any has written to it.</summary>
+    private static IEnumerable<SwarmTask> OwnersOf(VolumeMap map, string name, Mount mount)
+    {
+        if (!mount.VolumeLabels.ContainsKey(ProjectLabels.Path))
+        {
+            return map.Named(name).Where(volume => volume.HasData()).SelectMany(map.UsersOf);
+        }
+
+        return from service in map.View.Services
+            where !service.PendingDelete && service.Spec.Task.Container.Mounts.Any(other => other.Source == name)
+            select VolumeMap.Prototype(service, 1);
+    }
 
     private static IEnumerable<Condition> OfBindMounts(StoreView view, ServiceSpec spec, SwarmTask task) =>
         from bind in BindHome.MountsOf(spec, task).Take(1)
