@@ -10,8 +10,8 @@ namespace Swarm.Proxy;
 /// </summary>
 internal static class ServerLimits
 {
-    /// <summary>Longer than the ten minutes for which Google's load balancers keep a connection, so that they close it first.</summary>
-    internal static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(11);
+    /// <summary>A balancer must close a connection first. Cloudflare keeps one for 15 minutes, Google for 10, and Oracle for 5.</summary>
+    internal static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(16);
 
     /// <summary>Time for a client to begin its TLS handshake, to finish it, and to finish the headers of a request.</summary>
     internal static readonly TimeSpan HeadTimeout = TimeSpan.FromMinutes(1);
