@@ -33,7 +33,16 @@ public sealed class LibraryPackageTests : IAsyncLifetime
     public async Task Examples_of_client_lab_and_chaos_pass_with_the_packages()
     {
         var (root, feed) = (Repository(), Path.Combine(_folder.FullName, "feed"));
-        await RunAsync("dotnet", "pack", $"{root}/Swarm.sln", "--no-build", "--configuration=Release", "--output", feed, $"-p:PackageVersion={Version}");
+        await RunAsync(
+            "dotnet",
+            "pack",
+            $"{root}/Swarm.sln",
+            "--no-build",
+            "--configuration=Release",
+            "--output",
+            feed,
+            $"-p:PackageVersion={Version}"
+        );
         ZipFile.ExtractToDirectory($"{feed}/Swarm.Client.{Version}.nupkg", $"{_folder.FullName}/client");
         Assert.Contains($"\"Swarm.Contracts\" version=\"[{Version}]\"", File.ReadAllText($"{_folder.FullName}/client/Swarm.Client.nuspec"));
         Assert.Contains("<summary>", File.ReadAllText($"{_folder.FullName}/client/lib/net10.0/Swarm.Client.xml"));

@@ -113,7 +113,8 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
         await UntilTextAsync(page, "#log", "starting");
         Assert.DoesNotMatch("MODE=|actions/|shell/", await page.GetContentAsync());
 
-        async Task<string> AuditAsync() => (await Shell.RunAsync(LabFixture.Binary, ["audit"], ("DOCKER_HOST", lab.Lab.Paths("m1").DockerHost))).Output;
+        async Task<string> AuditAsync() =>
+            (await Shell.RunAsync(LabFixture.Binary, ["audit"], ("DOCKER_HOST", lab.Lab.Paths("m1").DockerHost))).Output;
 
         async Task OpenServiceAsync(string code)
         {

@@ -41,6 +41,7 @@ public sealed class TemplateLanguageTests
     [InlineData("{{print .Count 4 \"a\" .Id}}{{println .Id}}", "3 4aabcabc\n")]
     [InlineData("{{.Id | printf \"%s-%s\" \"x\"}}", "x-abc")]
     [InlineData("{{define \"t\"}}[{{.}}]{{end}}{{template \"t\" .Id}}{{block \"u\" .Count}}({{.}}){{end}}", "[abc](3)")]
+    [InlineData("{{0444}} {{0o444}} {{-0b11}} {{0}} {{0.5}}", "292 292 -3 0 0.5")]
     [InlineData("{{'a'}} {{0x10}} {{`r\\`}} {{\"\\u00e9\\x41\"}}", "97 16 r\\ éA")]
     [InlineData("{{join .Cmd \" \"}}", "sh -c true")]
     [InlineData("{{- .Id -}}  x", "abcx")]

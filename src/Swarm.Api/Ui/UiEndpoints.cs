@@ -34,7 +34,7 @@ internal static class UiEndpoints
             {
                 Urls = [.. hosts.Select(host => new UriBuilder(Uri.UriSchemeHttps, host, ui.Port).ToString())],
                 Code = (spec.ReadOnly == true ? tokens.ForReaders() : tokens).NewCode(),
-ReadOnly = spec.ReadOnly == true,
+                ReadOnly = spec.ReadOnly == true,
             };
             await context.WriteJsonAsync(login, SwarmJson.Default.UiLogin);
         });

@@ -261,7 +261,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<UiServer>()
         )
         {
-Services = new ServiceControl(store, new IdSource(parts.Random), new ServiceValidation(NodeDaemon.ConstraintError), parts.Time),
+            Services = new ServiceControl(store, new IdSource(parts.Random), new ServiceValidation(NodeDaemon.ConstraintError), parts.Time),
             Port = port,
             Audit = parts.Tasks.Audit,
         };

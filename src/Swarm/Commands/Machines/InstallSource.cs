@@ -61,7 +61,7 @@ internal sealed class InstallSource
                 "apt-get",
                 "cat >swarm.deb; chmod 755 .; export DEBIAN_FRONTEND=noninteractive; apt-get -qq update; "
                     + "dpkg-deb -x swarm.deb files; again=--reinstall; if runs files/usr/bin/swarm; then again=; fi; "
-+ "apt-get -qq -y -o DPkg::Lock::Timeout=300 install $again --no-install-recommends ./swarm.deb"
+                    + "apt-get -qq -y -o DPkg::Lock::Timeout=300 install $again --no-install-recommends ./swarm.deb"
             ),
             [0xed, 0xab, 0xee, 0xdb, ..] => new(path, "dnf", "cat >swarm.rpm; dnf -q -y install ./swarm.rpm"),
             [0x1f, 0x8b, ..] => new(path, "tar", "tar -xzm --strip-components=1; " + InstallFiles),

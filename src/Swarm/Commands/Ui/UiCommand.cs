@@ -43,14 +43,14 @@ internal static class UiCommand
                 Port = parsed.GetValue(port),
                 Names = parsed.GetValue(names) is [_, ..] given ? given : null,
                 Addresses = parsed.GetValue(addresses) is [_, ..] chosen ? chosen : null,
-ReadOnly = parsed.GetValue(readOnly),
+                ReadOnly = parsed.GetValue(readOnly),
             };
             var lab = await LabLink.FindAsync(cli, client, cancellation);
             var login = await client.EnableUiAsync(spec, cancellation);
-if (spec.ReadOnly == true && !login.ReadOnly)
-{
-throw new CommandException("this manager cannot make read-only links: upgrade it");
-}
+            if (spec.ReadOnly == true && !login.ReadOnly)
+            {
+                throw new CommandException("this manager cannot make read-only links: upgrade it");
+            }
 
             var urls = login.Urls;
             if (lab is not null && urls is [var inside, ..])
