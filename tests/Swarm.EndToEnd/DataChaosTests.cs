@@ -58,7 +58,8 @@ public sealed class DataChaosTests : IDisposable
             at-once: 4
             setup: [{ command: "echo hello > /data/index.html", in: db }, { command: "echo $CHAOS_SEED > $CHAOS_DIR/seed" }]
             workloads:
-              - { kind: set, in: db, clients: 1, add: "printf ' {value}' >> /data/{key}", list: { http: "http://localhost/{key}" } }
+              - { kind: set, in: db, clients: 1, late: 0s,
+                  add: "printf ' {value}' >> /data/{key}", list: { http: "http://localhost/{key}" } }
             probes: [{ http: ["http://nowhere/", "http://db/"], expect: hello, errors: 100%, longest-gap: 1m, p99: 1m }]
             invariant: { command: "grep -x 1 $CHAOS_DIR/seed" }
             faults:
@@ -82,6 +83,27 @@ public sealed class DataChaosTests : IDisposable
         // The container answers twice: it accepts the connection, and sends the page.
         var slowed = report.Probes[0].Samples.Where(sample => sample.IsGood && sample.Completed < report.Faults[0].End);
         Assert.Contains(slowed, sample => sample.Latency >= TimeSpan.FromMilliseconds(495));
+    }
+
+    [Fact]
+    public Task Gallery_finds_two_bugs_and_their_twins_hold() =>
+        Task.WhenAll(ScoreAsync("pay-twice", "writes are stored more than once"), ScoreAsync("transfer", "another total than 10000"));
+
+    private async Task ScoreAsync(string bug, string verdict)
+    {
+        var script = Path.GetFullPath("../../../../../chaos/examples/bugs/run", AppContext.BaseDirectory);
+        var run = await Shell.RunAsync(
+            script,
+            [bug],
+            ("SWARM_BINARY", LabFixture.Binary),
+            ("SWARM_CHAOS_LAB", "e2e-" + bug),
+            ("SWARM_CHAOS_REPORTS", _folder.FullName)
+        );
+        var logs = string.Concat(
+            _folder.GetFiles($"{bug}-1.log", SearchOption.AllDirectories).Select(log => File.ReadAllText(log.FullName))
+        );
+        Assert.True(run.ExitCode == 0, $"{run}\n{logs}");
+        Assert.Contains(verdict, logs, StringComparison.Ordinal);
     }
 
     private static string Text(RunReport report)
