@@ -35,6 +35,19 @@ public sealed class SwarmNetworkTests(LabFixture lab) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Name_in_the_cluster_wins_over_the_prefix_of_an_id_on_the_node()
+    {
+        var name = (await lab.DockerOkAsync("w1", "network", "inspect", "--format={{.Id}}", "bridge"))[..6];
+        await lab.DockerOkAsync("m1", "network", "create", "--driver=overlay", "--attachable", "--subnet=10.97.0.0/24", name);
+        var address = await lab.DockerOkAsync("w1", "run", "--rm", $"--network={name}", "busybox", "hostname", "-i");
+        await lab.UntilAsync("it is removed", async () =>
+            await lab.DockerAsync("m1", "network", "rm", name) is { ExitCode: 0 } done ? done : null
+        );
+
+        Assert.StartsWith("10.97.0.", address, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Tasks_in_different_subnets_of_a_network_reach_each_other()
     {
         // Uses the API because the docker client sends subnets in random order, and the first one is filled first.

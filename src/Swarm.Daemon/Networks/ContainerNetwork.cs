@@ -137,19 +137,33 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         }
     }
 
-    public async Task<NetworkIdentity?> FindAsync(string network, CancellationToken cancellation) =>
-        Find(network)
-        ?? (
-            await cluster.FindAsync(network, cancellation) is { } found
-                ? new NetworkIdentity(
-                    found.Id,
-                    found.Annotations.Name,
-                    found.DriverName,
-                    HasNames: true,
-                    [.. found.KnownPools.Select(pool => pool.Subnet).Where(subnet => subnet.Length > 0).Select(IPNetwork.Parse)]
-                )
-                : null
-        );
+    public async Task<NetworkIdentity?> FindAsync(string network, CancellationToken cancellation)
+    {
+        if (await FindOnNodeAsync(network, cancellation) is { } known)
+        {
+            return known;
+        }
+
+        if (await cluster.FindAsync(network, cancellation) is not { } found)
+        {
+            return null;
+        }
+
+        var subnets = found.KnownPools.Select(pool => pool.Subnet).Where(subnet => subnet.Length > 0).Select(IPNetwork.Parse);
+        return new NetworkIdentity(found.Id, found.Annotations.Name, found.DriverName, HasNames: true, [.. subnets]);
+    }
+
+    /// <summary>The name of a network of the cluster wins over the prefix of an id on this node.</summary>
+    private async Task<NetworkIdentity?> FindOnNodeAsync(string network, CancellationToken cancellation)
+    {
+        var known = Find(network);
+        if (known?.IsGuessFor(network) == true && (await cluster.FindAsync(network, cancellation))?.Annotations.Name == network)
+        {
+            return null;
+        }
+
+        return known;
+    }
 
     /// <summary>
     /// Creates the request to connect a container to a network. On a cluster network, a standalone container needs an
@@ -162,7 +176,7 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         CancellationToken cancellation
     )
     {
-        var known = Find(endpoint.Network);
+        var known = await FindOnNodeAsync(endpoint.Network, cancellation);
         if (IsLocal(known) || IsTask(known, name, endpoint))
         {
             return Request(endpoint);

@@ -98,7 +98,7 @@ public sealed partial class ContainerEngine
         var (config, command) = ImageDefaults.Apply(request, imageVolumes ? image.Config : image.Config with { Volumes = [] }, id[..12]);
         PortRequests.Of(config, host);
         ContainerLinks.Check(host, _index);
-        var networks = ContainerNetworks.Of(request, host, _network);
+        var networks = await ContainerNetworks.OfAsync(request, host, _network, cancellation);
         var mounts = BindSources.Cover(MountResolution.Of(config, BindSources.Apply(host), _options.DataRoot, VolumesFrom));
         name = _index.Reserve(isTaken => name.Length > 0 ? ContainerNames.Check(name) : ContainerNames.Generate(_random, isTaken), id);
         try

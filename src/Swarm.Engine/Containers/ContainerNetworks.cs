@@ -22,7 +22,28 @@ internal static class ContainerNetworks
     /// without it.
     /// </summary>
     /// <exception cref="EngineException">400: a setting is invalid.</exception>
-    public static NetworkingConfig Of(ContainerCreateRequest request, HostConfig host, IContainerNetwork network)
+    public static NetworkingConfig Of(ContainerCreateRequest request, HostConfig host, IContainerNetwork network) =>
+        Of(request, host, network.Find);
+
+    /// <summary>Does the same, but asks the cluster before it takes a word such as "db" for the prefix of an id.</summary>
+    internal static async Task<NetworkingConfig> OfAsync(
+        ContainerCreateRequest request,
+        HostConfig host,
+        IContainerNetwork network,
+        CancellationToken cancellation
+    )
+    {
+        Dictionary<string, NetworkIdentity?> asked = [];
+        var names = (request.NetworkingConfig?.EndpointsConfig ?? []).Keys.Append(Mode(host.NetworkMode)).Distinct();
+        foreach (var name in names.Where(name => network.Find(name)?.IsGuessFor(name) == true))
+        {
+            asked[name] = await network.FindAsync(name, cancellation);
+        }
+
+        return Of(request, host, name => asked.GetValueOrDefault(name) ?? network.Find(name));
+    }
+
+    private static NetworkingConfig Of(ContainerCreateRequest request, HostConfig host, Func<string, NetworkIdentity?> find)
     {
         var networks = new Dictionary<string, EndpointSettings?>();
         if (SharedNamespaces.ContainerOf(host.NetworkMode) is not null)
@@ -32,13 +53,13 @@ internal static class ContainerNetworks
 
         foreach (var (name, settings) in request.NetworkingConfig?.EndpointsConfig ?? [])
         {
-            var found = network.Find(Mode(name));
+            var found = find(Mode(name));
             Check(name, found, settings ?? new EndpointSettings());
             networks[found?.Name ?? name] = Kept(settings ?? new EndpointSettings(), found?.Id ?? "");
         }
 
         var mode = Mode(host.NetworkMode);
-        var own = network.Find(mode);
+        var own = find(mode);
         var key = own?.Name ?? mode;
         if (networks.Count > 0 && !networks.ContainsKey(key) && key is not ("host" or "none"))
         {

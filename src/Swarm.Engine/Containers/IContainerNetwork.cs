@@ -52,7 +52,13 @@ public interface IContainerNetwork
 /// <param name="HasNames">Whether it is user-defined: its containers resolve each other's names, and may request
 /// addresses and aliases.</param>
 /// <param name="Subnets">Subnets that a user configured, from which addresses can be requested.</param>
-public sealed record NetworkIdentity(string Id, string Name, string Driver, bool HasNames, ImmutableArray<IPNetwork> Subnets);
+public sealed record NetworkIdentity(string Id, string Name, string Driver, bool HasNames, ImmutableArray<IPNetwork> Subnets)
+{
+    private const int ShortIdLength = 12;
+
+    /// <summary>Returns whether the network was found by a prefix of its id that is short enough to match by chance.</summary>
+    internal bool IsGuessFor(string input) => input != Name && input.Length < ShortIdLength;
+}
 
 /// <param name="Name">Name of the container.</param>
 /// <param name="Endpoints">Empty for a namespace with only a loopback interface.</param>
