@@ -159,6 +159,10 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
 
         switch (words[0])
         {
+            case CompletionScripts.Command or ManualPages.Command when words is [_, "--help" or "-h"]:
+                var argument = words[0] == ManualPages.Command ? "DIRECTORY" : "bash|fish|zsh";
+                await session.Out.WriteLineAsync($"Usage:  {session.Program} {words[0]} {argument}");
+                return 0;
             case CompletionScripts.Command when words.Count == 2:
                 await session.Out.WriteLineAsync(CompletionScripts.For(words[1], session.Program));
                 return 0;

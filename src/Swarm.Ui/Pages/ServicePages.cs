@@ -86,9 +86,12 @@ internal static class ServicePages
         }
 
         var (image, previous) = (ImageOf(service.Spec), ImageOf(service.PreviousSpec));
+
+        // The rest of such a note stands in the table of tasks.
+        var isRepeated = service.UpdateStatus is { Message: [_, ..] message } && row.Note.StartsWith(message, StringComparison.Ordinal);
         var facts = Facts(
             ("Replicas", Replicas(row)),
-            ("Note", Text(row.Note)),
+            ("Note", Text(isRepeated ? "" : row.Note)),
             ("Image", Text(image)),
             ("Previous image", Text(previous == image ? "" : previous)),
             ("Addresses", Text(SiteLabels.Find(service.Spec) is { } site ? string.Join(", ", site.Addresses) : "")),

@@ -42,7 +42,7 @@ internal static class RegistryUserCommands
         var user = new Argument<string>("USER") { Description = Anyone };
         var repositories = new Argument<string>("REPOSITORIES") { Description = "The same text as in the grant" };
         return cli.OnEngine(
-            new Command("revoke", "Remove a grant. Issued tokens remain valid for up to five minutes") { user, repositories },
+            new Command("revoke", "Remove a grant, also for the tokens that were issued") { user, repositories },
             (parsed, client, cancellation) =>
                 client.RevokeRegistryAccessAsync(parsed.GetRequiredValue(user), parsed.GetRequiredValue(repositories), cancellation)
         );
