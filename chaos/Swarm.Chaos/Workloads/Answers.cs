@@ -7,7 +7,7 @@ namespace Swarm.Chaos.Workloads;
 /// <summary>
 /// Decides whether a write can still take effect after an error response. Only errors that managers return before they
 /// propose a change, or when the log itself rejects the proposal, rule that out; every other error is ambiguous. See
-/// Swarm.Manager/Requests/Commits.cs and Swarm.Api/Http/ErrorMiddleware.cs.
+/// Swarm.Manager/Control/Requests/Commits.cs and Swarm.Api/Http/ErrorMiddleware.cs.
 /// </summary>
 public static class Answers
 {
