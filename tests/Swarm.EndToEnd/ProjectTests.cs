@@ -59,7 +59,7 @@ public sealed class ProjectTests : IAsyncLifetime
         Assert.Empty(Directory.GetFileSystemEntries($"{_lab.Paths("m1").Data}/project-files"));
 
         Write("app.conf", "one ");
-        Assert.Equal("Service shop_web is unchanged", await DeployAsync("--dry-run"));
+        Assert.Matches("^What a task writes to ./app.conf ends .*\nService shop_web is unchanged$", await DeployAsync("--dry-run"));
         Write("app.conf", "two ");
         await DeployAsync();
         await ExpectAsync("two 2000000", "exec", "shop_web", "/site/run");
@@ -142,7 +142,7 @@ public sealed class ProjectTests : IAsyncLifetime
 
         Write("key", "second");
         const string web = "  web: {<<: *box, environment: [KEY=second], ports: [80:80]}\n";
-        Compose(web + "  new: {<<: *box, volumes: ['./key:/key']}");
+        Compose(web + "  new: {<<: *box, volumes: ['./key:/key:ro']}");
         Assert.Equal(
             """
             Would remove service shop_old

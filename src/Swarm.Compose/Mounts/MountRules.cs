@@ -77,7 +77,9 @@ internal sealed class MountRules(StackPaths survey, IReadOnlySet<string> bound, 
         }
 
         var isOnAllNodes = HaveAllAnswered && survey.Nodes.All(node => node.WithData.Contains(path.Full));
-        return (isOnAllNodes && !path.HasContent) || (!isOnlyOnClient && path.Parents.Any(parent => bound.Contains(parent.Full)));
+        var isSharedData = !path.IsFile && uses.Any(use => use is { Writes: true, IsSingle: false, Consent: not "disposable" });
+        return (isOnAllNodes && (!path.HasContent || isSharedData))
+            || (!isOnlyOnClient && path.Parents.Any(parent => bound.Contains(parent.Full)));
     }
 
     private InVolume? VolumeOf(ProjectPath path, IReadOnlyList<BindUse> uses)

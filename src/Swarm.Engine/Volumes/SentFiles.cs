@@ -67,7 +67,7 @@ internal sealed class SentFiles(string folder)
             }
 
             Mark(content, $"{version} {seconds} {HashOf(content, seconds)}");
-            RemoveSent();
+            RemoveSent(Walk(content, []).ToDictionary(entry => entry.Key, entry => entry.IsFolder));
         }
     }
 
@@ -86,7 +86,8 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Checks each file again, because a task of another service may be writing by now.</summary>
-    private void RemoveSent()
+    /// <param name="next">The paths of the next version, and whether each is a directory.</param>
+    private void RemoveSent(Dictionary<string, bool> next)
     {
         if (IsWritten)
         {
@@ -96,13 +97,26 @@ internal sealed class SentFiles(string folder)
         using var root = OpenRoot(folder);
         var time = MarkOf(root).Time;
         Mark(root, $"{Partial} {time} {Partial}");
+        var kept = "";
         foreach (var entry in Walk(root, []).Where(entry => !entry.Counts || entry.HasTime(time)))
         {
-            if (Unlink(entry.Parent, entry.Name, directory: entry.Stat.Kind == S_IFDIR) is not 0 and var errno)
+            if (MayBeMounted(entry) || kept.StartsWith(entry.Key + "/", StringComparison.Ordinal))
+            {
+                kept = entry.Key;
+            }
+            else if (Unlink(entry.Parent, entry.Name, directory: entry.IsFolder) is not 0 and var errno)
             {
                 throw Failure("remove", entry.Path, errno);
             }
         }
+
+        // The removal of a mount point would detach its mount in the tasks that still run.
+        bool MayBeMounted(Entry entry) =>
+            next.TryGetValue(entry.Key, out var isFolder)
+                ? isFolder && entry.IsFolder
+                : !entry.Counts && entry.HasTime(0) && !IsInFile(entry.Key);
+
+        bool IsInFile(string path) => path != "" && (!next.GetValueOrDefault(path, true) || IsInFile(path[..path.LastIndexOf('/')]));
     }
 
     private static void Mark(SafeFileHandle root, string text)
@@ -159,8 +173,12 @@ internal sealed class SentFiles(string folder)
 
     private sealed record Entry(SafeFileHandle Parent, byte[] Name, byte[] Path, Stat Stat)
     {
+        public string Key => Encoding.Latin1.GetString(Path);
+
+        public bool IsFolder => Stat.Kind == S_IFDIR;
+
         /// <summary>False for directories and mount points.</summary>
-        public bool Counts => Stat.Kind != S_IFDIR && !(Stat.Size == 0 && HasTime(0));
+        public bool Counts => !IsFolder && !(Stat.Size == 0 && HasTime(0));
 
         public bool HasTime(long seconds) => Stat.Modified.Seconds == seconds && Stat.Modified.Nanoseconds == 0;
     }

@@ -86,23 +86,37 @@ internal sealed class StagedContent(string data)
         var isMounted = OverlayMount.IsMountPoint(data);
         if (!isMounted)
         {
-            foreach (var name in Names(content))
-            {
-                if (TryStat(target, name, out _))
-                {
-                    Tree.Delete(content, name); // another container that uses the volume has created it in the meantime
-                }
-                else
-                {
-                    Rename(content, name, target, name);
-                }
-            }
+            Merge(content, target);
         }
 
         Copy(content, target, CancellationToken.None);
         if (isMounted)
         {
             SyncFileSystem(target);
+        }
+    }
+
+    /// <summary>Leaves only the directories that both have.</summary>
+    private static void Merge(SafeFileHandle content, SafeFileHandle target)
+    {
+        // A descriptor can be listed only once.
+        using var listed = OpenRoot(DescriptorPath(content));
+        foreach (var name in Names(listed))
+        {
+            using var from = OpenAt(content, name, O_DIRECTORY, out _);
+            using var to = OpenAt(target, name, O_DIRECTORY, out _);
+            if (from is not null && to is not null)
+            {
+                Merge(from, to);
+            }
+            else if (TryStat(target, name, out _))
+            {
+                Tree.Delete(content, name); // another container that uses the volume has created it in the meantime
+            }
+            else
+            {
+                Rename(content, name, target, name);
+            }
         }
     }
 }

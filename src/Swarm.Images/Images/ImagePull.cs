@@ -194,15 +194,27 @@ internal sealed class ImagePull(
     {
         await source.PingAsync(cancellation);
         var name = reference.Digest?.ToString() ?? reference.Tag!;
-        FetchedManifest? top = null;
-        if (store.State.FindByName(reference) is not null)
+        var top = await FindUnchangedAsync(source, name, cancellation);
+        return await RunAsync(source, top ?? await source.GetManifestAsync(name, cancellation), cancellation);
+    }
+
+    /// <summary>Docker Hub counts a GET as a pull, but not a HEAD.</summary>
+    private async Task<FetchedManifest?> FindUnchangedAsync(RegistryRepository source, string name, CancellationToken cancellation)
+    {
+        if (store.State.FindByName(reference) is null)
         {
-            // Docker Hub counts a GET as a pull, but not a HEAD.
-            var digest = await source.ResolveAsync(name, cancellation);
-            top = (reference.Digest ?? digest) == digest ? Known(digest, $"{digest}") : null;
+            return null;
         }
 
-        return await RunAsync(source, top ?? await source.GetManifestAsync(name, cancellation), cancellation);
+        try
+        {
+            var digest = await source.ResolveAsync(name, cancellation);
+            return (reference.Digest ?? digest) == digest ? Known(digest, $"{digest}") : null;
+        }
+        catch (RegistryException)
+        {
+            return null; // the GET is retried, and only its answer explains a refusal
+        }
     }
 
     /// <summary>Returns a stored manifest, if its image came from this repository. Naming a digest must not give it to another.</summary>

@@ -20,7 +20,20 @@ public sealed class SentFilesTests : IDisposable
         new SentFiles(Data).MakeMountPoint("sub/point", isFolder: false, default);
         File.SetUnixFileMode($"{Data}/sub/one", UnixFileMode.UserRead);
         Send("two");
-        Assert.Equal(["two"], Directory.GetFiles($"{Data}/sub").Select(File.ReadAllText));
+        Assert.Equal(["point", "two"], Directory.GetFiles($"{Data}/sub").Select(Path.GetFileName).Order());
+    }
+
+    [RootFact]
+    public void Directories_that_running_tasks_have_mounted_stay()
+    {
+        Send("one");
+        new SentFiles(Data).MakeMountPoint("deep/uploads", isFolder: true, default);
+        Directory.CreateDirectory($"{Data}/stale");
+        using var mounted = DirectoryCalls.OpenRoot($"{Data}/sub");
+        Send("two");
+        Assert.Equal("two", File.ReadAllText($"/proc/self/fd/{mounted.DangerousGetHandle()}/two"));
+        Assert.Equal((true, false), (Directory.Exists($"{Data}/deep/uploads"), Directory.Exists($"{Data}/stale")));
+        Assert.False(new SentFiles(Data).IsWritten);
     }
 
     [RootFact]

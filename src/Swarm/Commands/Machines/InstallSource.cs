@@ -61,6 +61,9 @@ internal sealed class InstallSource
                 "apt-get",
                 "cat >swarm.deb; chmod 755 .; export DEBIAN_FRONTEND=noninteractive; apt-get -qq update; "
                     + "dpkg-deb -x swarm.deb files; again=--reinstall; if runs files/usr/bin/swarm; then again=; fi; "
+                    // Versions that differ only in their hash have no order.
+                    + "new=$(dpkg-deb -f swarm.deb Version); case $(dpkg-query -W -f '${Version}' swarm-engine 2>/dev/null || true) in "
+                    + "\"${new%%+*}\"+*) again=\"$again --allow-downgrades\" ;; esac; "
                     + "apt-get -qq -y -o DPkg::Lock::Timeout=300 install $again --no-install-recommends ./swarm.deb"
             ),
             [0xed, 0xab, 0xee, 0xdb, ..] => new(path, "dnf", "cat >swarm.rpm; dnf -q -y install ./swarm.rpm"),
