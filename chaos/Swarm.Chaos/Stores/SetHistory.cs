@@ -85,7 +85,7 @@ internal sealed class SetHistory
         var later = _lists.FindAll(list => list.Node == first.Node && list.Completed >= first.Completed);
         var isStuck =
             later[^1].Values!.Count == size
-            && later.Count(list => list.Values!.Count == size && list.Completed < Acknowledged[^1].Invoked) >= EqualLists;
+            && later.Count(list => list.Values!.Count == size && list.Invoked < Acknowledged[^1].Invoked) >= EqualLists;
         var unit = size < RoundSize ? SmallRoundSize : RoundSize;
         return isStuck && size > 0 && size % unit == 0 ? size : null;
     }
