@@ -111,6 +111,9 @@ public sealed record Operation
     /// <summary>Whether it tried the workload before the run, when the application may still have been starting.</summary>
     internal bool IsTrial { get; init; }
 
+    /// <summary>Whether it failed because its member or its program did not run, so that the store never saw it.</summary>
+    internal bool IsUnsent { get; init; }
+
     /// <summary>Whether it shows that the store takes writes. A lock can be released by a client that never got it.</summary>
     internal bool IsProgress => IsWrite && Outcome == Outcome.Ok && Kind != OperationKind.Release;
 

@@ -10,9 +10,8 @@ namespace Swarm.Chaos.Stores;
 /// <param name="hasUse">Whether holders also work on what the lock protects.</param>
 internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUse) : IStoreModel
 {
-    private const int ReleaseAttempts = 50;
+    private const int Attempts = 100;
 
-    /// <summary>A holder must outlast a restart of the store to see that the lock was forgotten.</summary>
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(4);
 
     /// <summary>Holders do not outstay a longer lease, because the run would see too few of them.</summary>
@@ -56,12 +55,14 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
                 continue;
             }
 
-            foreach (var request in acquire.Outcome == Outcome.Ok ? Holding(acquire, dice) : [Release(acquire)])
+            foreach (
+                var request in acquire.Outcome == Outcome.Ok ? Holding(acquire, dice, Challenges(values, last, doubts)) : [Release(acquire)]
+            )
             {
                 yield return request;
             }
 
-            for (var attempt = 1; attempt < ReleaseAttempts && last().Outcome == Outcome.Unknown; attempt++)
+            for (var attempt = 1; attempt < Attempts && last().Outcome == Outcome.Unknown; attempt++)
             {
                 yield return Release(acquire);
             }
@@ -107,26 +108,46 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
 
         // A lease that the scenario does not name shows here.
         await Task.Delay(lease is null ? LongestHold : TimeSpan.Zero, trial.Time, cancellation);
-        var second = await trial.Rival.CallAsync(Acquire(trial.Values), cancellation);
+        var second = await trial.Client.CallAsync(Acquire(trial.Values), cancellation);
         if (second.Outcome == Outcome.Failed)
         {
             return null;
         }
 
-        await trial.Rival.CallAsync(Release(second), cancellation);
+        await trial.Client.CallAsync(Release(second), cancellation);
         return $"{second} was not refused while {first.Value} held the lock: name the text of a refusal with 'refused', or set 'lease'";
     }
 
     /// <summary>Half of the holders outstay a short lease, as a process does that hangs.</summary>
-    private StoreRequest[] Holding(Operation acquire, SeededRandom dice)
+    private IEnumerable<StoreRequest> Holding(Operation acquire, SeededRandom dice, IEnumerable<StoreRequest> challenges)
     {
+        StoreRequest[] uses = hasUse ? [Use(acquire)] : [];
         var hold = dice.Between(LongestHold / 2, LongestHold);
         if (lease is { } length && length <= ShortLease)
         {
-            hold = length * (dice.Chance(0.5) ? 1.5 : 0.8);
+            (hold, challenges) = (length * (dice.Chance(0.5) ? 1.5 : 0.8), []);
         }
 
-        return hasUse ? [Use(acquire), Use(acquire) with { After = hold }, Release(acquire)] : [Release(acquire) with { After = hold }];
+        var afterwards = challenges.Concat(uses).Append(Release(acquire));
+        return uses.Concat(afterwards.Select((request, position) => request with { After = position == 0 ? hold : TimeSpan.Zero }));
+    }
+
+    /// <summary>Asks as a second owner until the store answers. So a holder outlasts a restart that forgets the lock.</summary>
+    private IEnumerable<StoreRequest> Challenges(StoreValues values, Func<Operation> last, Queue<Operation> doubts)
+    {
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            yield return Acquire(values);
+            if (last().Outcome != Outcome.Failed)
+            {
+                doubts.Enqueue(last());
+            }
+
+            if (last() is { Outcome: not Outcome.Unknown, IsUnsent: false })
+            {
+                yield break;
+            }
+        }
     }
 
     private StoreRequest Acquire(StoreValues values) => new(StoreRequest.Acquire, name, values.Next());

@@ -44,6 +44,7 @@ internal sealed class StoreClient(
             Outcome = outcome,
             Expected = request.Old,
             Value = request.Value,
+            IsUnsent = outcome == Outcome.Failed && _connection is null,
             Arguments = request.Arguments,
             Error = isOk ? null : Shortened(text),
         };

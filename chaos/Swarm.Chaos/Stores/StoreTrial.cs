@@ -3,12 +3,10 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>One attempt to use a store before the faults. Without it, a mistake in the operations would look like a violation.</summary>
-/// <param name="Rival">Another client, of the same member if there is one.</param>
 /// <param name="Earlier">The operations of the attempts before.</param>
 internal sealed record StoreTrial(
     StoreSpec Spec,
     StoreClient Client,
-    StoreClient Rival,
     StoreValues Values,
     IReadOnlyList<Operation> Earlier,
     TimeProvider Time

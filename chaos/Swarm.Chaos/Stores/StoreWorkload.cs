@@ -148,8 +148,7 @@ internal sealed class StoreWorkload : IDisposable
             return $"the setup of client {client.Number} failed: {failed.Text}";
         }
 
-        var rival = _clients.MaxBy(other => (other != client, other.Member == client.Member))!;
-        return await Spec.Model.TryAsync(new StoreTrial(Spec, client, rival, _values, _history.Operations(), _time), cancellation);
+        return await Spec.Model.TryAsync(new StoreTrial(Spec, client, _values, _history.Operations(), _time), cancellation);
     }
 
     private async Task<List<Operation>> ReadAllAsync(CancellationToken cancellation)

@@ -61,6 +61,28 @@ public sealed class MutationTests
     public void Lock_without_a_lease_is_not_left_to_an_owner_without_an_answer() =>
         Assert.All(Histories("lock"), history => Assert.InRange(history.Latest.Invoked.TotalSeconds, 20, 41));
 
+    [Fact]
+    public void Holder_keeps_its_lock_until_the_store_is_back()
+    {
+        var last = Histories("lock").First().Early;
+        using var requests = Models["lock"].Requests(new SeededRandom(1), new StoreValues(0), () => last).GetEnumerator();
+        foreach (
+            var (outcome, isUnsent) in new[]
+            {
+                (Outcome.Ok, false),
+                (Outcome.Unknown, false),
+                (Outcome.Failed, true),
+                (Outcome.Failed, false),
+            }
+        )
+        {
+            Assert.True(requests.MoveNext() && requests.Current.Verb == StoreRequest.Acquire);
+            last = last with { Outcome = outcome, IsUnsent = isUnsent };
+        }
+
+        Assert.True(requests.MoveNext() && requests.Current.Verb == StoreRequest.Release);
+    }
+
     /// <param name="anomaly">Empty if the model allows the damage.</param>
     [Theory]
     [InlineData("set", "a value is never stored", "lost")]
