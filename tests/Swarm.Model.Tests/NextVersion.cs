@@ -92,6 +92,9 @@ public sealed record ServiceSpec : VersionedRecord
     [Key(9)]
     public ImmutableSortedDictionary<string, long> FineDurations { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
+
+    [Key(10)]
+    public bool HasHalfResources { get; init; }
 }
 
 [MessagePackObject]

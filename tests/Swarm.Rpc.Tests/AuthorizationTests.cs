@@ -70,6 +70,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/Checkup"] = [Manager],
         ["/swarm.NodeWork/Audit"] = [Manager],
         ["/swarm.NodeWork/FindImage"] = [Manager],
+        ["/swarm.NodeWork/Paths"] = [Manager],
         ["/swarm.NodeWork/Prune"] = [Manager],
         ["/swarm.NodeWork/Load"] = [Manager],
         ["/swarm.NodeWork/Floating"] = [Manager],

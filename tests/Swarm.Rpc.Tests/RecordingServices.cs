@@ -197,6 +197,12 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return Task.FromResult(new FindImageResponse());
     }
 
+    public Task<MountSources> PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation)
+    {
+        Calls.Enqueue(("Paths", caller.NodeId));
+        return Task.FromResult(new MountSources());
+    }
+
     public Task<PruneNodeResponse> PruneAsync(NodeIdentity caller, PruneNodeRequest request, CancellationToken cancellation)
     {
         Calls.Enqueue(("Prune", caller.NodeId));

@@ -99,4 +99,6 @@ public sealed record BridgeOptions(string RunFolder, string InstanceId)
     public Model.ConditionBoard Conditions { get; init; } = new(TimeProvider.System);
 
     internal NetworkDefaults NewNetworks => new(DefaultPools, InstanceId, DefaultNetworkOptions);
+
+    internal string SpareFolder => Path.Combine(RunFolder, "spares");
 }

@@ -81,7 +81,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         );
         var ingress = _ingress = new ServiceIngress(options, Networks, tables, _overlayLinks, serviceRules, _logger);
         var planner = new NetworkPlanner(options, _links, time, random);
-        var files = new NetworkFiles(options.StateFolder, Path.Combine(options.RunFolder, "spares"));
+        var files = new NetworkFiles(options.StateFolder, options.SpareFolder);
         Local = new LocalNetworks(Networks, Sandboxes, planner, files, _links, _firewall, ingress, _logger);
         Default = new DefaultNetwork(options, _links, _logger);
 
@@ -191,6 +191,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         Default.Forget();
         Sandboxes.DeleteFolders();
         Directory.Delete(_options.StateFolder, recursive: true);
+        Directory.Delete(_options.SpareFolder, recursive: true);
     }
 
     /// <summary>Ends all threads and closes all sockets. Containers stay connected.</summary>
