@@ -26,3 +26,16 @@ provide_docker_node() {
     export DOCKER_NODE=$peers/docker/node
     install "$root/tests/Swarm.Benchmarks/docker-node" "$DOCKER_NODE"
 }
+
+# conda-forge's buildx does not know its version, without which Compose refuses it. A script reports that of its package.
+provide_plugins() {
+    local plugins=$peers/config/cli-plugins version
+    version=$(basename "$peers"/programs/conda-meta/docker-buildx-*.json | cut -d - -f 3)
+    mkdir -p "$plugins"
+    ln -sf "$peers/programs/bin/docker-compose" "$plugins"
+    install /dev/stdin "$plugins/docker-buildx" <<END
+#!/bin/sh
+[ "\$1" = docker-cli-plugin-metadata ] || exec "$peers/programs/bin/docker-buildx" "\$@"
+echo '{"SchemaVersion": "0.1.0", "Vendor": "Docker Inc.", "Version": "v$version"}'
+END
+}
