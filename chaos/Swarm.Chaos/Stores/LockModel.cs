@@ -38,7 +38,7 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
 
     public IEnumerable<StoreRequest> Requests(SeededRandom dice, StoreValues values, Func<Operation> last)
     {
-        // A request without an answer may take the lock at any time, and without a lease nobody else would free it.
+        // A request that timed out may still acquire the lock. Without a lease, it would never be released.
         var doubts = new Queue<Operation>();
         while (true)
         {
