@@ -22,7 +22,13 @@ namespace Swarm.Proxy;
 
 /// <summary>Returns the TLS options for a connection. Throws to refuse it.</summary>
 /// <param name="isAcme">Whether the client validates a TLS-ALPN-01 challenge.</param>
-internal delegate ValueTask<SslServerAuthenticationOptions> TlsChoice(string host, bool isAcme, CancellationToken cancellation);
+/// <param name="isBalancer">Whether the connection comes from a trusted balancer.</param>
+internal delegate ValueTask<SslServerAuthenticationOptions> TlsChoice(
+    string host,
+    bool isAcme,
+    bool isBalancer,
+    CancellationToken cancellation
+);
 
 /// <summary>
 /// One port of the proxy. Each port has its own server, so that it works even if the other port is taken. Owned by one loop.
@@ -146,6 +152,7 @@ internal sealed partial class ProxyListener(
                         tls(
                             HostNames.OfHandshake(context.ClientHelloInfo.ServerName),
                             context.Connection.Items[ClientHello.AcmeProtocol] is true,
+                            proxies.IsBalancer(context.Connection),
                             context.CancellationToken
                         ),
                 }

@@ -126,8 +126,20 @@ internal sealed partial class RunningProxy : IAsyncDisposable
             ? new(_challenges.FindAsync(host, path[Challenges.Path.Length..], context.RequestAborted))
             : default;
 
-    private async ValueTask<SslServerAuthenticationOptions> ChooseTlsAsync(string host, bool isAcme, CancellationToken cancellation)
+    private async ValueTask<SslServerAuthenticationOptions> ChooseTlsAsync(
+        string host,
+        bool isAcme,
+        bool isBalancer,
+        CancellationToken cancellation
+    )
     {
+        if (isBalancer && host.Length == 0)
+        {
+            // The balancers of AWS send no server name, and check no certificate.
+            const string nameless = "nameless.invalid";
+            return new SslServerAuthenticationOptions { ServerCertificateContext = _certificates.For(nameless, nameless) };
+        }
+
         var siteHost = _state.Routes.FindSecureHost(host) ?? throw new AuthenticationException("no site has this host name");
         if (!isAcme)
         {

@@ -1,9 +1,11 @@
 using System.Net;
+using System.Net.Security;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
 using Swarm.Model;
+using Swarm.Proxy.Backends;
 using Swarm.Proxy.Tests.Differential;
 using Swarm.Proxy.Visitors;
 using Swarm.Store;
@@ -38,6 +40,18 @@ public sealed class BalancerTests
         await using var rig = await StartAsync();
         await using var connection = await rig.ConnectAsync(HttpPort, IPAddress.Parse(from));
         Assert.Equal(client, (await AskAsync(new Wire(connection), header, "shop.test", fields))["client"]);
+    }
+
+    [Fact]
+    public async Task Only_a_trusted_balancer_may_leave_out_the_server_name()
+    {
+        await using var rig = await StartAsync();
+        await using var balancer = new SslStream(await rig.ConnectAsync(HttpsPort));
+        await balancer.AuthenticateAsClientAsync(TaskDialer.TlsOptions(""));
+        Assert.Equal("192.0.2.9 https", (await AskAsync(new Wire(balancer), "", "secure.test", Claim))["client"]);
+
+        await using var stranger = new SslStream(await rig.ConnectAsync(HttpsPort, IPAddress.Parse("127.0.0.2")));
+        await Assert.ThrowsAsync<IOException>(() => stranger.AuthenticateAsClientAsync(TaskDialer.TlsOptions("")));
     }
 
     [Fact]

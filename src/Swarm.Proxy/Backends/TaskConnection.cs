@@ -46,7 +46,8 @@ internal sealed class TaskConnection : IDisposable
     /// <summary>Why reading has failed, or the connection has closed itself.</summary>
     internal Exception? Failure { get; private set; }
 
-    internal ReadOnlySpan<byte> Buffered => _buffer.AsSpan(_start.._end);
+    /// <summary>The read ahead completes on another thread, so its bytes count only after <see cref="TryReadAsync"/>.</summary>
+    internal ReadOnlySpan<byte> Buffered => _readAhead is null ? _buffer.AsSpan(_start.._end) : [];
 
     /// <summary>Whether the task has sent anything since the connection was last idle.</summary>
     internal bool HasAnswered { get; private set; }

@@ -14,6 +14,10 @@ internal sealed class TrustedProxies
 
     internal void Update(IEnumerable<string> networks) => _networks = [.. networks.Select(network => IPNetwork.Parse(network))];
 
+    /// <summary>Returns whether a connection that <see cref="ReadHeaderAsync"/> has seen comes from a trusted balancer.</summary>
+    internal bool IsBalancer(ConnectionContext connection) =>
+        connection.Features.Get<ProxyHeader>() is not null || IsTrusted((connection.RemoteEndPoint as IPEndPoint)?.Address);
+
     /// <summary>Reads the PROXY protocol, if a trusted balancer uses it. The connection then counts as one of its client.</summary>
     internal async Task ReadHeaderAsync(ConnectionContext connection, CancellationToken cancellation)
     {
