@@ -27,6 +27,9 @@ internal sealed class ShimLoop : IDisposable
     /// descendants is lost.
     /// </summary>
     private const int DrainLimit = 1 << 20;
+
+    /// <summary>How long an exec waits for the output of its descendants, such as a `tee`. Docker waits as long.</summary>
+    private const int LingerMilliseconds = 2000;
     private readonly ShimOptions _options;
     private readonly TimeProvider _time;
     private readonly ShimProcesses _processes;
@@ -39,6 +42,7 @@ internal sealed class ShimLoop : IDisposable
     private readonly byte[] _frame = new byte[ShimFrame.HeaderSize + ShimFrame.MaximumPayload];
     private readonly int _listener;
     private byte[]? _exit;
+    private long? _endedAt;
     private bool _started,
         _done;
     private int _result;
@@ -61,10 +65,11 @@ internal sealed class ShimLoop : IDisposable
     {
         _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Ready, default);
         Span<Epoll.Event> ready = stackalloc Epoll.Event[EventBatch];
+        var linger = 0;
         while (!_done)
         {
             Rearm();
-            var count = _epoll.Wait(ready, _oomKills.Timeout);
+            var count = _epoll.Wait(ready, linger > 0 ? linger : _oomKills.Timeout);
             if (count == 0)
             {
                 ReportOomKills();
@@ -77,7 +82,11 @@ internal sealed class ShimLoop : IDisposable
 
             if (_processes.Status is { } status && _exit is null)
             {
-                Drain(status);
+                linger = LingerAfter(status);
+                if (linger == 0)
+                {
+                    Drain(status);
+                }
             }
 
             if (_exit is not null && !_processes.IsDeleting && !_clients.AnyPending)
@@ -270,6 +279,18 @@ internal sealed class ShimLoop : IDisposable
         _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Failed, reason);
         _result = 1;
         _done = true;
+    }
+
+    /// <summary>Returns for how many more milliseconds the output may flow after the process has ended.</summary>
+    private int LingerAfter(WaitStatus status)
+    {
+        if (!_options.IsExec || status.Signal != 0 || _stdio is { Output: < 0, Error: < 0 })
+        {
+            return 0;
+        }
+
+        _endedAt ??= _time.GetTimestamp();
+        return (int)Math.Max(0, LingerMilliseconds - _time.GetElapsedTime(_endedAt.Value).TotalMilliseconds);
     }
 
     /// <summary>

@@ -52,6 +52,22 @@ public sealed class SlowClientTests
     }
 
     [RootFact]
+    public async Task Exec_delivers_what_a_child_writes_after_its_end_but_does_not_wait_for_the_child()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        const string script = "(while [ -e /proc/$$ ]; do :; done; sleep 0.05; echo late; sleep 1000) &";
+        var exec = fixture.Engine.Execs.Create(
+            await fixture.RunAsync("sleep 1000"),
+            new ExecCreateRequest { Cmd = ["/bin/busybox", "sh", "-c", script], AttachStdout = true }
+        );
+        var session = await fixture.Engine.Execs.StartAsync(exec, new ExecStartRequest(), CancellationToken.None);
+        await using var client = new PausingClient();
+        client.BeginReading();
+        await session!.RunAsync(client, CancellationToken.None).WaitAsync(EngineFixture.Deadline);
+        Assert.Equal("late\n"u8.ToArray(), client.Payloads(ShimFrameKind.Stdout));
+    }
+
+    [RootFact]
     public async Task Observer_that_does_not_read_delays_neither_the_log_nor_others()
     {
         await using var fixture = await EngineFixture.StartAsync();
