@@ -202,7 +202,7 @@ public static class ContainerEndpoints
         var until = PruneUntil.Of(filters, engine.Now);
         var (removed, freed) = await engine.PruneAsync(
             c =>
-                filters.Labels("label", c.Record.Config.Labels ?? [])
+                filters.ExactLabels("label", c.Record.Config.Labels ?? [])
                 && filters.WithoutLabels("label!", c.Record.Config.Labels ?? [])
                 && (until is null || c.Record.Created < until),
             context.RequestAborted

@@ -45,7 +45,7 @@ internal static class ContainerFilter
             var status = state.Status.ToString().ToLowerInvariant();
             return filters.Prefix("id", record.Id)
                 && (names.Count == 0 || names.Exists(n => n.IsMatch(record.Name) || n.IsMatch("/" + record.Name)))
-                && filters.Labels("label", record.Config.Labels ?? [])
+                && filters.ExactLabels("label", record.Config.Labels ?? [])
                 && filters.Exact("status", status)
                 && filters.Exact("health", container.Health?.Status ?? "none")
                 && (published is null || (container.Network?.Ports.Any(p => published.Contains((p.HostPort, p.Protocol))) ?? false))

@@ -93,7 +93,7 @@ public static class EventEndpoints
         )
         && filters.Exact("action", message.Action)
         && filters.Exact("scope", message.Scope)
-        && filters.Labels("label", message.Actor.Attributes)
+        && filters.ExactLabels("label", message.Actor.Attributes)
         && Objects
             .Where(filters.Has)
             .All(o =>

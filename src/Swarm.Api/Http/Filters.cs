@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Swarm.Engine;
 
@@ -77,28 +78,18 @@ public sealed class Filters
 
     /// <inheritdoc cref="Labels"/>
     public static bool HasLabels<TValue>(IEnumerable<string> all, IReadOnlyDictionary<string, TValue> labels)
-        where TValue : class? =>
-        all.All(expected =>
-        {
-            var equals = expected.IndexOf('=');
-            return equals < 0 || equals == expected.Length - 1
-                ? labels.ContainsKey(expected.TrimEnd('='))
-                : labels.TryGetValue(expected[..equals], out var value)
-                    && expected.AsSpan(equals + 1).SequenceEqual(value?.ToString() ?? "");
-        });
+        where TValue : class? => all.All(label => HasLabel(label.IndexOf('=') == label.Length - 1 ? label.TrimEnd('=') : label, labels));
+
+    /// <summary>Like <see cref="Labels"/>, but `name=` needs an empty value, as for the objects of Docker's engine.</summary>
+    internal bool ExactLabels<TValue>(string key, IReadOnlyDictionary<string, TValue> labels)
+        where TValue : class? => this[key].All(label => HasLabel(label, labels));
 
     /// <summary>Returns <c>true</c> if <paramref name="labels"/> has none of the labels of the filter.</summary>
     public bool WithoutLabels<TValue>(string key, IReadOnlyDictionary<string, TValue> labels)
-        where TValue : class? =>
-        !this[key]
-            .Any(unwanted =>
-            {
-                var equals = unwanted.IndexOf('=');
-                return equals < 0
-                    ? labels.ContainsKey(unwanted)
-                    : labels.TryGetValue(unwanted[..equals], out var value)
-                        && unwanted.AsSpan(equals + 1).SequenceEqual(value?.ToString() ?? "");
-            });
+        where TValue : class? => !this[key].Any(label => HasLabel(label, labels));
+
+    /// <summary>Returns <c>true</c> if the filter is not set, or has the value or a regular expression that matches it.</summary>
+    internal bool Pattern(string key, string value) => Exact(key, value) || this[key].Any(pattern => IsMatch(value, pattern));
 
     /// <summary>Reads a boolean filter, such as dangling. Returns <c>null</c> if it is not set.</summary>
     /// <exception cref="EngineException">400: a value is not true, false, 1 or 0, or the values contradict each other.</exception>
@@ -112,5 +103,29 @@ public sealed class Filters
         var isTrue = values.Contains("1") || values.Contains("true");
         var isFalse = values.Contains("0") || values.Contains("false");
         return isTrue != isFalse ? isTrue : throw EngineException.BadRequest($"invalid filter '{key}=[{string.Join(' ', values)}]'");
+    }
+
+    private static bool HasLabel<TValue>(string label, IReadOnlyDictionary<string, TValue> labels)
+        where TValue : class?
+    {
+        var equals = label.IndexOf('=');
+        if (equals < 0)
+        {
+            return labels.ContainsKey(label);
+        }
+
+        return labels.TryGetValue(label[..equals], out var value) && label.AsSpan(equals + 1).SequenceEqual(value?.ToString() ?? "");
+    }
+
+    private static bool IsMatch(string value, string pattern)
+    {
+        try
+        {
+            return Regex.IsMatch(value, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            return false; // as in Docker, an invalid expression matches nothing
+        }
     }
 }

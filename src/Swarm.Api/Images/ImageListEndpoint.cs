@@ -31,10 +31,11 @@ internal static class ImageListEndpoint
             }
 
             var tags = image.RepoTags.Where(tag => patterns.Count == 0 || patterns.Exists(pattern => pattern.Matches(tag))).ToList();
+            var digests = image.RepoDigests.Where(name => patterns.Count == 0 || patterns.Exists(one => one.Matches(name))).ToList();
             if (
-                (patterns.Count > 0 && tags.Count == 0)
+                (patterns.Count > 0 && tags.Count + digests.Count == 0)
                 || (dangling is { } expected && expected != image.RepoTags.IsEmpty)
-                || !filters.Labels("label", image.Config.Labels)
+                || !filters.ExactLabels("label", image.Config.Labels)
                 || (before is not null && !(image.Created < before))
                 || (since is not null && !(image.Created > since))
                 || (until is not null && !(image.Created < until))
@@ -49,7 +50,7 @@ internal static class ImageListEndpoint
                 ParentId = image.Parent,
                 SharedSize = shared ? images.SharedSize(image.Id) : -1,
                 RepoTags = tags,
-                RepoDigests = image.RepoDigests,
+                RepoDigests = digests,
                 Created = image.Created?.ToUnixTimeSeconds() ?? 0,
                 Size = image.Size,
                 Labels = image.Config.Labels,
@@ -78,7 +79,7 @@ internal static class ImageListEndpoint
         );
 
         bool Matches(Image image) =>
-            filters.Labels("label", image.Config.Labels)
+            filters.ExactLabels("label", image.Config.Labels)
             && filters["label!"].All(label => !Filters.HasLabels([label], image.Config.Labels))
             && (until is null || image.Created < until);
     }

@@ -35,6 +35,10 @@ internal sealed class ReferencePattern
         );
     }
 
-    /// <param name="tag">A name with a tag, such as busybox:latest.</param>
-    public bool Matches(string tag) => _regex.IsMatch(tag) || _regex.IsMatch(tag[..tag.LastIndexOf(':')]);
+    /// <param name="name">A name with a tag or a digest, such as busybox:latest.</param>
+    public bool Matches(string name)
+    {
+        var end = name.Contains('@') ? name.IndexOf('@') : name.LastIndexOf(':');
+        return _regex.IsMatch(name) || _regex.IsMatch(name.AsSpan(0, end));
+    }
 }

@@ -58,10 +58,10 @@ public static class NetworkEndpoints
         var networks = ListAll(catalog, view)
             .Where(one =>
                 filters.Prefix("id", one.Id)
-                && (!filters.Has("name") || filters["name"].Any(name => one.Name.Contains(name, StringComparison.Ordinal)))
+                && filters.Pattern("name", one.Name)
                 && filters.Exact("driver", one.Driver)
                 && filters.Exact("scope", one.Scope)
-                && filters.Labels("label", one.Labels)
+                && filters.ExactLabels("label", one.Labels)
                 && filters.Exact("type", IsPredefined(one) ? "builtin" : "custom")
                 && (unused is null || unused == IsUnused(view, one))
             );
@@ -148,7 +148,7 @@ public static class NetworkEndpoints
             var one in ListAll(catalog, view)
                 .Where(one =>
                     IsUnused(view, one)
-                    && filters.Labels("label", one.Labels)
+                    && filters.ExactLabels("label", one.Labels)
                     && filters.WithoutLabels("label!", one.Labels)
                     && (until is null || one.Created < until.Value.UtcDateTime)
                 )

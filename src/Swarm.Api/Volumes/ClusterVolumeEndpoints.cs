@@ -82,8 +82,8 @@ internal static class ClusterVolumeEndpoints
         var shown = volumes
             .Select(volume => Write(volume, access.Time.GetUtcNow()))
             .Where(volume =>
-                (!filters.Has("name") || filters["name"].Any(part => volume.Name.Contains(part, StringComparison.Ordinal)))
-                && filters.Labels("label", volume.Labels ?? [])
+                filters.Pattern("name", volume.Name)
+                && filters.ExactLabels("label", volume.Labels ?? [])
                 && (filters.Exact("node", volume.Node) || filters.Exact("node", volume.NodeID))
                 && filters.Exact("state", volume.State)
             );

@@ -29,8 +29,8 @@ public static class VolumeEndpoints
         var filters = Filters.Read(context, "name", "label", "driver", "dangling");
         var dangling = filters.Bool("dangling");
         var volumes = engine.Volumes.All.Where(v =>
-            (!filters.Has("name") || filters["name"].Any(n => v.Name.Contains(n, StringComparison.Ordinal)))
-            && filters.Labels("label", v.Labels)
+            filters.Pattern("name", v.Name)
+            && filters.ExactLabels("label", v.Labels)
             && filters.Exact("driver", "local")
             && (dangling is null || dangling == !engine.VolumeUsers.Of(v.Name).Any())
         );
@@ -65,7 +65,7 @@ public static class VolumeEndpoints
         // Before API 1.42, pruning included named volumes.
         var all = filters.Bool("all") ?? context.ApiVersion() < new ApiVersion(1, 42);
         var (removed, freed) = engine.VolumeUsers.Prune(v =>
-            (all || v.Anonymous) && filters.Labels("label", v.Labels) && filters.WithoutLabels("label!", v.Labels)
+            (all || v.Anonymous) && filters.ExactLabels("label", v.Labels) && filters.WithoutLabels("label!", v.Labels)
         );
         return context.WriteJsonAsync(new VolumesPruned(removed, freed), EngineJson.Default.VolumesPruned);
     }

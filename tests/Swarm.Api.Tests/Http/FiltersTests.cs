@@ -40,6 +40,20 @@ public sealed class FiltersTests
         Assert.False(Parse("{\"label\":[\"a=2\"]}").Labels("label", labels));
     }
 
+    [Theory]
+    [InlineData("name", "^n1$", true)]
+    [InlineData("name", "^1", false)]
+    [InlineData("name", "*", false)]
+    [InlineData("label", "env=prod", true)]
+    [InlineData("label", "env=", false)]
+    [InlineData("label", "empty=", true)]
+    public void Objects_of_the_engine_match_patterns_and_whole_labels(string key, string value, bool matches)
+    {
+        var filters = Parse($$"""{"{{key}}":["{{value}}"]}""");
+        var labels = new Dictionary<string, string> { ["env"] = "prod", ["empty"] = "" };
+        Assert.Equal(matches, filters.Pattern("name", "n1") && filters.ExactLabels("label", labels));
+    }
+
     private static Filters Parse(string json) =>
         Filters.Read(new DefaultHttpContext { Request = { QueryString = QueryString.Create("filters", json) } }, "name", "label");
 
