@@ -72,8 +72,7 @@ internal sealed class Authorization(RegistryClient client, RegistryCredentials? 
         try
         {
             var parsed = JsonSerializer.Deserialize(body, ResponseJson.Default.TokenResponse);
-            var token = parsed?.Token
-                ?? parsed?.AccessToken
+            var token = (parsed?.AccessToken is { Length: > 0 } access && parsed.Token is null or "" ? access : parsed?.Token)
                 ?? throw new RegistryException(RegistryFault.Invalid, "authorization server did not include a token in the response");
             return (token, parsed?.RefreshToken ?? "");
         }
