@@ -12,21 +12,16 @@ namespace Swarm.Engine.Archives;
 /// </summary>
 public sealed class ArchiveExtractor : IDisposable
 {
-    /// <summary>Shorter runs of zeros are written: most file systems allocate blocks of this size.</summary>
-    private const int MinHoleSize = 4096;
-
     private readonly SafeFileHandle _root;
     private readonly ExtractOptions _options;
     private readonly OverlayWhiteouts? _whiteouts;
     private readonly FolderTimes _folderTimes;
+    private readonly ContentWriter _content;
     private byte[] _folderPath = [];
     private SafeFileHandle _folder;
 
     /// <summary>Path of the member being extracted.</summary>
     private byte[] _member = [];
-
-    /// <summary>Whether the archive describes its holes, so that other zeros must be written.</summary>
-    private bool _knowsHoles;
 
     private readonly byte[] _prefix;
 
@@ -37,6 +32,7 @@ public sealed class ArchiveExtractor : IDisposable
         _folder = _root;
         _options = options;
         _folderTimes = new FolderTimes(SetFolderTime);
+        _content = new ContentWriter(options);
         _whiteouts = options.Whiteouts == WhiteoutForm.Overlay ? new OverlayWhiteouts() : null;
     }
 
@@ -77,7 +73,7 @@ public sealed class ArchiveExtractor : IDisposable
         while (reader.Next() is { } entry)
         {
             bytes += entry.Size;
-            _knowsHoles |= entry.AnnouncesHoles;
+            _content.KnowsHoles |= entry.AnnouncesHoles;
             var path = WithPrefix(ArchivePath.Clean(entry.Name, _options.Confine));
             if (path.Length == _prefix.Length)
             {
@@ -203,68 +199,9 @@ public sealed class ArchiveExtractor : IDisposable
 
         using (file ?? throw Failure("create", name, errno))
         {
-            if (entry.Sparse is { } map)
-            {
-                WriteRanges(reader, map, file, name);
-            }
-            else
-            {
-                WriteContent(reader, file, name);
-            }
-
+            _content.Write(reader, entry, file, name);
             SetMetadata(file, entry, name);
             SetTime(file, entry.Modified, name);
-        }
-    }
-
-    private static bool IsHole(ReadOnlySpan<byte> chunk) => chunk.Length >= MinHoleSize && !chunk.ContainsAnyExcept((byte)0);
-
-    private void WriteRanges(TarReader reader, SparseMap map, SafeFileHandle file, byte[] name)
-    {
-        SetLength(file, map.Size, name);
-        ReadOnlySpan<byte> chunk = [];
-        foreach (var (start, end) in map.Ranges)
-        {
-            for (var offset = start; offset < end; )
-            {
-                chunk = chunk.IsEmpty ? reader.ReadContent() : chunk;
-                var piece = chunk[..(int)Math.Min(chunk.Length, end - offset)];
-                if (!IsHole(piece))
-                {
-                    _options.Writing?.Invoke(piece.Length);
-                    RandomAccess.Write(file, piece, offset);
-                }
-
-                offset += piece.Length;
-                chunk = chunk[piece.Length..];
-            }
-        }
-    }
-
-    private void WriteContent(TarReader reader, SafeFileHandle file, byte[] name)
-    {
-        long hole = 0;
-        for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
-        {
-            if (_options.Sparse && !_knowsHoles && IsHole(chunk))
-            {
-                hole += chunk.Length;
-                continue;
-            }
-
-            _options.Writing?.Invoke(chunk.Length);
-            if (hole > 0)
-            {
-                Skip(file, hole, name);
-                hole = 0;
-            }
-
-            FileCalls.Write(file, chunk, name);
-        }
-
-        if (hole > 0)
-        {
-            SetLength(file, Skip(file, hole, name), name);
         }
     }
 
