@@ -59,6 +59,17 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("projects.snapshot"))), GoldenRecords.Projects);
 
     [Fact]
+    public void A_service_with_half_of_its_resources_can_be_loaded()
+    {
+        var spec = new ServiceSpec
+        {
+            Annotations = new Annotations { Name = "web" },
+            HasHalfResources = true,
+        };
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("resources.snapshot"))), [new Service { Id = "service1", Spec = spec }]);
+    }
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");
