@@ -55,7 +55,7 @@ internal sealed class ClientConfiguration
 
         // A link whose target is missing counts as no file.
         var exists = File.Exists(file) && (File.ResolveLinkTarget(file, returnFinalTarget: true)?.Exists ?? true);
-        var root = ToNode(JsonFile.Parse(exists ? TextFile.Read(file) : "", file));
+        var root = ToNode(JsonFile.Parse(exists ? TextFile.Read(file) : "", file), ignoresCase: true);
         if (root is not (null or JsonObject))
         {
             warn($"{file}: ignoring the content, which must be an object");
@@ -173,12 +173,13 @@ internal sealed class ClientConfiguration
     }
 
     /// <summary>Of two equal keys the last one counts, as for docker's client. JsonNode's own parser refuses them.</summary>
-    private static JsonNode? ToNode(JsonElement value)
+    /// <param name="ignoresCase">Whether the keys name settings, which docker's client reads in any case.</param>
+    private static JsonNode? ToNode(JsonElement value, bool ignoresCase = false)
     {
         switch (value.ValueKind)
         {
             case JsonValueKind.Object:
-                var members = new JsonObject();
+                var members = new JsonObject(new JsonNodeOptions { PropertyNameCaseInsensitive = ignoresCase });
                 foreach (var member in value.EnumerateObject())
                 {
                     members[member.Name] = ToNode(member.Value);
@@ -186,7 +187,7 @@ internal sealed class ClientConfiguration
 
                 return members;
             case JsonValueKind.Array:
-                return new JsonArray([.. value.EnumerateArray().Select(ToNode)]);
+                return new JsonArray([.. value.EnumerateArray().Select(item => ToNode(item))]);
             default:
                 return JsonValue.Create(value);
         }

@@ -93,7 +93,7 @@ internal static class EngineConnection
     private static EngineClient NewClient(Session session, EngineEndpoint endpoint, EngineTransport transport)
     {
         var headers = HeadersOf(session);
-        var version = GlobalOptions.Variable("DOCKER_API_VERSION") ?? ClientVersion.Api;
+        var version = GlobalOptions.Variable("DOCKER_API_VERSION")?.TrimStart('v') ?? ClientVersion.Api;
         return new(endpoint, transport)
         {
             ApiVersion = version,
