@@ -140,6 +140,40 @@ public sealed class CommandLineTests
         Assert.Equal("/v1.51/nodes/n1/update?version=3", engine.Requests[^1].PathAndQuery);
     }
 
+    [Theory]
+    [InlineData("scale -d web=2", false, 0)]
+    [InlineData("rollback -d web", false, 0)]
+    [InlineData("rollback -d web", true, 1)]
+    public async Task Change_of_a_service_is_retried_unless_its_spec_has_changed(string line, bool specChanges, int status)
+    {
+        var version = 0;
+        await using var engine = await FakeEngine.StartAsync(context =>
+        {
+            if (context.Request.Method == "GET")
+            {
+                version++;
+                var spec = $$"""{"Name":"web","Mode":{"Replicated":{"Replicas":{{(specChanges ? version : 1)}} } } }""";
+                return context.Response.WriteAsync($$"""{"ID":"s1","Spec":{{spec}},"Version":{"Index":{{version}} } }""");
+            }
+
+            var isCurrent = context.Request.Query["version"] == "3";
+            context.Response.StatusCode = isCurrent ? 200 : 409;
+            return context.Response.WriteAsync(isCurrent ? "{}" : """{"message":"update out of sequence"}""");
+        });
+        Assert.Equal(status, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", .. line.Split(' ')]));
+    }
+
+    [Fact]
+    public async Task Scale_to_the_same_number_does_not_continue_a_paused_update()
+    {
+        await using var engine = await FakeEngine.AnsweringAsync(
+            200,
+            """{"ID":"s1","Version":{"Index":1},"Spec":{"Mode":{"Replicated":{"Replicas":2}}},"UpdateStatus":{"State":"paused"}}"""
+        );
+        Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "scale", "-d", "web=2"]));
+        Assert.DoesNotContain(engine.Requests, request => request.PathAndQuery.Contains("/update", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Errors_of_the_engine_have_dockers_prefix()
     {

@@ -105,8 +105,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             cancellation
         );
         var task = await RunningAsync(manager, created.ID, cancellation);
-        var node = await manager.NodeAsync(task.NodeID!, cancellation);
-        await manager.UpdateNodeAsync(node.ID, node.Version!.Index, node.Spec! with { Availability = "pause" }, cancellation);
+        await new Membership(cluster).SetAvailabilityAsync(client, "pause", cancellation);
         var container = await cluster
             .Client(client)
             .JsonAsync(HttpMethod.Get, $"/containers/{task.Status!.ContainerStatus!.ContainerID}/json", cancellation);

@@ -1,4 +1,3 @@
-using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
@@ -11,8 +10,6 @@ internal static class NodeCommands
 {
     /// <summary>Refers to the node that the client is connected to.</summary>
     private const string Self = "self";
-
-    private const int MaxAttempts = 10;
 
     public static Command List()
     {
@@ -163,32 +160,8 @@ internal static class NodeCommands
             )
         );
 
-    /// <summary>
-    /// Changes a node, and starts over with its current version if the managers have changed it meanwhile.
-    /// </summary>
-    /// <returns>Whether the change made a difference.</returns>
-    private static async Task<bool> ChangeAsync(Invocation call, string name, Func<NodeSpec, NodeSpec> change)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var node = await call.Session.Engine.NodeAsync(await IdAsync(call, name), call.Cancellation);
-            var spec = change(node.Spec!);
-            if (spec == node.Spec)
-            {
-                return false;
-            }
-
-            try
-            {
-                await call.Session.Engine.UpdateNodeAsync(node.ID, node.Version!.Index, spec, call.Cancellation);
-                return true;
-            }
-            catch (EngineClientException error) when (error.Status == HttpStatusCode.Conflict && attempt < MaxAttempts)
-            {
-                // The version is outdated.
-            }
-        }
-    }
+    private static async Task<bool> ChangeAsync(Invocation call, string name, Func<NodeSpec, NodeSpec> change) =>
+        await call.Session.Engine.ChangeNodeAsync(await IdAsync(call, name), change, call.Cancellation);
 
     private static async Task<string> IdAsync(Invocation call, string name) =>
         name == Self && (await call.Session.Engine.InfoAsync(call.Cancellation)).Swarm?.NodeID is { Length: > 0 } id ? id : name;

@@ -42,7 +42,7 @@ internal static class UpdateCommand
                 spec = spec with { Mode = spec.Mode with { ReplicatedJob = job with { MaxConcurrent = (ulong)most } } };
             }
 
-            var answer = await session.Engine.UpdateServiceAsync(found.ID, found.Version!.Index, spec, call.Cancellation, credentials);
+            var answer = await session.Engine.UpdateServiceAsync(found, spec, call.Cancellation, credentials);
             foreach (var warning in answer.Warnings ?? [])
             {
                 await session.Error.WriteLineAsync(warning);
@@ -84,12 +84,13 @@ internal static class UpdateCommand
                 {
                     var (name, replicas) = Replicas(argument);
                     var found = await call.Session.Engine.ServiceAsync(name, call.Cancellation);
-                    var answer = await call.Session.Engine.UpdateServiceAsync(
-                        found.ID,
-                        found.Version!.Index,
-                        Scale(found.Spec!, replicas, name),
-                        call.Cancellation
-                    );
+                    if (found.UpdateStatus?.State == "paused" && found.Spec!.Mode?.Replicated?.Replicas == replicas)
+                    {
+                        // The engine takes an unchanged spec as the request to continue.
+                        return $"{name} has {replicas} replicas already, and its update stays paused";
+                    }
+
+                    var answer = await call.Session.Engine.UpdateServiceAsync(found, Scale(found.Spec!, replicas, name), call.Cancellation);
                     foreach (var warning in answer.Warnings ?? [])
                     {
                         await call.Session.Error.WriteLineAsync(warning);
@@ -107,7 +108,7 @@ internal static class UpdateCommand
     {
         var session = call.Session;
         var found = await session.Engine.ServiceAsync(call.Arguments[0], call.Cancellation);
-        await session.Engine.RollbackServiceAsync(found.ID, found.Version!.Index, found.Spec!, call.Cancellation);
+        await session.Engine.RollbackServiceAsync(found, call.Cancellation);
         await session.Out.WriteLineAsync(call.Arguments[0]);
         return await wait.WaitAsync(session, call.Arguments, call.Cancellation, isRollback: true);
     }

@@ -141,7 +141,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         }
 
         say($"Updating service {spec.Name} (id: {existing.ID})");
-        var updated = await client.UpdateServiceAsync(existing.ID, existing.Version!.Index, spec, cancellation, auth);
+        var updated = await client.UpdateServiceAsync(existing, spec, cancellation, auth);
         Warn(spec.Name!, updated.Warnings);
         return existing.ID;
     }

@@ -186,7 +186,7 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         using var through = lab.Connect(manager);
         if (node.Spec?.Role == "manager")
         {
-            await through.UpdateNodeAsync(node.ID, node.Version!.Index, node.Spec with { Role = "worker" }, cancellation);
+            await through.ChangeNodeAsync(node.ID, spec => spec with { Role = "worker" }, cancellation);
         }
 
         if (running.Contains(name))

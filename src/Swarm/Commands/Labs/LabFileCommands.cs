@@ -191,8 +191,8 @@ internal static class LabFileCommands
         {
             if (labels.GetValueOrDefault(node.Description?.Hostname ?? "") is { } wanted)
             {
-                var spec = node.Spec! with { Labels = wanted.ToDictionary(pair => pair.Key, string? (pair) => pair.Value) };
-                await client.UpdateNodeAsync(node.ID, node.Version!.Index, spec, cancellation);
+                var own = wanted.ToDictionary(pair => pair.Key, string? (pair) => pair.Value);
+                await client.ChangeNodeAsync(node.ID, spec => spec with { Labels = own }, cancellation);
             }
         }
 

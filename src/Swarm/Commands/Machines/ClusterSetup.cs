@@ -164,12 +164,7 @@ internal sealed class ClusterSetup(Cli cli, IReadOnlyList<Server> servers, Func<
     private async Task PromoteAsync(Server manager, Server server, CancellationToken cancellation)
     {
         var id = (await StateAsync(server, cancellation)).NodeID;
-        await OnAsync(manager, async engine =>
-        {
-            var node = await engine.NodeAsync(id, cancellation);
-            await engine.UpdateNodeAsync(id, node.Version!.Index, node.Spec! with { Role = "manager" }, cancellation);
-            return true;
-        });
+        await OnAsync(manager, engine => engine.ChangeNodeAsync(id, spec => spec with { Role = "manager" }, cancellation));
         await WaitUntilReadyAsync(manager, server, cancellation);
         await SayAsync(server, "became a manager");
     }
