@@ -28,6 +28,16 @@ public sealed class ActionTests : IAsyncLifetime
         Assert.Equal("KEY=first-value", Web.Spec.Task.Container.Env.Single());
     }
 
+    [Fact]
+    public async Task Scale_warns_of_losing_the_rollback_and_keeps_it_if_the_number_stays()
+    {
+        var (path, before) = ($"actions/scale/{Web.Id}", Web);
+
+        Assert.Contains("a rollback undoes only this action", (await _page.SendAsync(_page.Tokens, path)).Text);
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, path, $"state={Web.SpecVersion}&replicas=2")).Status);
+        Assert.Same(before, Web);
+    }
+
     [Theory]
     [InlineData("5", 303, 5)]
     [InlineData("0", 303, 0)]

@@ -49,13 +49,26 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         }
     }
 
+    private static Html WarningOf(Service service, string label)
+    {
+        var text = (label, service.UpdateStatus?.State) switch
+        {
+            (RollBack, >= UpdateState.RollbackStarted) => "The service was rolled back already. This undoes that rollback.",
+            (Restart, UpdateState.Paused) => "This continues the update that has failed, and may stop healthy tasks.",
+            (RollBack, _) or (Scale, UpdateState.Updating or UpdateState.Paused) => null,
+            _ when LabelsOf(service).Contains(RollBack) => "Afterwards, a rollback undoes only this action, and no earlier update.",
+            _ => null,
+        };
+        return text is null ? Html.Empty : Html.Of($"""<p class="banner">{text}</p>""");
+    }
+
     private PageAction Of(StoreView view, Service service, string label)
     {
         var (spec, name) = (service.Spec, service.Spec.Annotations.Name);
         var target = new ActionTarget("service", name, $"{service.SpecVersion}", $"services/{name}");
         if (label == Scale)
         {
-            Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>";
+            Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>{WarningOf(service, label)}";
             return new(label, target, effect, (count, end) => UpdateAsync(service, spec with { Replicas = count }, end))
             {
                 Replicas = spec.Replicas,
@@ -66,11 +79,15 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         {
             var forced = spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + 1 } };
             var effect = spec.Mode.IsJob() ? "The job runs again." : "New tasks replace the present ones, as in an update.";
-            return new(label, target, $"<p>{effect} The image and the settings stay.</p>", (_, end) => UpdateAsync(service, forced, end));
+            return new(label, target, $"<p>{effect} The image and the settings stay.</p>{WarningOf(service, label)}", (_, end) =>
+                UpdateAsync(service, forced, end)
+            );
         }
 
         Html changes = $"<p>The service returns to its previous settings.</p>{ServiceSettings.Changes(view, spec, service.PreviousSpec!)}";
-        return new(label, target, changes, (_, end) => services.RollbackAsync(service.Id, service.Meta.Version, end));
+        return new(label, target, $"{WarningOf(service, label)}{changes}", (_, end) =>
+            services.RollbackAsync(service.Id, service.Meta.Version, end)
+        );
     }
 
     private PageAction[] Of(StoreView view, Node node)
@@ -96,6 +113,12 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
 
     private Task UpdateAsync(Service service, ServiceSpec spec, CancellationToken cancellation)
     {
+        if (spec == service.Spec)
+        {
+            // An unchanged spec would continue a paused update, and replace the spec for a rollback.
+            return Task.CompletedTask;
+        }
+
         if (ScaleRule.Warning(spec, service.Spec) is { } ignored)
         {
             throw ControlException.Invalid(ignored);

@@ -39,10 +39,14 @@ internal static class Timeline
 
     private static IEnumerable<Entry> OfSlot(StoreView view, List<SwarmTask> tasks)
     {
-        foreach (var (task, before) in tasks.Zip(tasks.Prepend<SwarmTask?>(null)))
+        SwarmTask? before = null;
+        foreach (var task in tasks)
         {
             var (name, status) = (ServicePages.NameOf(task), task.Status);
             var reason = ReasonOf(view, task, before);
+
+            // A rejected task has replaced nothing.
+            before = status.State == TaskState.Rejected ? before ?? task : task;
             yield return new(task.Meta.CreatedAt, $"{name} was created{(reason is null ? "" : $", because {reason}")}");
             if (status.State >= TaskState.Running || status.Error.Length > 0)
             {
