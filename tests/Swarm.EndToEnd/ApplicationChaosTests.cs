@@ -59,11 +59,15 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
               - { kind: slow, target: service web, delay: 200ms, at: 500ms, for: 4s }
               - { kind: refuse, target: service web, port: 80, at: 5500ms, for: 1s }
               - { kind: dns, target: service web, name: unasked, at: 5500ms, for: 1s }
+              - { kind: memory, target: service web, limit: 256MiB, at: 5600ms, for: 1s }
             """
         );
         var report = await RunAsync(file);
         Assert.All(report.Faults, fault => Assert.Null(fault.Error));
-        Assert.Equal([null, null, "it matched no packet"], report.Faults.Select(fault => fault.Unfelt));
+        Assert.Equal(
+            [null, null, "it matched no packet", "the container stayed below the limit"],
+            report.Faults.Select(fault => fault.Unfelt)
+        );
         var samples = Assert.Single(report.Probes).Samples;
 
         // The container answers twice: it accepts the connection, and sends the page.

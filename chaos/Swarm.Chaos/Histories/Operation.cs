@@ -52,6 +52,9 @@ public enum OperationKind
 /// </summary>
 public sealed record Operation
 {
+    /// <summary>The beginning of <see cref="Error"/> after a timeout.</summary>
+    internal const string Unanswered = "no answer within";
+
     /// <summary>The workload for a store of the application. <c>null</c> for a call to the cluster.</summary>
     public string? Workload { get; init; }
 

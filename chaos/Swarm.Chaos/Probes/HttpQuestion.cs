@@ -5,8 +5,7 @@ namespace Swarm.Chaos.Probes;
 /// <summary>Sends an HTTP request, whose status and text are the answer.</summary>
 internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion, IDisposable
 {
-    private const int FirstError = 400;
-
+    private readonly int _firstError = spec.AcceptsClientErrors ? 500 : 400;
     private readonly HttpCall _call = new(connect);
 
     public static List<ProbeSpec> Read(YamlMap map) => [.. map.TextsOrNull("http")!.Select(text => Read(map, text))];
@@ -16,7 +15,7 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
         try
         {
             var (status, text) = await _call.SendAsync(spec.Http!, spec.Request, needsText: spec.Expect is not null, cancellation);
-            return status < FirstError ? spec.Lack(text) : $"status {status}";
+            return status < _firstError ? spec.Lack(text) : $"status {status}";
         }
         catch (Exception e) when (HttpCall.IsFailure(e))
         {
@@ -33,6 +32,12 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
         var (request, address) = (CallReader.Request(map), CallReader.Address(map, text));
         var method = request.Method == HttpOptions.Get.Method ? "" : request.Method + " ";
         var probe = ProbeLimits.Request.Read(map, $"http {method}{address.Authority}{address.PathAndQuery.TrimEnd('/')}");
-        return probe with { Http = address, Request = request, Expect = map.TextOrNull("expect") };
+        return probe with
+        {
+            Http = address,
+            Request = request,
+            Expect = map.TextOrNull("expect"),
+            AcceptsClientErrors = map.Says("accept", "4xx"),
+        };
     }
 }

@@ -44,6 +44,9 @@ public sealed record ProbeSpec
 
     internal HttpOptions Request { get; init; } = HttpOptions.Get;
 
+    /// <summary>Whether a status from 400 to 499 is a good answer, too.</summary>
+    internal bool AcceptsClientErrors { get; init; }
+
     /// <summary>A text that a good answer contains.</summary>
     internal string? Expect { get; init; }
 

@@ -135,7 +135,14 @@ internal sealed class StackTest : IDisposable
         };
         var evidence = new Evidence { Stack = seen, Faults = faults };
         var gaps = Array.ConvertAll(stores, store => WriteGap.Of(store.Operations, end));
-        findings.AddRange(_spec.Stores.Zip(gaps, (store, gap) => gap.Judge(store.Name, store.LongestGap, seen.Stalls)));
+        foreach (var (store, result, gap) in _spec.Stores.Zip(stores, gaps))
+        {
+            var asked = store.Hosts.Select(address => seen.ServiceAt(address.Host, address.Port)).OfType<string>().Distinct().ToList();
+            var writes = gap.Judge(store.Name, store.LongestGap, seen.Stalls);
+            var details = writes.Details.Concat(HangingRequests.Describe(result.Operations, asked, faults));
+            findings.Add(writes with { Details = [.. details.Take(Finding.MaxDetails)] });
+        }
+
         findings.AddRange(_probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)));
         if (ContainerEnds.Check(seen, faults) is { } ends)
         {

@@ -26,6 +26,9 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
     /// <summary>The members that the others copy from, or all of them if they are equal.</summary>
     public string Primaries => Members.Where(member => !member.IsFollower).ToList() is [var primary] ? primary.Name : Names;
 
+    /// <summary>Whether the members may as well be different services of one application, which share an image.</summary>
+    public bool MayBeUnrelated => Program is null && Members.DistinctBy(member => MemberGroups.Stem(member.Name)).Count() > 1;
+
     public static IReadOnlyList<StackPart> Of(ComposeProject project, Stack stack, IReadOnlyDictionary<string, ImageFacts> images)
     {
         var services = stack.Services.Where(service => ServiceDescription.Of(service).Replicas != 0).ToList();
@@ -67,7 +70,8 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
         var container = service.Spec.TaskTemplate!.ContainerSpec!;
         var facts = images.GetValueOrDefault(container.Image!);
         var name = container.Image!.Split('@')[0].Split('/')[^1].Split(':')[0];
-        var program = KnownProgram.Of(name, [.. container.Command ?? [], .. container.Args ?? []], facts?.Command ?? []);
+        string[] command = [.. container.Command ?? [], .. container.Args ?? []];
+        var program = KnownProgram.Of(name, command, facts?.Command ?? []);
         var settings = MemberGroups.Settings(stack, service);
         var isRedis = program == KnownProgram.Sentinel || program?.Client == "redis";
         var set = isRedis ? RedisPort().Match(settings).Groups[1].Value : "";
@@ -79,6 +83,7 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
             program?.Client is null ? "" : $"{program.Port}",
             .. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => $"{port.TargetPort}/{port.Protocol ?? "tcp"}"),
             .. Exposed(project, service.Key),
+            program is null ? "" : PortOption().Match(string.Join(' ', command)).Groups[1].Value,
             $"{program?.Port}",
             .. container is { Command: null or [], Args: null or [] or [['-', ..], ..] } ? facts?.Ports ?? [] : [],
         ];
@@ -88,7 +93,10 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
             ports.Select(TcpPort).FirstOrDefault(port => port > 0),
             string.Join(' ', container.Healthcheck?.Test?.Skip(1) ?? []),
             settings
-        );
+        )
+        {
+            IsNamed = stack.Services.Any(other => MemberGroups.Names(stack, other, service)),
+        };
     }
 
     /// <summary>Returns the ports under <c>expose</c>. It has no effect in a cluster, so the services lack it.</summary>
@@ -107,6 +115,9 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
 
     [GeneratedRegex(@"(?:--|\s)port ([0-9]+)")]
     private static partial Regex RedisPort();
+
+    [GeneratedRegex(@"(?:^|\s)(?:-p ?|--port[ =])([0-9]+)(?:\s|$)")]
+    private static partial Regex PortOption();
 }
 
 /// <param name="Port">The port for its clients, or zero.</param>
@@ -118,4 +129,10 @@ internal sealed record PartMember(Described Service, KnownProgram? Program, int 
 
     /// <summary>Whether its settings name another member.</summary>
     public bool IsFollower { get; init; }
+
+    /// <summary>Whether the settings of another service name it.</summary>
+    public bool IsNamed { get; init; }
+
+    /// <summary>Whether other services seem to send it requests.</summary>
+    public bool IsCalled => Port > 0 || IsNamed || HealthCheck.Contains("http://", StringComparison.Ordinal);
 }

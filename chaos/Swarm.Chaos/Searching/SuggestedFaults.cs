@@ -39,7 +39,11 @@ internal sealed partial class SuggestedFaults
 
         foreach (var part in parts.Where(part => part != sentinel))
         {
-            if (parts.Count > 1)
+            if (part.MayBeUnrelated)
+            {
+                part.Members.ToList().ForEach(member => AddDependency(new StackPart([member]), canCutPower));
+            }
+            else if (parts.Count > 1)
             {
                 AddDependency(part, canCutPower);
             }
@@ -114,10 +118,16 @@ internal sealed partial class SuggestedFaults
     /// <summary>Compose files rarely say who calls whom, so each service beside another one counts as a dependency.</summary>
     private void AddDependency(StackPart part, bool canPause)
     {
-        var isCalled = part.HasData || part.Members[0].Port > 0;
+        var isCalled = part.HasData || part.Members[0].IsCalled;
         if (isCalled)
         {
             Add("lost-answer", $"service {part.Names}", Lossy);
+        }
+
+        // A cache that hangs still gets its invalidations, and one that is killed forgets what is stale.
+        if (part is { Program.IsStore: true, HasData: false })
+        {
+            Add("refuse", $"service {part.Names}", Lossy, $", port: {part.Members[0].Port}");
         }
 
         if (!canPause)

@@ -157,7 +157,8 @@ public static partial class Suggestion
 
         if (members.All(member => WebPorts.Contains(member.Port)))
         {
-            return Any("http", member => $"http://{member.Name}{(member.Port == 80 ? "" : $":{member.Port}")}/");
+            // The path is a guess, and an API may have nothing there.
+            return Any("http", member => $"http://{member.Name}{(member.Port == 80 ? "" : $":{member.Port}")}/") + ", accept: 4xx";
         }
 
         if (members.All(member => member.Port > 0))
@@ -188,6 +189,6 @@ public static partial class Suggestion
         + '"';
 
     /// <summary>An address of the container itself, as health checks use it. Clients for HTTP need no scheme.</summary>
-    [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]
+    [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?!:\$)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]
     private static partial Regex LocalAddress();
 }

@@ -41,10 +41,20 @@ public sealed class ContainerAccess(ClusterAccess cluster, StackWatch stack, Sta
     /// <summary>Returns how often the container has had to wait for its limit of processor time.</summary>
     internal async Task<long> ThrottledAsync(CancellationToken cancellation)
     {
-        var stats = await Engine.JsonAsync(HttpMethod.Get, $"/containers/{task.Container}/stats?stream=false&one-shot=true", cancellation);
+        var stats = await StatsAsync(cancellation);
         return stats.GetProperty("cpu_stats").GetProperty("throttling_data").GetProperty("throttled_periods").GetInt64();
+    }
+
+    /// <summary>Returns the bytes of memory that the container uses, with its caches. One that has ended uses none.</summary>
+    internal async Task<long> MemoryAsync(CancellationToken cancellation)
+    {
+        var memory = (await StatsAsync(cancellation)).GetProperty("memory_stats");
+        return memory.TryGetProperty("usage", out var usage) ? usage.GetInt64() : 0;
     }
 
     internal Task<(int Status, string Output)> ExecAsync(IReadOnlyList<string> command, CancellationToken cancellation) =>
         Engine.ExecAsync(task.Container, command, cancellation);
+
+    private Task<JsonElement> StatsAsync(CancellationToken cancellation) =>
+        Engine.JsonAsync(HttpMethod.Get, $"/containers/{task.Container}/stats?stream=false&one-shot=true", cancellation);
 }

@@ -47,13 +47,14 @@ internal static partial class MemberGroups
         );
     }
 
+    /// <summary>Returns a name without its numbers.</summary>
+    public static string Stem(string name) => string.Concat(name.Where(letter => !char.IsAsciiDigit(letter)));
+
     private static bool BelongTogether(Stack stack, StackService one, StackService other) =>
-        Kind(one) == Kind(other) && (Stem(one) == Stem(other) || Names(stack, one, other) || Names(stack, other, one));
+        Kind(one) == Kind(other) && (Stem(one.Key) == Stem(other.Key) || Names(stack, one, other) || Names(stack, other, one));
 
     private static (string? Image, bool HasData) Kind(StackService service) =>
         (service.Spec.TaskTemplate!.ContainerSpec!.Image, ServiceDescription.Of(service).Data.Count > 0);
-
-    private static string Stem(StackService service) => string.Concat(service.Key.Where(letter => !char.IsAsciiDigit(letter)));
 
     /// <summary>A word that can be a host: not a part of a path, and not the value of a variable for a user or a database.</summary>
     [GeneratedRegex(@"(?<![\w-]|[^/]/|_(USER|DB|DATABASE|PASSWORD)=)[\w-]+")]

@@ -77,7 +77,10 @@ internal sealed class StoreClient(
         {
             var outcome = _connection is null ? Outcome.Failed : Outcome.Unknown;
             Disconnect();
-            return new StoreAnswer(outcome, limit.IsCancellationRequested ? $"no answer within {timeout.TotalSeconds:0.#} s" : e.Message);
+            return new StoreAnswer(
+                outcome,
+                limit.IsCancellationRequested ? $"{Operation.Unanswered} {timeout.TotalSeconds:0.#} s" : e.Message
+            );
         }
     }
 

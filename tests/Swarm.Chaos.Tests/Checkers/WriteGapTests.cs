@@ -18,4 +18,15 @@ public sealed class WriteGapTests
         );
         Assert.Equal(verdict, gap.Judge("set", Ms(limit), new Stalls([(Ms(300), Ms(300 + stall))])).Verdict);
     }
+
+    [Theory]
+    [InlineData("web", "no answer within 5 s", 1)]
+    [InlineData("web", "status 503", 0)]
+    [InlineData("cache", "no answer within 5 s", 0)]
+    public void Request_that_hangs_with_another_service_is_named(string asked, string error, int remarks)
+    {
+        var pause = new FaultEvent(1, "pause", "cache.1 paused", Ms(0), Ms(8000), false, null) { Hits = [new("cache", 1, 1)] };
+        var write = Create("a", 100, 5100, Outcome.Unknown) with { Error = error };
+        Assert.Equal(remarks, HangingRequests.Describe([write], [asked], [pause]).Count());
+    }
 }

@@ -39,6 +39,25 @@ public sealed class SuggestionTests
         Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, fault => fault.Kind == "pause");
     }
 
+    [Theory]
+    [InlineData("{ image: redis }", "kind: refuse, target: \"service pay\", port: 6379")]
+    [InlineData("{ image: other }", "kind: lost-answer, target: \"service pay\"")]
+    [InlineData("{ image: app, volumes: ['b:/data'] }", "kind: lost-answer, target: \"service pay\"")]
+    [InlineData("{ image: other, expose: [8000], healthcheck: { test: 'curl localhost:$$PORT' } }", "pay:8000/\", accept: 4xx")]
+    public void Service_that_another_one_names_is_a_dependency(string service, string line)
+    {
+        using var folder = new StackFolder(
+            $$"""
+            services:
+              api: { image: app, environment: { URL: "http://pay" }, volumes: ["a:/data"] }
+              pay: {{service}}
+            volumes: { a: {}, b: {} }
+            """
+        );
+        Assert.Contains(line, folder.Suggest(), StringComparison.Ordinal);
+        Assert.NotEmpty(folder.Read(folder.Suggest()).Faults);
+    }
+
     [Fact]
     public void Aim_of_a_fault_survives_the_file_that_a_search_writes()
     {
@@ -80,6 +99,15 @@ public sealed class SuggestionTests
         Assert.Equal("tcp a:4001 or tcp b:4001", Assert.Single(scenario.Stack!.Probes).Name);
         Assert.Equal("ssd", scenario.Cluster.Labels!["w3"]["disk"]);
         Assert.Contains("# Nothing checks the data of a, b yet", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("busybox", "httpd -f -p 5432", 5432)]
+    [InlineData("mariadb", "--port=3307", 3307)]
+    public void Known_program_is_asked_at_the_port_of_its_command(string image, string command, int port)
+    {
+        using var folder = new StackFolder($"services: {{ a: {{ image: {image}, command: {command} }} }}");
+        Assert.Equal($"tcp a:{port}", Assert.Single(folder.Read(folder.Suggest()).Stack!.Probes).Name);
     }
 
     [Fact]
