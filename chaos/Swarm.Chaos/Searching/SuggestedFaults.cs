@@ -118,8 +118,7 @@ internal sealed partial class SuggestedFaults
     /// <summary>Compose files rarely say who calls whom, so each service beside another one counts as a dependency.</summary>
     private void AddDependency(StackPart part, bool canPause)
     {
-        var isCalled = part.HasData || part.Members[0].IsCalled;
-        if (isCalled)
+        if (part.HasData || part.Members[0].IsCalled)
         {
             Add("lost-answer", $"service {part.Names}", Lossy);
         }
@@ -138,7 +137,7 @@ internal sealed partial class SuggestedFaults
         {
             Add("pause", $"task of {part.Names}", Hang, Aim(part));
         }
-        else if (!isCalled && part.Members is [{ Service.Replicas: > 1 and var workers }])
+        else if (part.Members is [{ Port: 0, Service.Replicas: > 1 and var workers }])
         {
             // Any of them may hold a lease, and another one must run to take it over.
             foreach (var slot in Enumerable.Range(1, Math.Min(workers, MaxParts)))
