@@ -92,7 +92,7 @@ public sealed class ServiceControl(
                 Commits.EnsureVersion(service.Meta.Version, version);
                 References.Check(view, spec, service.Id);
                 VolumeSharing.Check(view, spec, service);
-                var updated = RollbackNeeds.WithSpec(view, service, ScaleRule.WithReplicas(spec, service.Spec)) with
+                var updated = RollbackNeeds.WithSpec(view, service, ScaleRule.WithReplicas(spec, service.Spec), time.GetUtcNow()) with
                 {
                     SpecVersion = version,
                     Job = NextIteration(service, spec),

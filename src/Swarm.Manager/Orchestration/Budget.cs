@@ -35,7 +35,17 @@ internal sealed class Budget
 
     internal bool TryMove() => _moves-- > 0;
 
-    internal bool TryStop() => _stops-- > 0;
+    internal bool TryStop(ServicePass pass, SlotState slot)
+    {
+        var cost = IsDown(pass, slot) ? 0 : 1;
+        if (_stops < cost)
+        {
+            return false;
+        }
+
+        _stops -= cost;
+        return true;
+    }
 
     /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
     private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)
@@ -69,6 +79,10 @@ internal sealed class Budget
                 Slot.Holder: { } holder,
                 Condition: not SlotCondition.Excluded
             }
-        && (slot.Condition == SlotCondition.Evicted || !pass.Serves(holder))
+        && (slot.Condition == SlotCondition.Evicted || !pass.Serves(holder) || MayCrashSoon(pass, holder))
         && !pass.IsUnplaceable(holder);
+
+    /// <summary>After a failed update, a task that keeps crashing serves for moments. No healthy task is given up for those.</summary>
+    private static bool MayCrashSoon(ServicePass pass, SwarmTask serving) =>
+        pass.IsSpecOnTrial && (serving.Restarts > 0 || !pass.HasDrifted(serving)) && !pass.HasPassedTrial(serving);
 }

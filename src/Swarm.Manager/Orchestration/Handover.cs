@@ -43,7 +43,10 @@ internal static class Handover
         {
             StartBesideSilent(pass, state.Slot, next);
         }
-        else if (MayStopFirst(pass, state, next) && (holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop())))
+        else if (
+            MayStopFirst(pass, state, next)
+            && (holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop(pass, state)))
+        )
         {
             pass.Stop(holder, state.Reason);
         }

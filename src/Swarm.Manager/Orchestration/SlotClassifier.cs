@@ -181,7 +181,6 @@ internal static class SlotClassifier
 
     /// <summary>Without the wait for a proof, a version that crashes after a second could replace all tasks before it does.</summary>
     private static bool IsMonitored(ServicePass pass, SwarmTask running) =>
-        pass.Update.IsActive
-        && pass.Update.Includes(running)
-        && !(pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay) && (!pass.Update.TriesNewSpec || pass.IsSpecProven));
+        (pass.Update.IsActive && pass.Update.Includes(running) && !pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay))
+        || pass.IsSpecOnTrial;
 }

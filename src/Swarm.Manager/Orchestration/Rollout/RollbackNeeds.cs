@@ -21,13 +21,21 @@ internal static class RollbackNeeds
 
     /// <summary>
     /// Returns the service with a user's new spec. Scaling leaves an unfinished update as it is, and a spec whose update has failed
-    /// does not become the target of the next rollback.
+    /// or is repeated does not become the target of the next rollback.
     /// </summary>
-    internal static Service WithSpec(StoreView view, Service service, ServiceSpec spec)
+    internal static Service WithSpec(StoreView view, Service service, ServiceSpec spec, DateTimeOffset now)
     {
-        if (IsUnfinished(service) && IsScaling(service.Spec, spec))
+        if (IsUnfinished(service) && service.Spec.Replicas != spec.Replicas && HaveSameTasks(service.Spec, spec))
         {
             return service with { Spec = spec, PreviousSpec = WithReplicas(service.PreviousSpec, spec.Replicas) };
+        }
+
+        var unforced = spec with { Task = spec.Task with { ForceUpdate = service.Spec.Task.ForceUpdate } };
+        if (IsUnfinished(service) && HaveSameTasks(service.Spec, unforced))
+        {
+            // No task may be left to replace, but those that were replaced must still pass their trial.
+            var start = service.UpdateStatus is { State: UpdateState.Updating, StartedAt: { } earlier } ? earlier : now;
+            return service with { Spec = spec, UpdateStatus = RollingUpdate.Started(start) };
         }
 
         return service with
@@ -66,9 +74,8 @@ internal static class RollbackNeeds
     private static ServiceSpec? WithReplicas(ServiceSpec? spec, ulong replicas) => spec is null ? null : spec with { Replicas = replicas };
 
     /// <summary>Clients send back the defaults that they have read, so settings that do not concern the tasks may differ too.</summary>
-    private static bool IsScaling(ServiceSpec before, ServiceSpec after) =>
-        before.Replicas != after.Replicas
-        && Codec.AreEqual(ComparableSpec.Of(before.Task), ComparableSpec.Of(after.Task))
+    private static bool HaveSameTasks(ServiceSpec before, ServiceSpec after) =>
+        Codec.AreEqual(ComparableSpec.Of(before.Task), ComparableSpec.Of(after.Task))
         && Codec.AreEqual(before.Endpoint ?? new(), after.Endpoint ?? new());
 
     private static bool HasFailed(StoreView view, Service service)

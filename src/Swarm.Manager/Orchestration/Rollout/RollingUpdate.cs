@@ -36,6 +36,10 @@ internal static class RollingUpdate
             _ => null,
         };
 
+    /// <summary>Returns whether a user has requested the rollback, and nothing went wrong in it.</summary>
+    internal static bool IsCleanRollback(UpdateStatus status) =>
+        status is { State: UpdateState.RollbackCompleted, Message: "rollback completed" };
+
     internal static bool IsWaiting(UpdateStatus status) => status.Message.Contains(" is waiting", StringComparison.Ordinal);
 
     /// <summary>Returns the service with the status that must be stored before any slot is acted on, or <c>null</c> if it has it.</summary>
@@ -112,7 +116,7 @@ internal static class RollingUpdate
 
     /// <summary>Tasks may still fail during the monitor period after the last one has started.</summary>
     private static bool IsOver(ServicePass pass, List<SlotState> slots) =>
-        !slots.Exists(slot => slot.Progress == SlotProgress.Outdated)
+        !slots.Exists(slot => slot.Progress == SlotProgress.Outdated || (slot.Progress == SlotProgress.Monitored && pass.IsSpecOnTrial))
         && pass.HasPassed(UpdateWait.Since(pass, slots), pass.Update.Config.Monitor);
 
     /// <summary>The message keeps what went wrong, since the tasks that show it are removed in time.</summary>

@@ -22,7 +22,9 @@ internal static class UpdateFailure
     {
         var failures = slots
             .Where(slot => slot.Progress != SlotProgress.Failed)
-            .SelectMany(slot => slot.Slot.Live.Where(task => IsFailure(pass, task) && !IsFaultOfNode(pass, slot.Slot, task)).Take(1))
+            .SelectMany(slot =>
+                WatchedIn(pass, slot.Slot).Where(task => IsFailure(pass, task) && !IsFaultOfNode(pass, slot.Slot, task)).Take(1)
+            )
             .ToList();
         if (failures is not [.., var last])
         {
@@ -55,13 +57,17 @@ internal static class UpdateFailure
             : null;
     }
 
+    /// <summary>If a task may not be restarted, its failure also counts for a repetition of its update.</summary>
+    private static IEnumerable<SwarmTask> WatchedIn(ServicePass pass, Slot slot) =>
+        slot is { Holder: null, LastHolder: { } last } && pass.IsSpecOnTrial && !pass.IsOutdated(last)
+            ? [last]
+            : slot.Live.Where(pass.Update.Includes);
+
     private static bool IsFailure(ServicePass pass, SwarmTask task)
     {
         // As in SwarmKit, a period of zero means the default. An automatic update watches all its tasks until it ends.
         var monitor = pass.Update.Config.Monitor > TimeSpan.Zero ? pass.Update.Config.Monitor : UpdateTerms.TrialTime;
-        return NodeHealth.EndedWithin(task, AutomaticOf(pass) is null ? monitor : TimeSpan.MaxValue)
-            && !pass.IsStale(task)
-            && pass.Update.Includes(task);
+        return NodeHealth.EndedWithin(task, AutomaticOf(pass) is null ? monitor : TimeSpan.MaxValue) && !pass.IsStale(task);
     }
 
     /// <summary>A full disk says nothing about the new spec. The node may not have reported it yet.</summary>

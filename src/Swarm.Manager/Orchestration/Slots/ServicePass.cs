@@ -53,6 +53,9 @@ internal sealed class ServicePass(
     /// <summary>Whether a task of the current spec has passed its trial.</summary>
     internal bool IsSpecProven => _isSpecProven ??= Serving.Any(task => !HasDrifted(task) && HasPassedTrial(task));
 
+    /// <summary>Whether an update is trying a spec of which no task has passed its trial.</summary>
+    internal bool IsSpecOnTrial => Update.TriesNewSpec && !IsSpecProven;
+
     /// <summary>Whether a task serves on a node that it need not leave.</summary>
     internal bool HasTaskThatStays =>
         _hasTaskThatStays ??= Serving.Any(task => !NodeHealth.IsDrained(View.Nodes.Find(task.NodeId)!) && MisplacementOf(task) is null);

@@ -24,6 +24,8 @@ internal static class StopReasons
 
     internal static string Silent(Node node) => $"node {node.Description.Hostname} did not respond";
 
+    internal static string Drained(Node node) => $"node {node.Description.Hostname} was drained";
+
     internal static string Sick(Node node) => $"the disk of node {node.Description.Hostname} has failed";
 
     /// <summary>Returns why a node runs no task at all, or <c>null</c> if it may. Silence is no such reason.</summary>
@@ -32,7 +34,7 @@ internal static class StopReasons
         {
             null => NodeRemoved,
             { Status.State: NodeState.Disconnected } => $"node {node.Description.Hostname} was shut down",
-            { Spec.Availability: NodeAvailability.Drain } => $"node {node.Description.Hostname} was drained",
+            { Spec.Availability: NodeAvailability.Drain } => Drained(node),
             _ => null,
         };
 
