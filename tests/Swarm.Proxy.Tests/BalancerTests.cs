@@ -33,6 +33,10 @@ public sealed class BalancerTests
     [InlineData(Trusted, Version2 + "!\u0011\0\u000c" + Addresses, Claim, "192.0.2.1 http")]
     [InlineData(Trusted, Version2 + "!\u0011\0\u0018" + Addresses + "\u0004\0\u0001x \0\u0005\u0001\0\0\0\0", "", "192.0.2.1 https")]
     [InlineData(Trusted, Version2 + " \0\0\0", "", "127.0.0.1 http")]
+    [InlineData(Trusted, "PROXY TCP4 192.0.2.1 10.0.0.1 1 443\r\n", "", "192.0.2.1 https")]
+    [InlineData(Trusted, Version2 + "!\u0011\0\u000c\u00c0\0\u0002\u0001aaaapp\u0001\u00bb", "", "192.0.2.1 https")]
+    [InlineData(Trusted, "", "CloudFront-Forwarded-Proto: https\r\n", "127.0.0.1 https")]
+    [InlineData(Trusted, "", "CloudFront-Forwarded-Proto: https\r\nX-Forwarded-Proto: http\r\n", "127.0.0.1 http")]
     [InlineData("127.0.0.2", "", Claim, "127.0.0.2 http")]
     [InlineData("127.0.0.2", Version1, "", null)]
     public async Task Only_a_trusted_balancer_names_the_client(string from, string header, string fields, string? client)
@@ -40,6 +44,24 @@ public sealed class BalancerTests
         await using var rig = await StartAsync();
         await using var connection = await rig.ConnectAsync(HttpPort, IPAddress.Parse(from));
         Assert.Equal(client, (await AskAsync(new Wire(connection), header, "shop.test", fields))["client"]);
+    }
+
+    [Theory]
+    [InlineData(Trusted, "GET / HTTP/1.1\r\nHost: 10.0.0.1:80", 200)]
+    [InlineData(Trusted, "HEAD /health HTTP/1.1\r\nHost: [2001:db8::1]", 200)]
+    [InlineData(Trusted, "OPTIONS / HTTP/1.0", 200)]
+    [InlineData(Trusted, "GET / HTTP/1.1\r\nHost: typo.test", 404)]
+    [InlineData(Trusted, "GET / HTTP/1.1\r\nHost: 10.0.0.1\r\nX-Forwarded-For: 192.0.2.9", 404)]
+    [InlineData(Trusted, "DELETE / HTTP/1.1\r\nHost: 10.0.0.1", 404)]
+    [InlineData("127.0.0.2", "GET / HTTP/1.1\r\nHost: 10.0.0.1", 404)]
+    public async Task Health_check_of_a_trusted_balancer_needs_no_site(string from, string head, int status)
+    {
+        await using var rig = await StartAsync();
+        await using var connection = await rig.ConnectAsync(HttpPort, IPAddress.Parse(from));
+        await new Wire(connection).WriteAsync(head + "\r\n\r\n");
+
+        using var answer = new StreamReader(connection);
+        Assert.StartsWith($"HTTP/1.1 {status} ", await answer.ReadLineAsync());
     }
 
     [Fact]

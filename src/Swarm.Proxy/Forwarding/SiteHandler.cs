@@ -29,7 +29,10 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
     {
         if (routes.Find(HostNames.Of(context.Request), context.Request.Path.Value ?? "") is not { } route)
         {
-            await RefuseAsync(context, StatusCodes.Status404NotFound, "No site has this address.\n");
+            var (status, text) = TrustedProxies.IsHealthCheck(context)
+                ? (StatusCodes.Status200OK, "The proxy is running.\n")
+                : (StatusCodes.Status404NotFound, "No site has this address.\n");
+            await SendTextAsync(context, status, text);
             return;
         }
 
@@ -61,11 +64,11 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         var removesPrefix = route.IsRedirect || (route.Site.StripsPrefix && !needsTls);
         if (!IsSupported(context))
         {
-            await RefuseAsync(context, StatusCodes.Status501NotImplemented, "The method or the transfer coding is not supported.\n");
+            await SendTextAsync(context, StatusCodes.Status501NotImplemented, "The method or the transfer coding is not supported.\n");
         }
         else if (RequestTarget.Of(context, route, removesPrefix) is not { } target)
         {
-            await RefuseAsync(context, StatusCodes.Status400BadRequest, "The path has characters that must be percent-encoded.\n");
+            await SendTextAsync(context, StatusCodes.Status400BadRequest, "The path has characters that must be percent-encoded.\n");
         }
         else if (route.IsRedirect)
         {
@@ -107,7 +110,7 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         context.Response.Redirect($"{scheme}://{host}{(isUsual ? "" : $":{port}")}{target}", permanent: true, preserveMethod: true);
     }
 
-    private static Task RefuseAsync(HttpContext context, int status, string text)
+    private static Task SendTextAsync(HttpContext context, int status, string text)
     {
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain";

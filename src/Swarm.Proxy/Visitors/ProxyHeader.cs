@@ -7,11 +7,12 @@ namespace Swarm.Proxy.Visitors;
 
 /// <summary>What a load balancer says about a connection in HAProxy's PROXY protocol, version 1 or 2.</summary>
 /// <param name="Client"><c>null</c> for a connection of the balancer itself, such as a health check.</param>
-/// <param name="IsTls">Whether the client has used TLS to the balancer.</param>
+/// <param name="IsTls">Whether the client has used TLS to the balancer. Many tell that only by the port of the destination.</param>
 internal sealed record ProxyHeader(IPAddress? Client, bool IsTls = false)
 {
     private const int MaxLine = 107,
-        FixedSize = 16;
+        FixedSize = 16,
+        HttpsPort = 443;
 
     /// <summary>Version 2 with its two commands, TCP in its two families, and the extension PP2_TYPE_SSL.</summary>
     private const byte Local = 0x20,
@@ -50,7 +51,10 @@ internal sealed record ProxyHeader(IPAddress? Client, bool IsTls = false)
         return Encoding.ASCII.GetString([.. line]).Split(' ', '\r') switch
         {
             [_, "UNKNOWN", .., "\n"] => new ProxyHeader(Client: null),
-            [_, "TCP4" or "TCP6", var source, _, _, _, "\n"] when IPAddress.TryParse(source, out var client) => new ProxyHeader(client),
+            [_, "TCP4" or "TCP6", var source, _, _, var port, "\n"] when IPAddress.TryParse(source, out var client) => new ProxyHeader(
+                client,
+                port == $"{HttpsPort}"
+            ),
             _ => throw Malformed(),
         };
     }
@@ -70,7 +74,8 @@ internal sealed record ProxyHeader(IPAddress? Client, bool IsTls = false)
 
         // Two addresses and two ports come first. Each extension has a type, a length and a value.
         var addressSize = family == Tcp4 ? 4 : 16;
-        var (next, isTls) = (FixedSize + (2 * (addressSize + sizeof(ushort))), false);
+        var next = FixedSize + (2 * (addressSize + sizeof(ushort)));
+        var isTls = next <= header.Length && BinaryPrimitives.ReadUInt16BigEndian(header[(next - sizeof(ushort))..]) == HttpsPort;
         while (next < header.Length && header[next..] is [var type, var high, var low, .. var value])
         {
             isTls |= type == TlsExtension && value is [var flags, ..] && (flags & 1) != 0;

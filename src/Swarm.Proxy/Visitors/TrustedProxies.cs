@@ -12,6 +12,14 @@ internal sealed class TrustedProxies
     /// <summary>Returns whether a request that <see cref="Identify"/> has seen came through a trusted balancer.</summary>
     internal static bool HasForwarded(HttpContext context) => context.Features.Get<ProxyHeader>() is not null;
 
+    /// <summary>Balancers check a node by its address. Some cannot name a site, or accept no status but 200.</summary>
+    internal static bool IsHealthCheck(HttpContext context) =>
+        HasForwarded(context)
+        && context.Request is { Method: "GET" or "HEAD" or "OPTIONS" } request
+        && !request.Headers.ContainsKey("X-Forwarded-For")
+        && HostNames.Of(request) is var host
+        && (host.Length == 0 || IPAddress.TryParse(host, out _));
+
     internal void Update(IEnumerable<string> networks) => _networks = [.. networks.Select(network => IPNetwork.Parse(network))];
 
     /// <summary>Returns whether a connection that <see cref="ReadHeaderAsync"/> has seen comes from a trusted balancer.</summary>
@@ -46,7 +54,7 @@ internal sealed class TrustedProxies
                 client = earlier.Address;
             }
 
-            if (ListOf(headers["X-Forwarded-Proto"].ToString()) is [.., var scheme])
+            if (ListOf($"{headers["CloudFront-Forwarded-Proto"]},{headers["X-Forwarded-Proto"]}") is [.., var scheme])
             {
                 isTls = scheme.ToLowerInvariant() is "https" or "wss";
             }
