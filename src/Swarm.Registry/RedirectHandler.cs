@@ -26,12 +26,31 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
                 (request.Method, request.Content, request.Headers.ExpectContinue) = (HttpMethod.Get, null, null);
             }
 
+            request.RequestUri = AsSent(target, response.Headers.Location!.OriginalString);
             response.Dispose();
-            request.RequestUri = target;
-            response = await base.SendAsync(request, cancellationToken);
+            try
+            {
+                response = await base.SendAsync(request, cancellationToken);
+            }
+            finally
+            {
+                // Other addresses can only be resolved against the normalised one.
+                request.RequestUri = target;
+            }
         }
 
         return response;
+    }
+
+    /// <summary>.NET normalises escapes such as %7E, which breaks the signature of an address at a CDN.</summary>
+    private static Uri AsSent(Uri target, string location)
+    {
+        var sent = location.Split('/', 4) is [_, "", _, var afterHost] ? "/" + afterHost : location;
+        var differsOnlyInEscapes =
+            !sent.AsSpan().ContainsAnyExceptInRange('!', '~')
+            && Uri.UnescapeDataString(sent) == Uri.UnescapeDataString(target.PathAndQuery);
+        var verbatim = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        return differsOnlyInEscapes && sent.StartsWith('/') ? new Uri(target.GetLeftPart(UriPartial.Authority) + sent, verbatim) : target;
     }
 
     /// <summary>Returns the address to continue at, or <c>null</c> if the response is final or must not be followed.</summary>

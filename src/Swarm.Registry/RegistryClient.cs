@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Compression;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Swarm.Registry;
@@ -261,7 +262,10 @@ public sealed class RegistryClient : IDisposable
         using var both = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellation);
         try
         {
-            await using var body = await response.Content.ReadAsStreamAsync(both.Token);
+            // Some CDNs compress documents without being asked to.
+            var isCompressed = response.Content.Headers.ContentEncoding.Contains("gzip", StringComparer.OrdinalIgnoreCase);
+            await using var sent = await response.Content.ReadAsStreamAsync(both.Token);
+            await using var body = isCompressed ? new GZipStream(sent, CompressionMode.Decompress) : sent;
             var buffer = new byte[Math.Min(response.Content.Headers.ContentLength ?? 8192, limit) + 1];
             var count = 0;
             for (int read; (read = await body.ReadAsync(buffer.AsMemory(count), both.Token)) > 0; )
@@ -282,6 +286,10 @@ public sealed class RegistryClient : IDisposable
             }
 
             return buffer[..count];
+        }
+        catch (InvalidDataException e)
+        {
+            throw new RegistryException(RegistryFault.Invalid, "the registry's response claims to be gzip, but is not", e);
         }
         catch (Exception e)
             when (e is HttpRequestException or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)

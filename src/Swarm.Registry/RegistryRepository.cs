@@ -199,13 +199,25 @@ public sealed partial class RegistryRepository
                 // The token may have expired or have another scope. The challenge is answered only once.
                 if (response.StatusCode != HttpStatusCode.Unauthorized || authorized)
                 {
-                    throw await RegistryErrors.OfAsync(_client, response, cancellation);
+                    var error = await RegistryErrors.OfAsync(_client, response, cancellation);
+                    if (IsRefusalOfStorage(what, response))
+                    {
+                        throw new RegistryException(error.Fault, error.Message) { IsTemporary = true };
+                    }
+
+                    throw error;
                 }
 
                 await AuthorizeAsync(response, cancellation);
             }
         }
     }
+
+    /// <summary>The signed address of a blob may have expired, or a CDN may not have the blob yet.</summary>
+    private bool IsRefusalOfStorage(string what, HttpResponseMessage response) =>
+        what.StartsWith("blobs/", StringComparison.Ordinal)
+        && response is { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.NotFound, RequestMessage.RequestUri: { } answered }
+        && answered.Authority != _root.Authority;
 
     private async Task AuthorizeAsync(HttpResponseMessage response, CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Compression;
 using System.Net;
 using System.Text;
 
@@ -132,6 +133,53 @@ public sealed class RedirectTests : IDisposable
         using var registry = new ScriptedRegistry((_, response) => ScriptedRegistry.SendAsync(response, [], 404));
         await Assert.ThrowsAsync<RegistryException>(() => _client.Repository(registry.Host, "a", null).GetManifestAsync("1", default));
         Assert.Single(registry.Requests);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Signed_address_is_requested_as_it_was_sent(bool isAbsolute)
+    {
+        const string signed = "/storage/%7Eblob?signature=%7E%41|%2f";
+        using var registry = new ScriptedRegistry(
+            (request, response) =>
+                request.RawUrl == signed
+                    ? ScriptedRegistry.SendAsync(response, Content)
+                    : RedirectAsync(response, (isAbsolute ? $"http://{request.UserHostName}" : "") + signed)
+        );
+        Assert.Equal(Content, await GetAsync(registry));
+    }
+
+    [Theory]
+    [InlineData(403)]
+    [InlineData(404)]
+    public async Task Storage_that_refuses_once_is_asked_again(int status)
+    {
+        var requests = 0;
+        using var storage = new ScriptedRegistry(
+            (_, response) => ScriptedRegistry.SendAsync(response, Content, ++requests == 1 ? status : 200)
+        );
+        using var registry = new ScriptedRegistry((_, response) => RedirectAsync(response, $"http://{storage.Host}/blob"));
+        Assert.Equal(Content, await GetAsync(registry));
+    }
+
+    [Fact]
+    public async Task Document_may_be_compressed_without_a_request_for_that()
+    {
+        using var compressed = new MemoryStream();
+        await using (var gzip = new GZipStream(compressed, CompressionMode.Compress))
+        {
+            await gzip.WriteAsync(Content);
+        }
+
+        using var registry = new ScriptedRegistry(
+            (_, response) =>
+            {
+                response.Headers["Content-Encoding"] = "gzip";
+                return ScriptedRegistry.SendAsync(response, compressed.ToArray());
+            }
+        );
+        Assert.Equal(Content, await GetAsync(registry));
     }
 
     private Task<byte[]> GetAsync(ScriptedRegistry registry) =>

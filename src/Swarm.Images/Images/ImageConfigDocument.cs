@@ -108,7 +108,7 @@ internal sealed record ImageConfigDocument
         }
     }
 
-    private static ImmutableArray<string> Words(List<string>? words) => [.. (words ?? []).OfType<string>()];
+    private static ImmutableArray<string> Words(IReadOnlyList<string>? words) => [.. (words ?? []).OfType<string>()];
 }
 
 internal sealed record RootFsSection
@@ -142,8 +142,11 @@ internal sealed record HistorySection
 
 internal sealed record ConfigSection
 {
-    public List<string>? Entrypoint { get; set; }
-    public List<string>? Cmd { get; set; }
+    [JsonConverter(typeof(TextOrListConverter))]
+    public IReadOnlyList<string>? Entrypoint { get; set; }
+
+    [JsonConverter(typeof(TextOrListConverter))]
+    public IReadOnlyList<string>? Cmd { get; set; }
     public List<string>? Env { get; set; }
     public string? WorkingDir { get; set; }
     public string? User { get; set; }
@@ -152,7 +155,9 @@ internal sealed record ConfigSection
     public Dictionary<string, JsonElement>? ExposedPorts { get; set; }
     public Dictionary<string, JsonElement>? Volumes { get; set; }
     public HealthConfig? Healthcheck { get; set; }
-    public List<string>? Shell { get; set; }
+
+    [JsonConverter(typeof(TextOrListConverter))]
+    public IReadOnlyList<string>? Shell { get; set; }
 }
 
 /// <summary>The file images.json: lists the images and names of this node. Everything else is stored in blobs.</summary>

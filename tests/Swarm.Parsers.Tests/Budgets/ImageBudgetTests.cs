@@ -31,6 +31,13 @@ public sealed class ImageBudgetTests
     }
 
     [Fact]
+    public void Command_may_be_one_string()
+    {
+        var document = ImageConfigDocument.Parse(Encoding.ASCII.GetBytes($$"""{ {{RootFs}}, "config": {"Cmd": "a b"} }"""));
+        Assert.Equal("a b", Assert.Single(document.ToConfig().Cmd));
+    }
+
+    [Fact]
     public void Sum_of_sizes_does_not_overflow() =>
         Assert.Equal(long.MaxValue, new Manifest { Layers = [new() { Size = long.MaxValue }, new() { Size = 1 }] }.LayersSize);
 
