@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Text;
+
 namespace Swarm.Engine.Shim;
 
 /// <summary>Splits an output stream into log records: lines, and pieces of 16 KB of longer lines.</summary>
@@ -23,13 +26,12 @@ public sealed class LineSplitter(JsonFileLog log, ShimFrameKind stream)
 
             if (_length == 0)
             {
-                log.Append(data[..take], ended, stream);
+                Append(data[..take], ended);
             }
             else
             {
                 Keep(data[..take]);
-                log.Append(_partial.AsSpan(0, _length), ended, stream);
-                _length = 0;
+                Append(_partial.AsSpan(0, _length), ended);
             }
 
             data = data[(ended ? take + 1 : take)..];
@@ -43,6 +45,18 @@ public sealed class LineSplitter(JsonFileLog log, ShimFrameKind stream)
         {
             log.Append(_partial.AsSpan(0, _length), ended: false, stream);
             _length = 0;
+        }
+    }
+
+    /// <summary>A record holds only whole characters, so the first bytes of one are kept for the next record.</summary>
+    private void Append(ReadOnlySpan<byte> piece, bool ended)
+    {
+        var rest = !ended && Rune.DecodeLastFromUtf8(piece, out _, out var size) == OperationStatus.NeedMoreData ? size : 0;
+        log.Append(piece[..^rest], ended, stream);
+        _length = 0;
+        if (rest > 0)
+        {
+            Keep(piece[^rest..]);
         }
     }
 

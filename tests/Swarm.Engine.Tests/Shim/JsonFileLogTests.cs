@@ -37,6 +37,16 @@ public sealed class JsonFileLogTests : IDisposable
         Assert.Equal([new string('x', LineSplitter.MaximumLine), "xxxxx\n"], Records());
     }
 
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(100_000)]
+    public void Long_line_is_split_between_characters(int chunk)
+    {
+        var text = new string('€', 20_000) + "\n";
+        Write([.. Encoding.UTF8.GetBytes(text).Chunk(chunk)]);
+        Assert.Equal(text, string.Concat(Records()));
+    }
+
     [Fact]
     public void Line_of_exactly_16_KB_becomes_one_record()
     {
