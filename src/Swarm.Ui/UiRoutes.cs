@@ -55,7 +55,7 @@ internal sealed partial class UiRoutes(
 
         Task RefuseAsync() =>
             ShowAsync(
-                new Page("Read-only", "none", _ => $"<p>This session has no actions and no shells.</p>"),
+                new Page("Not allowed", "none", _ => $"<p>This session has no actions and no shells.</p>"),
                 StatusCodes.Status403Forbidden
             );
 

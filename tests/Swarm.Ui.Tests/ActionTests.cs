@@ -1,4 +1,5 @@
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Ui.Tests;
 
@@ -75,6 +76,67 @@ public sealed class ActionTests : IAsyncLifetime
         Assert.Matches("(?s)actions/scale.*--key second-value.*KEY=second-value", full.Text);
         Assert.Contains("<div>KEY</div>", limited.Text);
         Assert.DoesNotMatch("-value|actions/", limited.Text);
+    }
+
+    [Fact]
+    public async Task Drain_names_the_tasks_that_fit_no_other_node()
+    {
+        var pinned = Web.Spec.Task with { Placement = new() { Constraints = ["node.id==a"] } };
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2) with { Spec = pinned });
+
+        Assert.Matches(
+            "(?s)leave it: web.1, web.2.*No other node can take web.2.<",
+            (await _page.SendAsync(_page.Tokens, "actions/drain/a")).Text
+        );
+    }
+
+    [Theory]
+    [InlineData(NodeState.Ready, true)]
+    [InlineData(NodeState.Down, false)]
+    public async Task Task_runs_and_has_a_shell_only_if_its_node_responds(NodeState state, bool runs)
+    {
+        await AddAsync(state, TaskOf("t1", 1));
+
+        var (_, text) = await _page.SendAsync(_page.Tokens, "services/web");
+        Assert.Equal(
+            (runs, !runs),
+            (text.Contains("shell/t1", StringComparison.Ordinal), text.Contains(">unknown<", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public async Task Update_shows_the_old_task_and_the_setting_that_changed()
+    {
+        var old = Web.Spec.Task with { Container = Web.Spec.Task.Container with { Env = [] } };
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1) with { Spec = old, SpecVersion = -1 }, TaskOf("t2", 1));
+
+        Assert.Matches(@"(?s)web.1 \(old\).*because the variables changed", (await _page.SendAsync(_page.Tokens, "services/web")).Text);
+    }
+
+    private SwarmTask TaskOf(string id, ulong slot) =>
+        new()
+        {
+            Id = id,
+            ServiceId = Web.Id,
+            ServiceName = "web",
+            Slot = slot,
+            NodeId = "a",
+            Spec = Web.Spec.Task,
+            SpecVersion = Web.SpecVersion,
+            DesiredState = TaskState.Running,
+            Status = new() { State = TaskState.Running },
+        };
+
+    /// <summary>Adds two nodes in a state, and tasks on the first.</summary>
+    private async Task AddAsync(NodeState state, params SwarmTask[] tasks)
+    {
+        var node = new Node
+        {
+            Id = "a",
+            Status = new() { State = state },
+        };
+        var nodes = new StoreTransaction().Create(node).Create(node with { Id = "b" });
+        await _page.Store.CommitAsync(tasks.Aggregate(nodes, (all, task) => all.Create(task)), CancellationToken.None);
     }
 
     private static ServiceSpec SpecWith(string key) =>

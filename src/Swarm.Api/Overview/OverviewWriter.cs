@@ -3,6 +3,7 @@ using Swarm.Api.Services;
 using Swarm.Api.Volumes;
 using Swarm.Manager.Control;
 using Swarm.Manager.Load;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -13,6 +14,8 @@ namespace Swarm.Api.Overview;
 /// <summary>Combines the store and a measurement to the picture that <c>swarm top</c> and the web page show.</summary>
 public sealed class OverviewWriter(StoreView view, Leadership leadership, ClusterLoad load, DateTimeOffset now)
 {
+    private const string Restarting = "restarting after: ";
+
     /// <summary>How long a decision of the autoscaler is shown.</summary>
     private static readonly TimeSpan Recent = TimeSpan.FromMinutes(10);
 
@@ -57,12 +60,13 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         var status = ServiceStatuses.Count(view, service);
         var rule = ScaleRule.Of(service.Spec);
         var rows = tasks.ConvertAll(one => one.Row);
+        var update = UpdateNote(service, status.DesiredTasks);
         var waiting = tasks
             .Where(one => one.Row.Note.Length > 0 && one.Task.Status.State != TaskState.Running)
             .CountBy(one => one.Row.Note)
             .OrderByDescending(group => group.Value)
-            .Select(group => $"{group.Value} not running: {group.Key}");
-        string?[] notes = [UpdateNote(service, status.DesiredTasks), waiting.FirstOrDefault(), rule is null ? null : ScaleNote(service)];
+            .Select(group => $"{group.Value} not running{(IsToldBy(update, group.Key) ? "" : ": " + group.Key)}");
+        string?[] notes = [update, waiting.FirstOrDefault(), rule is null ? null : ScaleNote(service)];
         return new Wire.ServiceOverview(
             service.Id,
             service.Spec.Annotations.Name,
@@ -77,11 +81,16 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         );
     }
 
+    private static bool IsToldBy(string? update, string note) =>
+        update?.Contains(note.Replace(Restarting, "", StringComparison.Ordinal), StringComparison.Ordinal) == true;
+
     private string? UpdateNote(Service service, ulong desired)
     {
         if (!ScaleRule.WaitsForUpdate(service))
         {
-            return service.UpdateStatus?.State == UpdateState.RollbackCompleted ? "the last update was rolled back" : null;
+            return service.UpdateStatus is { State: UpdateState.RollbackCompleted } status && !RollingUpdate.IsCleanRollback(status)
+                ? "the last update was rolled back"
+                : null;
         }
 
         var freshness = new TaskFreshness(service, view);
@@ -145,7 +154,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
                 : Tasks.SilentTasks.StatusOf(view, task).Error,
             { Status.Error.Length: > 0 } => task.Status.Cause,
             { Restarts: > 0 } when previous is not null => previous.Status.Cause is { Length: > 0 } error
-                ? $"restarting after: {error}"
+                ? Restarting + error
                 : "restarting after the task has ended",
             { DesiredState: TaskState.Ready } when previous is not null && IsRunning(previous) => "waiting for the previous task to stop",
             { Status.State: TaskState.Preparing } => "preparing the image and the container",

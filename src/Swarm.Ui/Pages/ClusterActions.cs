@@ -54,8 +54,8 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         var text = (label, service.UpdateStatus?.State) switch
         {
             (RollBack, >= UpdateState.RollbackStarted) => "The service was rolled back already. This undoes that rollback.",
-            (Restart, UpdateState.Paused) => "This continues the update that has failed, and may stop healthy tasks.",
-            (RollBack, _) or (Scale, UpdateState.Updating or UpdateState.Paused) => null,
+            (Restart, UpdateState.Paused) => "This tries the update that has failed again.",
+            (RollBack, _) or (_, UpdateState.Updating or UpdateState.Paused) => null,
             _ when LabelsOf(service).Contains(RollBack) => "Afterwards, a rollback undoes only this action, and no earlier update.",
             _ => null,
         };
@@ -93,15 +93,9 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     private PageAction[] Of(StoreView view, Node node)
     {
         var target = new ActionTarget("node", node.Description.Hostname, $"{node.Spec.Availability}", "nodes");
-        var tasks = view.TasksOnNode(node.Id).Where(task => task.DesiredState == TaskState.Running).Select(ServicePages.NameOf);
-        var names = string.Join(", ", tasks.Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
-        var isLast = !view.Nodes.Any(other =>
-            other.Id != node.Id && other is { Spec.Availability: NodeAvailability.Active, Status.State: NodeState.Ready }
-        );
-        var warning = isLast ? Html.Of($"""<p class="banner">No other node can take them.</p>""") : Html.Empty;
         return
         [
-            Set(Drain, NodeAvailability.Drain, $"<p>The node takes no new tasks, and these leave it: {names}.</p>{warning}"),
+            Set(Drain, NodeAvailability.Drain, DrainEffect.Of(view, node)),
             Set(Activate, NodeAvailability.Active, $"<p>The node takes tasks again.</p>"),
         ];
 

@@ -48,17 +48,14 @@ internal static class ClusterPages
 
     private static Html Tasks(Snapshot snapshot, List<TaskOverview> tasks)
     {
-        var chips = tasks
-            .Take(MaxTasks)
-            .Select(task =>
-                Html.Of(
-                    $"""
-                    <a class="task {(
-                        task.State == "ready" ? "busy" : ToneOf(task.State)
-                    )}" data-task="{task.Name}" title="{task.State}: {task.Note}"
-                    href="services/{snapshot.View.Services.Find(task.ServiceID)?.UniqueName}">{task.Name}</a>
-                    """
-                )
+        var chips =
+            from task in tasks.Take(MaxTasks)
+            let state = snapshot.View.Tasks.Find(task.ID) is { } stored ? ServicePages.StateOf(snapshot, stored) : task.State
+            select Html.Of(
+                $"""
+                <a class="task {(state == "ready" ? "busy" : ToneOf(state))}" data-task="{task.Name}" title="{state}: {task.Note}"
+                href="services/{snapshot.View.Services.Find(task.ServiceID)?.UniqueName}">{task.Name}</a>
+                """
             );
         return $"""<div class="tasks">{chips}</div>{More(tasks.Count - MaxTasks)}""";
     }

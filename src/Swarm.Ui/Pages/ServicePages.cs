@@ -1,4 +1,6 @@
 using Swarm.Api.Wire;
+using Swarm.Manager.Control;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using static Swarm.Ui.Pages.Parts;
 using static Swarm.Ui.Pages.ServiceSettings;
@@ -101,7 +103,7 @@ internal static class ServicePages
         return $"""
             {facts}
             <p class="actions">{(isReadOnly ? Html.Empty : ClusterActions.LinksOf(service))}</p>
-            <h2>Tasks</h2>{TasksOf(snapshot, id, isReadOnly)}
+            <h2>Tasks</h2>{TasksOf(snapshot, service, isReadOnly)}
             <div class="halves">
             <section><h2>Timeline</h2>{Timeline.Of(snapshot.View, service)}</section>
             <section><h2>Settings</h2>{ServiceSettings.Of(snapshot.View, service.Spec, isReadOnly)}</section>
@@ -110,16 +112,17 @@ internal static class ServicePages
     }
 
     /// <summary>Lists the tasks by slot, newest first. Those that have ended and were replaced are left to the timeline.</summary>
-    private static Html TasksOf(Snapshot snapshot, string serviceId, bool isReadOnly)
+    private static Html TasksOf(Snapshot snapshot, Service service, bool isReadOnly)
     {
-        var rows = snapshot.Overview.Tasks.Where(task => task.ServiceID == serviceId).ToDictionary(task => task.ID);
+        var freshness = new TaskFreshness(service, snapshot.View);
+        var rows = snapshot.Overview.Tasks.Where(task => task.ServiceID == service.Id).ToDictionary(task => task.ID);
         var shared = Shared.Tasks.Select(column => new OverviewColumn<SwarmTask>(column.Name, task =>
             rows.TryGetValue(task.Id, out var row) ? column.Text(row) : ""
         ));
         return Table<SwarmTask>(
             [
                 .. snapshot
-                    .View.TasksOfService(serviceId)
+                    .View.TasksOfService(service.Id)
                     .Where(task => rows.ContainsKey(task.Id) || !task.Status.State.IsTerminal())
                     .OrderBy(task => task.Slot)
                     .ThenByDescending(task => task.Meta.CreatedAt),
@@ -129,15 +132,9 @@ internal static class ServicePages
                 shared,
                 new()
                 {
-                    ["Task"] = [("Task", task => Text(NameOf(task)))],
+                    ["Task"] = [("Task", task => Text(NameOf(task) + (freshness.IsUpToDate(task) ? "" : " (old)")))],
                     ["Node"] = [("Node", task => Text(snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname))],
-                    ["State"] =
-                    [
-                        ("State", task =>
-                            State(task is { Restarts: > 0, Status.State: TaskState.Ready } ? "restarting" : Word(task.Status.State))
-                        ),
-                        ("Since", task => Time(task.Status.Timestamp)),
-                    ],
+                    ["State"] = [("State", task => State(StateOf(snapshot, task))), ("Since", task => Time(task.Status.Timestamp))],
                     ["Restarts"] = [],
                     ["Note"] =
                     [
@@ -148,8 +145,17 @@ internal static class ServicePages
             )
         );
 
-        bool HasShell(SwarmTask task) => !isReadOnly && task is { Status.State: TaskState.Running, DesiredState: TaskState.Running };
+        bool HasShell(SwarmTask task) => !isReadOnly && task.DesiredState == TaskState.Running && StateOf(snapshot, task) == "running";
     }
+
+    /// <summary>What a node has reported before it went down may no longer be true.</summary>
+    internal static string StateOf(Snapshot snapshot, SwarmTask task) =>
+        task switch
+        {
+            _ when !task.Status.State.IsTerminal() && snapshot.View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Down => "unknown",
+            { Restarts: > 0, Status.State: TaskState.Ready } => "restarting",
+            _ => Word(task.Status.State),
+        };
 
     private static Html Where(Snapshot snapshot, SwarmTask task) =>
         $"<p>Service {ServiceLink(task.ServiceName)} on {snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname}</p>";
@@ -162,7 +168,8 @@ internal static class ServicePages
         var tone = update.State switch
         {
             UpdateState.Completed => "good",
-            UpdateState.Updating => "busy",
+            UpdateState.Updating or UpdateState.RollbackStarted => "busy",
+            _ when RollingUpdate.IsCleanRollback(update) => "good",
             _ => "bad",
         };
         return $"""<span class="{tone}">{update.Message}</span> {Time(update.CompletedAt ?? update.StartedAt)}""";

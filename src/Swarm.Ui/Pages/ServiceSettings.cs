@@ -37,6 +37,13 @@ internal static class ServiceSettings
             ];
     }
 
+    /// <summary>Names the settings in which two tasks differ, without their values.</summary>
+    internal static IEnumerable<string> NamesOfChanges(StoreView view, TaskSpec before, TaskSpec after) =>
+        Read(view, new() { Task = before }, isReadOnly: false)
+            .Zip(Read(view, new() { Task = after }, isReadOnly: false))
+            .Where(pair => !pair.First.Lines.SequenceEqual(pair.Second.Lines))
+            .Select(pair => pair.First.Name.ToLowerInvariant());
+
     internal static string ImageOf(ServiceSpec? spec) =>
         spec?.Task.Container.Image.Split("@sha256:") switch
         {

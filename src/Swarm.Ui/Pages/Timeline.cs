@@ -1,3 +1,4 @@
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Ui.Pages.Parts;
@@ -73,12 +74,15 @@ internal static class Timeline
         }
 
         var node = view.Nodes.Find(before.NodeId);
+        var changes = ServiceSettings.NamesOfChanges(view, before.Spec, task.Spec).DefaultIfEmpty("settings");
         return before switch
         {
             _ when before.Spec.Container.Image != task.Spec.Container.Image => "the image changed",
-            _ when !Codec.AreEqual(before.Spec with { ForceUpdate = task.Spec.ForceUpdate }, task.Spec) => "the settings changed",
+            _ when !Codec.AreEqual(before.Spec with { ForceUpdate = task.Spec.ForceUpdate }, task.Spec) =>
+                $"the {string.Join(" and the ", changes)} changed",
             _ when before.Spec.ForceUpdate != task.Spec.ForceUpdate => "the service was restarted",
-            _ when node?.DrainedAt <= task.Meta.CreatedAt => $"{node.Description.Hostname} was drained",
+            _ when node is not null && (node.DrainedAt <= task.Meta.CreatedAt || before.Status.Error == StopReasons.Drained(node)) =>
+                $"{node.Description.Hostname} was drained",
             { Status.State: TaskState.Running or TaskState.Orphaned } when node is { Status.State: not NodeState.Ready } =>
                 $"{node.Description.Hostname} does not respond",
             { IsRelocating: true } => "the tasks were rebalanced",
