@@ -96,7 +96,7 @@ internal static class ContainerFilter
     {
         try
         {
-            return new Regex(text, RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
+            return new Regex(GoPattern.Translate(text), RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
         }
         catch (ArgumentException e)
         {

@@ -71,6 +71,10 @@ public sealed class ApiServer : IAsyncDisposable
         {
             application.Use(ListenerGuard.CountRequests);
         }
+        else
+        {
+            application.UseMiddleware(FormParameters.InvokeAsync);
+        }
 
         application.UseMiddleware(new AuditMiddleware(options.Audit, options.NameOf).InvokeAsync);
         application.UseMiddleware(new ErrorMiddleware(loggers.CreateLogger<ErrorMiddleware>()).InvokeAsync);

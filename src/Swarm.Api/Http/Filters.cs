@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Swarm.Engine;
+using Swarm.Engine.Containers;
 
 namespace Swarm.Api.Http;
 
@@ -35,7 +36,7 @@ public sealed class Filters
     internal static Filters Parse(string json)
     {
         var filters = new Filters();
-        if (json.Length == 0)
+        if (json is "" or "null")
         {
             return filters;
         }
@@ -121,7 +122,7 @@ public sealed class Filters
     {
         try
         {
-            return Regex.IsMatch(value, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            return Regex.IsMatch(value, GoPattern.Translate(pattern), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {

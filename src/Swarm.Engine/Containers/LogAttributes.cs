@@ -63,7 +63,7 @@ internal static class LogAttributes
     {
         try
         {
-            return new Regex(text, RegexOptions.NonBacktracking, PatternTime);
+            return new Regex(GoPattern.Translate(text), RegexOptions.NonBacktracking, PatternTime);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {

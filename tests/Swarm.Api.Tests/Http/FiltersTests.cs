@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
+using Swarm.Api.Images;
 using Swarm.Engine;
 
 namespace Swarm.Api.Tests.Http;
@@ -66,4 +68,26 @@ public sealed class FiltersTests
             Assert.Equal((400, "invalid filter 'x'"), await host.ErrorAsync(HttpMethod.Get, $"{path}?filters={{\"x\":[\"y\"]}}"));
         }
     }
+
+    [Theory]
+    [InlineData("^[[:alpha:]_]+.[[:digit:]]$")]
+    [InlineData(@"\Qweb.1\E$")]
+    [InlineData(@"p\_web\.")]
+    [InlineData(@"(?P<slot>\.1)")]
+    public void Patterns_have_the_syntax_of_Go(string pattern)
+    {
+        var filters = Filters.Parse($$"""{"name":["{{JsonEncodedText.Encode(pattern)}}"]}""");
+        Assert.Equal((true, false), (filters.Pattern("name", "app_web.1"), filters.Pattern("name", "app-web-1")));
+    }
+
+    [Fact]
+    public void Null_is_no_filter() => Assert.True(Filters.Parse("null").IsEmpty);
+
+    [Theory]
+    [InlineData("app:[0-9]*", "app:1.2", true)]
+    [InlineData("app:[^0-9]*", "app:1.2", false)]
+    [InlineData("a?p", "app@sha256:0", true)]
+    [InlineData("*", "team/app:1", false)]
+    public void References_are_shell_patterns(string pattern, string name, bool matches) =>
+        Assert.Equal(matches, ReferencePattern.Parse(pattern).Matches(name));
 }

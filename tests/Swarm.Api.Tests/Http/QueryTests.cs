@@ -1,3 +1,5 @@
+using System.Text;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
 
@@ -20,5 +22,22 @@ public sealed class QueryTests
             (context.QueryBool("force"), context.QueryBool("empty", fallback: true), context.QueryBool("absent", fallback: true))
         );
         Assert.Equal(3, context.QueryInt("n"));
+    }
+
+    [Theory]
+    [InlineData("/containers/a/kill", "a+b")]
+    [InlineData("/v1.45/volumes/prune?key=query", "a+b")]
+    [InlineData("/images/team/app/tag", "a+b")]
+    [InlineData("/images/create", "a+b")]
+    [InlineData("/images/create?fromSrc=-", "")]
+    [InlineData("/images/load", "")]
+    public async Task Form_holds_parameters_unless_the_route_takes_a_body(string path, string value)
+    {
+        await using var host = await TestHost.StartAsync(routes =>
+            routes.MapPost("/{**path}", context => context.Response.WriteAsync(context.QueryString("key")))
+        );
+        using var form = new StringContent("key=a%2Bb", Encoding.UTF8, "application/x-www-form-urlencoded");
+        using var response = await host.Client.PostAsync(new Uri(path, UriKind.Relative), form);
+        Assert.Equal(value, await response.Content.ReadAsStringAsync());
     }
 }
