@@ -104,7 +104,7 @@ internal sealed class AttachedStreams(Session session, UpgradedConnection connec
         try
         {
             int read;
-            while ((read = await session.Streams.Input.ReadAsync(buffer, cancellation)) > 0)
+            while ((read = await ReadInputAsync(buffer, cancellation)) > 0)
             {
                 var end = keys?.Find(buffer.AsSpan(0, read)) ?? -1;
                 await connection.Stream.WriteAsync(buffer.AsMemory(0, end < 0 ? read : end), cancellation);
@@ -120,6 +120,20 @@ internal sealed class AttachedStreams(Session session, UpgradedConnection connec
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
             // The process has exited. The output task reports it.
+        }
+    }
+
+    /// <summary>An input that cannot be read ends, because the process would otherwise wait for it forever.</summary>
+    private async Task<int> ReadInputAsync(byte[] buffer, CancellationToken cancellation)
+    {
+        try
+        {
+            return await session.Streams.Input.ReadAsync(buffer, cancellation);
+        }
+        catch (IOException e)
+        {
+            await session.Error.WriteLineAsync(e.Message);
+            return 0;
         }
     }
 }

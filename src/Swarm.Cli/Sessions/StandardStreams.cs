@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
@@ -15,12 +14,9 @@ internal sealed record StandardStreams(Stream Input, Stream Output, Stream Error
     /// <summary>A stream that the parent has closed is an empty input, or an output that discards.</summary>
     public static StandardStreams OfProcess() =>
         new(
-            // Console.OpenStandardInput edits lines on a terminal, so read the descriptor directly.
-            FileDescriptors.IsInherited(0)
-                ? new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0)
-                : Stream.Null,
-            FileDescriptors.IsInherited(1) ? new OutputStream(1) : Stream.Null,
-            FileDescriptors.IsInherited(2) ? new OutputStream(2) : Stream.Null,
+            FileDescriptors.IsInherited(0) ? new DescriptorStream(0) : Stream.Null,
+            FileDescriptors.IsInherited(1) ? new DescriptorStream(1) : Stream.Null,
+            FileDescriptors.IsInherited(2) ? new DescriptorStream(2) : Stream.Null,
             Terminal.SizeOf(0) is null ? null : 0,
             Terminal.SizeOf(1) is null ? null : 1
         );

@@ -30,9 +30,15 @@ internal static class Times
             return text;
         }
 
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var date)
-            ? Seconds(date)
-            : throw new CommandException($"invalid value for \"{flag}\": failed to parse value as time or duration: \"{text}\"");
+        if (
+            DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var date)
+            || DateTimeOffset.TryParseExact(text, "yyyy-MM-dd'T'HHK", CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out date)
+        )
+        {
+            return Seconds(date);
+        }
+
+        throw new CommandException($"invalid value for \"{flag}\": failed to parse value as time or duration: \"{text}\"");
     }
 
     private static string Seconds(DateTimeOffset time)

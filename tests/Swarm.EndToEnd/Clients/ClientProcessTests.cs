@@ -12,6 +12,14 @@ public sealed class ClientProcessTests(BuildDaemon builder) : IClassFixture<Buil
         Assert.Equal("0", await RunAsync("$0 run --rm -i box busybox sh -c 'busybox head -c 1000 | busybox wc -c' <&-"));
 
     [Fact]
+    public async Task Input_that_cannot_be_read_ends_with_a_message() =>
+        Assert.StartsWith("read /dev/stdin: ", await RunAsync("$0 run --rm -i box busybox cat </ 2>&1"));
+
+    [Fact]
+    public async Task Next_program_does_not_read_a_file_again() =>
+        Assert.Equal("2", await RunAsync("seq 2 >lines; { read first; $0 run --rm -i box busybox cat; cat; } <lines"));
+
+    [Fact]
     public async Task Closed_outputs_discard() =>
         Assert.Equal("0 0 1", await RunAsync("$0 images >&-; a=$?; $0 lab --help >&-; b=$?; $0 rm nothing 2>&- >&-; echo $a $b $?"));
 

@@ -3,16 +3,16 @@ using Swarm.Linux;
 namespace Swarm.Cli.Sessions;
 
 /// <summary>
-/// Writes to a standard stream on the calling thread. The streams of .NET start the thread pool and a thread for signals
-/// with the first line of output.
+/// A standard stream, which is written on the calling thread. The streams of .NET start the thread pool and a thread for signals with the
+/// first line of output, edit the lines of a terminal, and leave the offset of a file unchanged for the next program that reads it.
 /// </summary>
-internal sealed class OutputStream(int descriptor) : Stream
+internal sealed class DescriptorStream(int descriptor) : Stream
 {
     /// <summary>128 + SIGPIPE, as shells report it.</summary>
     private const int ClosedPipe = 141;
 
-    public override bool CanRead => false;
-    public override bool CanWrite => true;
+    public override bool CanRead => descriptor == 0;
+    public override bool CanWrite => !CanRead;
     public override bool CanSeek => false;
     public override long Length => throw new NotSupportedException();
     public override long Position
@@ -62,7 +62,21 @@ internal sealed class OutputStream(int descriptor) : Stream
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+    public override int Read(byte[] buffer, int offset, int count)
+    {
+        int read;
+        while ((read = FileDescriptors.Read(descriptor, buffer.AsSpan(offset, count))) < 0)
+        {
+            if (read is not (-LinuxError.Interrupted or -LinuxError.Again))
+            {
+                throw LinuxError.Of("read /dev/stdin", -read);
+            }
+
+            FileDescriptors.WaitUntilReadable(descriptor, Timeout.Infinite);
+        }
+
+        return read;
+    }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
