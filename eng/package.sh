@@ -90,6 +90,7 @@ use_emulator() {
 lay_out() {
     "$packaging/node/layout.sh" "$work/bin" "$1" "$2"
     install -D -m 644 "$work/notices" "$2/share/doc/swarm-engine/THIRD-PARTY-NOTICES"
+    (cd "$root" && find README.md docs -type f -exec install -D -m 644 {} "$2/share/doc/swarm-engine/{}" \;)
 }
 
 fix_times() { find "$1" -exec touch --no-dereference --date "@$SOURCE_DATE_EPOCH" {} +; }
