@@ -17,6 +17,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     private readonly TaskFactory _factory = new(random);
     private readonly Dependents _dependents = new();
     private readonly OvercommittedNodes _overcommitted = new();
+    private readonly ReportingNodes _reporting = new();
 
     internal override string Name => "orchestrator";
 
@@ -40,6 +41,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     {
         foreach (var change in commit.Changes)
         {
+            _reporting.Observe(change.Old as Node, change.New as Node);
             switch (change.Object)
             {
                 case Service service:
@@ -73,7 +75,8 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             return;
         }
 
-        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, now, wait => MarkWithin(key, wait));
+        _reporting.TermStart ??= now;
+        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _reporting, now, wait => MarkWithin(key, wait));
         if (service.Job is { IsHeld: true })
         {
             JobSlots.StopAll(pass);

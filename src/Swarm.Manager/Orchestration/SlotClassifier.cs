@@ -152,6 +152,7 @@ internal static class SlotClassifier
         var isStuck = slot.Successor is { } next && pass.IsUnplaceable(next);
         return condition switch
         {
+            _ when IsTrialUnseen(pass, holder) => SlotProgress.Starting,
             SlotCondition.Awaited => pass.IsStopped(holder) ? SlotProgress.Unavailable : SlotProgress.Starting,
             SlotCondition.Silent when isStuck || slot.Successor?.Status.State.IsTerminal() == true => SlotProgress.Unavailable,
             SlotCondition.Silent => SlotProgress.Starting,
@@ -166,6 +167,13 @@ internal static class SlotClassifier
             _ => IsMonitored(pass, holder) ? SlotProgress.Monitored : SlotProgress.Updated,
         };
     }
+
+    /// <summary>Passing over a new task whose node has just gone down would risk another slot for a spec that may not run.</summary>
+    private static bool IsTrialUnseen(ServicePass pass, SwarmTask holder) =>
+        pass.IsSpecOnTrial
+        && !pass.IsStale(holder)
+        && pass.View.Nodes.Find(holder.NodeId)?.Status is { State: NodeState.Down, Since: { } since }
+        && !pass.HasPassed(since, NodeHealth.Patience);
 
     /// <summary>Once an update has completed, its failure only matters to a slot that still has its earlier spec.</summary>
     private static bool HasFailed(ServicePass pass, Slot slot, SwarmTask holder) =>

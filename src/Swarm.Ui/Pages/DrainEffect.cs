@@ -23,7 +23,7 @@ internal static class DrainEffect
         var volumes = moving.SelectMany(new VolumeMap(view).Of).Select(volume => volume.Name);
         return $"""
             <p>The node takes no new tasks, and these leave it: {ListOf(tasks.Select(ServicePages.NameOf).DefaultIfEmpty("none"))}.</p>
-            {Warning("No other node can take", stuck)}{Warning("These volumes must move before their tasks can run elsewhere:", volumes)}
+            {Warning("No other node can take", stuck)}{Warning("Tasks are down for the last part of the move of these volumes:", volumes)}
             """;
     }
 

@@ -35,11 +35,24 @@ public sealed class SlotClassifierTests
         _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
         Array.ForEach(events.Split(' '), name => Event(name)());
 
-        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), Now, _ => { });
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), new(), Now, _ =>
+        { });
         var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
 
         Assert.Equal(expected, $"{state.Condition} {state.Progress}");
         Assert.False(pass.HasActed);
+    }
+
+    [Fact]
+    public void Trial_of_a_new_task_begins_again_after_a_gap_in_the_reports_of_its_node()
+    {
+        _cluster.Create(new ServiceSpec());
+
+        Array.ForEach("update run suspect act wait return act".Split(' '), name => Event(name)());
+        Assert.Equal(UpdateState.Updating, _cluster.Service.UpdateStatus!.State);
+
+        Array.ForEach(["wait", "act"], name => Event(name)());
+        Assert.Equal(UpdateState.Completed, _cluster.Service.UpdateStatus!.State);
     }
 
     private DateTimeOffset Now => _cluster.Loops.Time.GetUtcNow();
@@ -54,6 +67,8 @@ public sealed class SlotClassifierTests
             "update" => () => _cluster.Update(spec => spec with { Task = new() { ForceUpdate = 1 } }),
             "exclude" => () =>
                 _cluster.Update(spec => spec with { Task = new() { Placement = new() { Constraints = ["node.id==other"] } } }),
+            "suspect" => () => Change(node => node with { Status = new() { State = NodeState.Suspect } }),
+            "return" => () => Change(node => node with { Status = new() { State = NodeState.Ready } }),
             "down" or "blackout" => () =>
                 Change(node =>
                     node with

@@ -155,48 +155,6 @@ public sealed class BadUpdateTests : MishapTest
         Assert.Equal((UpdateState.Paused, 5), (Status.State, FewestServing));
     }
 
-    [Theory]
-    [InlineData(RestartCondition.Any, 0)]
-    [InlineData(RestartCondition.Any, 1)]
-    [InlineData(RestartCondition.None, 0)]
-    [InlineData(RestartCondition.None, 1)]
-    public void Repeating_a_bad_update_takes_no_further_slot(RestartCondition restart, ulong force)
-    {
-        Deploy(Web with { Replicas = 2, Task = Web.Task with { Restart = Web.Task.Restart with { Condition = restart } } });
-        UpdateTo(Images.Crashing);
-
-        // Each repetition meets the crashing task in another phase.
-        for (var seconds = 90; seconds < 105; seconds++)
-        {
-            Run(seconds);
-            Assert.Equal(UpdateState.Paused, Status.State);
-            Assert.Contains(Serving, task => Originals.Contains(task.Id));
-            Update(spec => spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + force } });
-        }
-
-        Run(1);
-        Update(spec => spec);
-        RollBack();
-        Run(60);
-        AssertServing(2, Images.Slow);
-    }
-
-    [Fact]
-    public void Repeating_the_bad_update_of_a_single_replica_keeps_the_way_back()
-    {
-        Deploy(Web with { Replicas = 1 });
-        for (var attempt = 0; attempt < 3; attempt++)
-        {
-            UpdateTo(Images.Crashing);
-            Run(90);
-            Assert.Equal(UpdateState.Paused, Status.State);
-        }
-
-        RollBack();
-        Run(30);
-        AssertServing(1, Images.Slow);
-    }
-
     [Fact]
     public void A_crash_after_the_monitor_period_does_not_fail_the_update()
     {

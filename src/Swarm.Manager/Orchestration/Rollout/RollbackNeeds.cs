@@ -9,6 +9,9 @@ namespace Swarm.Manager.Rollout;
 /// <summary>Keeps the way back open while an update has not completed.</summary>
 internal static class RollbackNeeds
 {
+    /// <summary>A task that has run this long shows that failures of its spec have another cause than its update.</summary>
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(1);
+
     /// <summary>Returns a service that may still create tasks from an earlier spec which uses an object, or <c>null</c>.</summary>
     internal static Service? UserOf(StoreView view, Func<TaskSpec, bool> uses) =>
         view.Services.FirstOrDefault(service => EarlierSpecsOf(view, service).Any(uses));
@@ -20,8 +23,8 @@ internal static class RollbackNeeds
         && NetworkNeeds.Requested(spec).All(network => view.Networks.Find(network.Target) is not null);
 
     /// <summary>
-    /// Returns the service with a user's new spec. Scaling leaves an unfinished update as it is, and a spec whose update has failed
-    /// or is repeated does not become the target of the next rollback.
+    /// Returns the service with a user's new spec. Scaling leaves an unfinished update as it is, and a spec that has not been seen to
+    /// work does not become the target of the next rollback.
     /// </summary>
     internal static Service WithSpec(StoreView view, Service service, ServiceSpec spec, DateTimeOffset now)
     {
@@ -38,10 +41,11 @@ internal static class RollbackNeeds
             return service with { Spec = spec, UpdateStatus = RollingUpdate.Started(start) };
         }
 
+        var isRepeated = service.Spec.Replicas == spec.Replicas && HaveSameTasks(service.Spec, unforced);
         return service with
         {
             Spec = spec,
-            PreviousSpec = HasFailed(view, service) ? service.PreviousSpec : service.Spec,
+            PreviousSpec = IsInDoubt(view, service, isRepeated, now) ? service.PreviousSpec : service.Spec,
             UpdateStatus = null,
         };
     }
@@ -78,17 +82,29 @@ internal static class RollbackNeeds
         Codec.AreEqual(ComparableSpec.Of(before.Task), ComparableSpec.Of(after.Task))
         && Codec.AreEqual(before.Endpoint ?? new(), after.Endpoint ?? new());
 
-    private static bool HasFailed(StoreView view, Service service)
+    /// <param name="isRepeated">Whether the new spec has the same tasks, so that a rollback to the present one would change none.</param>
+    private static bool IsInDoubt(StoreView view, Service service, bool isRepeated, DateTimeOffset now)
     {
-        if (service is not { PreviousSpec: not null, UpdateStatus: { IsRebalance: false, State: < UpdateState.RollbackStarted } status })
+        if (
+            service is { PreviousSpec: null } or { UpdateStatus: { IsRebalance: true } or { State: >= UpdateState.RollbackStarted } }
+            || service.Spec.Mode.IsJob()
+        )
         {
             return false;
         }
 
-        var drift = new SpecDrift(view, service);
+        var (update, drift) = (new UpdateTerms(service), new SpecDrift(view, service));
+        var own = view.TasksOfService(service.Id).Where(task => !drift.HasDrifted(task)).ToList();
         var running = view.TasksOfService(service.Id).Where(task => task.Status.State == TaskState.Running).ToList();
         var isStuck =
-            (RollingUpdate.IsWaiting(status) || !status.FailedSlots.IsEmpty) && running.Count > 0 && running.TrueForAll(drift.HasDrifted);
-        return status.State == UpdateState.Paused || isStuck;
+            service.UpdateStatus is { } status
+            && (RollingUpdate.IsWaiting(status) || !status.FailedSlots.IsEmpty)
+            && running.Count > 0
+            && running.TrueForAll(drift.HasDrifted);
+        var failsLate = own.Exists(task => task.Status.State == TaskState.Failed) && !HasRunFor(SettlingTime);
+        return update.IsPaused || isStuck || (update.TriesNewSpec && !HasRunFor(update.Trial)) || (isRepeated && failsLate);
+
+        bool HasRunFor(TimeSpan time) =>
+            own.Exists(task => (task.Status.State == TaskState.Running ? now - task.Meta.UpdatedAt : task.Uptime) > time);
     }
 }

@@ -22,9 +22,7 @@ internal static class UpdateFailure
     {
         var failures = slots
             .Where(slot => slot.Progress != SlotProgress.Failed)
-            .SelectMany(slot =>
-                WatchedIn(pass, slot.Slot).Where(task => IsFailure(pass, task) && !IsFaultOfNode(pass, slot.Slot, task)).Take(1)
-            )
+            .SelectMany(slot => FailuresIn(pass, slot.Slot).Where(task => !IsFaultOfNode(pass, slot.Slot, task)).Take(1))
             .ToList();
         if (failures is not [.., var last])
         {
@@ -57,11 +55,16 @@ internal static class UpdateFailure
             : null;
     }
 
-    /// <summary>If a task may not be restarted, its failure also counts for a repetition of its update.</summary>
-    private static IEnumerable<SwarmTask> WatchedIn(ServicePass pass, Slot slot) =>
-        slot is { Holder: null, LastHolder: { } last } && pass.IsSpecOnTrial && !pass.IsOutdated(last)
-            ? [last]
-            : slot.Live.Where(pass.Update.Includes);
+    private static IEnumerable<SwarmTask> FailuresIn(ServicePass pass, Slot slot)
+    {
+        // A slot without restarts is lost to the trial, also in a repetition of the update, and also if its node has rebooted.
+        if (slot is { Holder: null, LastHolder: { } last } && pass.IsSpecOnTrial && !pass.IsOutdated(last))
+        {
+            return IsFailure(pass, last) || last.Status.IsExitUnknown ? [last] : [];
+        }
+
+        return slot.Live.Where(task => pass.Update.Includes(task) && IsFailure(pass, task));
+    }
 
     private static bool IsFailure(ServicePass pass, SwarmTask task)
     {

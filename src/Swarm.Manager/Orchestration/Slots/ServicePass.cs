@@ -13,6 +13,7 @@ internal sealed class ServicePass(
     ChangeBatch batch,
     TaskFactory factory,
     OvercommittedNodes overcommitted,
+    ReportingNodes reporting,
     DateTimeOffset now,
     Action<TimeSpan> wakeIn
 )
@@ -66,10 +67,9 @@ internal sealed class ServicePass(
     internal bool Serves(SwarmTask task) =>
         task.Status.State == TaskState.Running && View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Ready;
 
-    /// <summary>Returns whether the task has been serving for the trial time, or for a shorter monitor period.</summary>
+    /// <summary>Returns whether the task has been seen to serve for the time of a trial.</summary>
     internal bool HasPassedTrial(SwarmTask task) =>
-        Serves(task)
-        && HasPassed(task.Meta.UpdatedAt, Update.Config.Monitor < UpdateTerms.TrialTime ? Update.Config.Monitor : UpdateTerms.TrialTime);
+        Serves(task) && HasPassed(task.Meta.UpdatedAt, Update.Trial) && HasPassed(reporting.Since(task.NodeId), Update.Trial);
 
     /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
     internal bool IsUnplaceable(SwarmTask task) =>

@@ -24,6 +24,8 @@ internal sealed class UpdateTerms(Service service)
 
     internal UpdateConfig Config => (IsRollingBack ? service.Spec.Rollback : service.Spec.Update) ?? Default;
 
+    internal TimeSpan Trial => Config.Monitor < TrialTime ? Config.Monitor : TrialTime;
+
     internal bool HasFailedIn(SlotKey slot) => _failed.Count > 0 && _failed.Contains(slot.ToString());
 
     /// <summary>Returns whether the task was created since the update began.</summary>
