@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 using Swarm.Linux;
 
 namespace Swarm.Api.Client;
@@ -22,7 +23,12 @@ public abstract class EngineTransport
 
     /// <summary>Creates the handler that sends requests. By default, it uses connections of this transport.</summary>
     public virtual SocketsHttpHandler NewHandler() =>
-        new() { UseProxy = false, ConnectCallback = (_, cancellation) => OpenAsync(cancellation) };
+        new()
+        {
+            UseProxy = false,
+            RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
+            ConnectCallback = (_, cancellation) => OpenAsync(cancellation),
+        };
 
     /// <summary>Returns the default transport for an endpoint.</summary>
     public static EngineTransport For(EngineEndpoint endpoint) =>

@@ -34,7 +34,9 @@ internal static class InspectFormat
             {
                 try
                 {
-                    await session.RawOut.WriteLineAsync(inspected.Print(template, session.Time.LocalTimeZone));
+                    var line = inspected.Print(template, session.Time.LocalTimeZone) + "\n";
+                    await session.FlushAsync();
+                    await session.Streams.Output.WriteAsync(ByteText.Encode(line), call.Cancellation);
                 }
                 catch (TemplateException e)
                 {

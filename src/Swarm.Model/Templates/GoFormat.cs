@@ -103,7 +103,7 @@ internal static class GoFormat
             case 'T':
                 return TemplateValue.TypeName(value);
             case 's' or 'q' when value is byte[] bytes:
-                return Format(verb, flags, precision, Encoding.UTF8.GetString(bytes));
+                return Format(verb, flags, precision, verb == 's' ? ByteText.Decode(bytes) : Encoding.UTF8.GetString(bytes));
             case 'x' when value is byte[] bytes:
                 return Convert.ToHexStringLower(bytes);
             case not ('v' or 's' or 'q') when value is TemplateScalar scalar:
