@@ -27,6 +27,7 @@ internal sealed class VersionPrefix(string engineVersion)
         }
 
         // The names of containers begin with a slash. A redirect, unlike a rewrite, lets authorization plugins see the real path.
+        path = path.Replace("/containers/%2F", "/containers//", StringComparison.OrdinalIgnoreCase);
         if (path.Contains("//", StringComparison.Ordinal))
         {
             var clean = new PathString("/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries)));

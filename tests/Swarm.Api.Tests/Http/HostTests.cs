@@ -141,4 +141,15 @@ public sealed class HostTests
 
         await disconnected.Task.WaitAsync(TestHost.Deadline);
     }
+
+    [Theory]
+    [InlineData("/v1.51/containers//box/json")]
+    [InlineData("/v1.51/containers/%2Fbox/json")]
+    public async Task Name_of_a_container_may_begin_with_its_slash(string path)
+    {
+        await using var host = await TestHost.StartAsync(routes =>
+            routes.MapGet("/containers/{id}/json", context => context.Response.WriteAsync(context.RouteString("id")))
+        );
+        Assert.Equal((HttpStatusCode.OK, "box"), await host.SendAsync(HttpMethod.Get, path));
+    }
 }
