@@ -58,6 +58,32 @@ public sealed class CompanyNetworkTests
         }
     }
 
+    [Theory]
+    [InlineData("http", "GET http://cdn.test/blob?signature=%7E HTTP/1.1")]
+    [InlineData("https", "CONNECT cdn.test:443 HTTP/1.1")]
+    public async Task Redirect_to_a_signed_address_goes_through_the_proxy(string scheme, string line)
+    {
+        using var proxy = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        using var registry = new ScriptedRegistry(
+            (_, response) =>
+            {
+                response.Headers["Location"] = $"{scheme}://cdn.test/blob?signature=%7E";
+                return ScriptedRegistry.SendAsync(response, [], 307);
+            }
+        );
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var options = Quick with { Proxies = new($"{proxy.LocalEndpoint}", $"{proxy.LocalEndpoint}", "") };
+        using var client = new RegistryClient(options, TimeProvider.System);
+        var pulling = client.Repository(registry.Host, "a", null).GetManifestAsync("1", limit.Token);
+
+        using var connection = await proxy.AcceptTcpClientAsync(limit.Token);
+        using var reader = new StreamReader(connection.GetStream());
+        Assert.Equal(line, await reader.ReadLineAsync(limit.Token));
+        await limit.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pulling);
+    }
+
     [Fact]
     public async Task Token_request_is_repeated_and_a_refused_login_shows_its_reason()
     {
