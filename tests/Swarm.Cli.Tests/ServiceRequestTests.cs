@@ -179,7 +179,8 @@ public sealed class ServiceRequestTests : CommandTest
         var (method, path, body) = engine.Requests[^1];
         Assert.Equal(("POST", "/v1.51/services/abc/update?version=9"), (method, path));
         Assert.Equal(
-            """{"Name":"web","Labels":{"b":"2"},"TaskTemplate":{"ContainerSpec":{"Image":"busybox","Args":["sleep","1"],"Env":["Y=3"]},"ForceUpdate":5},"Mode":{"Replicated":{"Replicas":5}}}""",
+            """{"Name":"web","Labels":{"b":"2"},"TaskTemplate":{"ContainerSpec":{"Image":"busybox","Args":["sleep","1"],"Env":["Y=3"]}"""
+                + ""","ForceUpdate":5},"Mode":{"Replicated":{"Replicas":5}}}""",
             body
         );
     }
@@ -204,7 +205,10 @@ public sealed class ServiceRequestTests : CommandTest
     {
         await using var engine = await FakeEngine.AnsweringAsync(
             200,
-            """{"ID":"abc","Version":{"Index":9},"Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Hosts":["10.0.0.1 db","fd00::1 db"]}}}}"""
+            """
+            {"ID":"abc","Version":{"Index":9},"Spec":{"Name":"web","TaskTemplate":{
+             "ContainerSpec":{"Hosts":["10.0.0.1 db","fd00::1 db"]}}}}
+            """
         );
         Assert.Equal(0, await RunAsync(["-H", engine.Client.Endpoint.Text, "service", "update", "-d", "--host-rm", "db:fd00::1", "web"]));
         Assert.Contains("""{"Hosts":["10.0.0.1 db"]}""", engine.Requests[^1].Body, StringComparison.Ordinal);

@@ -143,9 +143,10 @@ public sealed class RedirectTests : IDisposable
         const string signed = "/storage/%7Eblob?signature=%7E%41|%2f";
         using var registry = new ScriptedRegistry(
             (request, response) =>
-                request.RawUrl == signed
-                    ? ScriptedRegistry.SendAsync(response, Content)
-                    : RedirectAsync(response, (isAbsolute ? $"http://{request.UserHostName}" : "") + signed)
+            {
+                var origin = isAbsolute ? $"http://{request.UserHostName}" : "";
+                return request.RawUrl == signed ? ScriptedRegistry.SendAsync(response, Content) : RedirectAsync(response, origin + signed);
+            }
         );
         Assert.Equal(Content, await GetAsync(registry));
     }
