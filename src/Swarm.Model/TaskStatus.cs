@@ -1,0 +1,64 @@
+using MessagePack;
+
+namespace Swarm.Model;
+
+/// <summary>The last observed status of a task.</summary>
+[MessagePackObject]
+public sealed record TaskStatus : VersionedRecord
+{
+    [Key(0)]
+    public TaskState State { get; init; }
+
+    [Key(1)]
+    public DateTimeOffset Timestamp { get; init; }
+
+    /// <summary>Describes the current activity, such as "started" or "pending task scheduling".</summary>
+    [Key(2), Shared]
+    public string Message { get; init; } = "";
+
+    /// <summary>Describes the problem, such as "no suitable node (...)", or empty if there is none.</summary>
+    [Key(3), Shared]
+    public string Error { get; init; } = "";
+
+    [Key(4)]
+    public ContainerStatus? Container { get; init; }
+
+    [Key(5)]
+    public ImmutableArray<PortConfig> HostPorts { get; init; } = [];
+
+    /// <summary>
+    /// Whether the exit was not observed, for example because the node lost power. The scheduler then does not count it
+    /// as a failure on that node.
+    /// </summary>
+    [Key(6)]
+    public bool IsExitUnknown { get; init; }
+
+    /// <summary>The last lines of a task that has failed, or of its health check. One short line without the task's secrets.</summary>
+    [Key(7)]
+    public string Output { get; init; } = "";
+
+    /// <summary>What <see cref="Error"/> or <see cref="Message"/> says, as far as a decision depends on it.</summary>
+    [Key(8)]
+    public TaskObstacle Obstacle { get; init; }
+
+    /// <summary>The error with the output.</summary>
+    [IgnoreMember]
+    public string Cause => Output.Length > 0 ? $"{Error}: {Output}" : Error;
+}
+
+[MessagePackObject]
+public sealed record ContainerStatus : VersionedRecord
+{
+    [Key(0)]
+    public string ContainerId { get; init; } = "";
+
+    [Key(1)]
+    public int Pid { get; init; }
+
+    [Key(2)]
+    public int ExitCode { get; init; }
+
+    /// <summary>While it runs: the targets of its writable bind mounts that are on the node's own disks, one in each line.</summary>
+    [Key(3)]
+    public string LocalBinds { get; init; } = "";
+}
