@@ -72,6 +72,8 @@ public sealed record RecoveredTask(string TaskId, bool Running, ContainerStatus?
 /// <param name="IsExitUnknown">Whether the exit was not observed because the node restarted.</param>
 public sealed record TaskExit(ContainerStatus Container, string Error, bool IsExitUnknown = false)
 {
+    internal TaskObstacle Obstacle { get; init; }
+
     public bool Succeeded => Container.ExitCode == 0 && Error.Length == 0;
 }
 
@@ -81,11 +83,16 @@ public sealed record TaskSecrets(IReadOnlyDictionary<string, Secret> Secrets, IR
     public override string ToString() => $"TaskSecrets {{ {Secrets.Count} secrets, {Configs.Count} configs }}";
 }
 
-public sealed class TaskRejectedException(string message) : Exception(message);
+public sealed class TaskRejectedException(string message) : Exception(message)
+{
+    internal TaskObstacle Obstacle { get; init; }
+}
 
 public sealed class TaskFailedException(string message, ContainerStatus? container = null) : Exception(message)
 {
     public ContainerStatus? Container { get; } = container;
+
+    internal TaskObstacle Obstacle { get; init; }
 
     /// <inheritdoc cref="TaskExit(ContainerStatus, string, bool)" path="/param[@name='IsExitUnknown']"/>
     public bool IsExitUnknown { get; init; }

@@ -100,7 +100,8 @@ internal sealed partial class TaskWorker
         }
         catch (Exception failure) when (failure is TaskFailedException or TaskRejectedException)
         {
-            return new TaskExit(await executor.StopAsync(_task, cancellation) ?? new ContainerStatus(), failure.Message);
+            var ended = await executor.StopAsync(_task, cancellation) ?? new ContainerStatus();
+            return new TaskExit(ended, failure.Message) { Obstacle = ObstacleOf(failure) };
         }
 
         return await executor.WaitAsync(_task, cancellation);

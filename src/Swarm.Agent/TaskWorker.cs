@@ -117,10 +117,19 @@ internal sealed partial class TaskWorker
                 DiskFull.Text(error),
                 ended ?? (error as TaskFailedException)?.Container,
                 error is TaskFailedException { IsExitUnknown: true },
-                await OutputAsync(failed && error is not TaskFailedException { IsExitUnknown: true })
+                await OutputAsync(failed && error is not TaskFailedException { IsExitUnknown: true }),
+                !failed && DiskFull.IsCauseOf(error) ? TaskObstacle.DiskFull : ObstacleOf(error)
             );
         }
     }
+
+    private static TaskObstacle ObstacleOf(Exception error) =>
+        error switch
+        {
+            TaskFailedException failure => failure.Obstacle,
+            TaskRejectedException rejection => rejection.Obstacle,
+            _ => TaskObstacle.None,
+        };
 
     private async Task RunContainerAsync(CancellationToken cancellation)
     {
@@ -152,7 +161,8 @@ internal sealed partial class TaskWorker
                 : $"task: non-zero exit ({exit.Container.ExitCode})",
             exit.Container,
             exit.IsExitUnknown,
-            await OutputAsync(!exit.Succeeded && !exit.IsExitUnknown)
+            await OutputAsync(!exit.Succeeded && !exit.IsExitUnknown),
+            exit.Obstacle
         );
     }
 
@@ -170,14 +180,14 @@ internal sealed partial class TaskWorker
             await _context.Networks.WaitForNetworkAsync(
                 attachment.NetworkId,
                 _task.Id,
-                (text, error) => Report(TaskState.Preparing, text, error),
+                (text, error) => Report(TaskState.Preparing, text, error, obstacle: TaskObstacle.Network),
                 cancellation
             );
         }
 
         while (_context.Executor.MissingDataOf(_task) is { } reason)
         {
-            Report(TaskState.Preparing, "waiting for its volume", reason);
+            Report(TaskState.Preparing, "waiting for its volume", reason, obstacle: TaskObstacle.VolumeData);
             await System.Threading.Tasks.Task.Delay(VolumeTurns.Recheck, _context.Time, cancellation);
         }
 
@@ -284,7 +294,8 @@ internal sealed partial class TaskWorker
         string error = "",
         ContainerStatus? container = null,
         bool isExitUnknown = false,
-        string output = ""
+        string output = "",
+        TaskObstacle obstacle = TaskObstacle.None
     )
     {
         var before = _task.Status;
@@ -305,6 +316,7 @@ internal sealed partial class TaskWorker
                 HostPorts = state == TaskState.Running ? _context.Executor.PortsOf(_task) : before.HostPorts,
                 IsExitUnknown = isExitUnknown,
                 Output = output,
+                Obstacle = obstacle,
             },
         };
         _context.Reporter.Report(_task);

@@ -24,7 +24,7 @@ public static class ContainerUser
         var account = ReadTable(rootfs, "/etc/passwd").FirstOrDefault(f => f.Length >= 4 && f[key] == name);
         if (!isNumber && !TryId(account?[2] ?? name, out uid))
         {
-            throw Unknown("user", account?[2] ?? name, "passwd");
+            throw Unknown("user", account?[2] ?? name, "passwd", Model.TaskObstacle.NoUser);
         }
 
         var groupTable = ReadTable(rootfs, "/etc/group").Where(f => f.Length >= 3).ToList();
@@ -69,15 +69,18 @@ public static class ContainerUser
     private static uint GroupId(List<string[]> table, string name)
     {
         var id = TryId(name, out _) ? name : table.FirstOrDefault(f => f[0] == name)?[2] ?? name;
-        return TryId(id, out var gid) ? gid : throw Unknown("group", id, "group");
+        if (!TryId(id, out var gid))
+        {
+            throw Unknown("group", id, "group", Model.TaskObstacle.NoGroup);
+        }
+
+        return gid;
     }
 
-    private static EngineException Unknown(string kind, string name, string file) =>
-        EngineException.BadRequest(
-            long.TryParse(name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
-                ? $"uids and gids must be in range 0-{int.MaxValue}"
-                : $"unable to find {kind} {name}: no matching entries in {file} file"
-        );
+    private static EngineException Unknown(string kind, string name, string file, Model.TaskObstacle obstacle) =>
+        long.TryParse(name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
+            ? EngineException.BadRequest($"uids and gids must be in range 0-{int.MaxValue}")
+            : new(400, $"unable to find {kind} {name}: no matching entries in {file} file") { Obstacle = obstacle };
 
     private static IEnumerable<string[]> ReadTable(string rootfs, string path) =>
         RootedPath.ReadLines(rootfs, path, MaximumFile).Where(line => line.Length > 0 && line[0] != '#').Select(line => line.Split(':'));

@@ -8,6 +8,9 @@ public sealed class EngineException(int status, string message, Exception? inner
     /// <summary>HTTP status: 400, 404, 409, 500, 501...</summary>
     public int Status { get; } = status;
 
+    /// <summary>What the error means if the container belongs to a task.</summary>
+    internal TaskObstacle Obstacle { get; init; }
+
     public static EngineException BadRequest(string message) => new(400, message);
 
     public static EngineException NotFound(string message) => new(404, message);

@@ -116,7 +116,13 @@ public sealed class ServiceWatchTests
     {
         Assert.Null(Look(0, Replicated, Task("preparing")));
         Assert.Null(Look(3600, Replicated, Task("preparing")));
-        Assert.Null(Look(7200, Replicated, Task("pending", "waiting for service db to be healthy")));
+        var labels = new Dictionary<string, string?> { [Model.DependencyLabel.Name] = "db:service_healthy" };
+        var dependent = Replicated with { Spec = Replicated.Spec! with { Labels = labels } };
+        Assert.Null(Look(7200, dependent, Task("pending", "waiting for service db to be healthy")));
+
+        var reworded = Task("pending", "in other words");
+        Assert.Null(Look(10_800, dependent, reworded with { Status = reworded.Status! with { Obstacle = "Dependency" } }));
+        Assert.Null(Look(14_400, Replicated, reworded with { Status = reworded.Status! with { Obstacle = "VolumeMove" } }));
     }
 
     [Fact]
@@ -199,7 +205,7 @@ public sealed class ServiceWatchTests
 
     private ServiceVerdict? Look(double seconds, Service service, params TaskInspect[] tasks)
     {
-        var progress = ServiceProgress.Of(service, tasks, text => text.Contains("service db", StringComparison.Ordinal));
+        var progress = ServiceProgress.Of(service, tasks, text => text.Contains("db", StringComparison.Ordinal));
         return _watch.Judge(service, progress, TimeSpan.FromSeconds(seconds));
     }
 

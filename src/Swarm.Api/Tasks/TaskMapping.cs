@@ -109,6 +109,7 @@ internal static class TaskMapping
             Message = NullIfEmpty(status.Message),
             Err = NullIfEmpty(status.Error),
             Output = NullIfEmpty(status.Output),
+            Obstacle = status.Obstacle == TaskObstacle.None ? null : Enum.GetName(status.Obstacle),
             ContainerStatus = status.Container is { } container
                 ? new Wire.ContainerStatus
                 {

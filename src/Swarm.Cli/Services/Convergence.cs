@@ -126,7 +126,7 @@ internal sealed class Convergence(Session session)
         if (
             !waited.HasHint
             && MayAwaitOthers(service, progress, awaited)
-            && tasks.Any(task => task.Status?.Err == Model.DiscoveryLabel.UnhealthyError)
+            && tasks.Any(task => TaskErrors.ObstacleOf(task) == Model.TaskObstacle.Unhealthy)
         )
         {
             waited.HasHint = true;

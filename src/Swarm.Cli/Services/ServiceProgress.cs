@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using TaskObstacle = Swarm.Model.TaskObstacle;
 using WireTask = Swarm.Api.Wire.TaskInspect;
 
 namespace Swarm.Cli.Services;
@@ -11,9 +12,7 @@ namespace Swarm.Cli.Services;
 /// <param name="IsFinal">No incomplete slot has a task that is meant to run, so nothing is being retried.</param>
 internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, string? Problem, bool IsFinal)
 {
-    /// <summary>Prefixes of task errors and messages. The name of the network or service follows.</summary>
-    private const string WaitingForNetwork = "waiting for network ",
-        WaitingForService = "waiting for service ";
+    private const string WaitingForService = "waiting for service ";
 
     private const string FailedMove = " did not move to node ",
         Exited = "container exited";
@@ -33,7 +32,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     internal bool HasGivenUp { get; private init; }
 
     /// <param name="tasks">Tasks of the current spec, and of a job's current run.</param>
-    /// <param name="isExpected">Returns whether the dependency named in a task's error or message may still become available.</param>
+    /// <param name="isExpected">Returns whether the dependency that a text names may still become available.</param>
     internal static ServiceProgress Of(Service service, IReadOnlyList<WireTask> tasks, Func<string, bool> isExpected)
     {
         var isJob = service.Spec?.Mode is { ReplicatedJob: not null } or { GlobalJob: not null };
@@ -60,7 +59,9 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
 
         // During an update, the managers judge failed tasks themselves.
         var isJudged = service.UpdateStatus?.State is "updating" or "rollback_started";
-        var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, isExpected)).ToList();
+        var dependencies = Model.DependencyLabel.TryParse(service.Spec?.Labels?.GetValueOrDefault(Model.DependencyLabel.Name)) ?? [];
+        var expectsDependency = dependencies.Any(other => isExpected(other.Service));
+        var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, expectsDependency)).ToList();
         var dependency =
             service.UpdateStatus is { State: "updating", Message: { } message }
             && (
@@ -76,31 +77,33 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             problem += " with status 0, and is restarted: if it should run once, write restart: \"no\"";
         }
 
-        var reasons = open.Select(slot => slot[0].Status?.Err).Append(service.UpdateStatus?.Message);
+        var reason = service.UpdateStatus?.Message;
         return new ServiceProgress(done, wanted, unit, problem, !open.Exists(slot => slot.Exists(IsMeantToRun)))
         {
             HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")
-                || reasons.Any(reason => reason?.Contains(WaitingForService, StringComparison.Ordinal) == true || IsMoving(reason)),
+                || open.Exists(slot => TaskErrors.ObstacleOf(slot[0]) is TaskObstacle.Dependency or TaskObstacle.VolumeMove)
+                || reason?.Contains(WaitingForService, StringComparison.Ordinal) == true
+                || IsMoving(reason),
         };
     }
 
     /// <summary>Returns `null` if the slot may still succeed.</summary>
-    private static string? ProblemOf(List<WireTask> slot, bool isJob, bool isJudged, Func<string, bool> isExpected)
+    private static string? ProblemOf(List<WireTask> slot, bool isJob, bool isJudged, bool expectsDependency)
     {
         var newest = slot[0];
         var state = newest.Status?.State ?? "";
+        var obstacle = TaskErrors.ObstacleOf(newest);
         if (IsUnplaceable(newest))
         {
-            var reason = newest.Status!.Err!;
-            var mayEnd = IsMoving(reason) || (reason.StartsWith(WaitingForService, StringComparison.Ordinal) && isExpected(reason));
-            return mayEnd ? null : WithTaskId(newest, reason);
+            var mayEnd = obstacle == TaskObstacle.VolumeMove || (obstacle == TaskObstacle.Dependency && expectsDependency);
+            return mayEnd ? null : WithTaskId(newest, newest.Status!.Err!);
         }
 
-        if (newest.Status?.Message is { } message && message.StartsWith(WaitingForNetwork, StringComparison.Ordinal))
+        if (obstacle == TaskObstacle.Network)
         {
-            return WithTaskId(newest, message);
+            return WithTaskId(newest, newest.Status!.Message!);
         }
 
         // A task that waits for its turn or has just started says nothing about the earlier ones.

@@ -28,6 +28,9 @@ public sealed record TaskStatus
 
     /// <summary>An extension: the last lines of a task that has failed, or of its health check.</summary>
     public string? Output { get; init; }
+
+    /// <summary>An extension: what keeps the task from serving, such as "NoNode" or "Unhealthy". Later versions may add values.</summary>
+    public string? Obstacle { get; init; }
     public ContainerStatus? ContainerStatus { get; init; }
     public PortStatus? PortStatus { get; init; }
 }

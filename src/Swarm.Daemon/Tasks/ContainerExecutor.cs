@@ -61,11 +61,7 @@ internal sealed class ContainerExecutor(
             if (images.Find(task.Spec.Container.Image) is null)
             {
                 progress("pulling");
-                await taskImages.PullAsync(
-                    task.Spec.Container.Image,
-                    task.Spec.Container.RegistryAuth is { Length: > 0 } auth ? auth : null,
-                    cancellation
-                );
+                await PullAsync(task, cancellation);
             }
 
             progress("creating");
@@ -75,7 +71,20 @@ internal sealed class ContainerExecutor(
         }
         catch (Exception e) when (e is EngineException or TemplateException)
         {
-            throw new TaskRejectedException(e.Message);
+            throw new TaskRejectedException(e.Message) { Obstacle = (e as EngineException)?.Obstacle ?? TaskObstacle.None };
+        }
+    }
+
+    private async Task PullAsync(SwarmTask task, CancellationToken cancellation)
+    {
+        var spec = task.Spec.Container;
+        try
+        {
+            await taskImages.PullAsync(spec.Image, spec.RegistryAuth is { Length: > 0 } auth ? auth : null, cancellation);
+        }
+        catch (EngineException e)
+        {
+            throw new TaskRejectedException(e.Message) { Obstacle = TaskObstacle.NoImage };
         }
     }
 
@@ -98,7 +107,7 @@ internal sealed class ContainerExecutor(
         }
         catch (EngineException e)
         {
-            throw new TaskFailedException(e.Message, StatusOf(container));
+            throw new TaskFailedException(e.Message, StatusOf(container)) { Obstacle = e.Obstacle };
         }
     }
 
@@ -116,12 +125,12 @@ internal sealed class ContainerExecutor(
         var completed = await Task.WhenAny(container.BecameHealthy, container.BecameUnhealthy, exited).WaitAsync(cancellation);
         if (completed == container.BecameUnhealthy)
         {
-            throw new TaskFailedException(DiscoveryLabel.UnhealthyError, StatusOf(container));
+            throw new TaskFailedException(DiscoveryLabel.UnhealthyError, StatusOf(container)) { Obstacle = TaskObstacle.Unhealthy };
         }
 
         if (completed == exited && ExitOf(container) is { Succeeded: false } exit)
         {
-            throw new TaskFailedException(exit.Error, exit.Container);
+            throw new TaskFailedException(exit.Error, exit.Container) { Obstacle = exit.Obstacle };
         }
     }
 
@@ -139,7 +148,7 @@ internal sealed class ContainerExecutor(
             // As in Docker, an unhealthy container is stopped and its task fails.
             await engine.Lifecycle.StopAsync(container, seconds: null, signal: "", cancellation);
             files.Remove(task.Id);
-            return ExitOf(container) with { Error = DiscoveryLabel.UnhealthyError };
+            return ExitOf(container) with { Error = DiscoveryLabel.UnhealthyError, Obstacle = TaskObstacle.Unhealthy };
         }
 
         files.Remove(task.Id);
@@ -255,6 +264,9 @@ internal sealed class ContainerExecutor(
             { EndUnseen: true } => $"the node restarted, or lost the container ({state.ExitCode})",
             _ => $"task: non-zero exit ({state.ExitCode})",
         };
-        return new TaskExit(StatusOf(container), error, state.EndUnseen);
+        return new TaskExit(StatusOf(container), error, state.EndUnseen)
+        {
+            Obstacle = state.OomKilled ? TaskObstacle.OutOfMemory : TaskObstacle.None,
+        };
     }
 }

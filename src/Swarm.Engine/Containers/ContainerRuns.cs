@@ -44,7 +44,7 @@ internal sealed class ContainerRuns(
         catch (StartFailedException e)
         {
             await FailAsync(container, e.Failure.ExitCode, e.Message);
-            throw new EngineException(e.Failure.Status, e.Message, e);
+            throw new EngineException(e.Failure.Status, e.Message, e) { Obstacle = e.Failure.Obstacle };
         }
         catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException or SocketException)
         {

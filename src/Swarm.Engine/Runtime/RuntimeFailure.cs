@@ -11,6 +11,8 @@ public sealed partial record RuntimeFailure(int Status, int ExitCode, string Mes
     private const string CreatePrefix = "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
     private const string ExecPrefix = "OCI runtime exec failed: exec failed: ";
 
+    internal Model.TaskObstacle Obstacle { get; init; }
+
     /// <summary>Translates the runtime's log to Docker's error.</summary>
     /// <param name="log">JSON lines or plain text.</param>
     /// <param name="program">The first word of the command.</param>
@@ -31,7 +33,10 @@ public sealed partial record RuntimeFailure(int Status, int ExitCode, string Mes
                             ? $"exec: \"{program}\": stat {program}: no such file or directory"
                             : $"exec: \"{program}\": executable file not found in $PATH"
                     )
-            );
+            )
+            {
+                Obstacle = Model.TaskObstacle.NoProgram,
+            };
         }
 
         // For a folder, crun reports "open executable: Operation not permitted" or "the path `/etc` is not a regular

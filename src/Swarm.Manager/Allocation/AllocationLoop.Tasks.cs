@@ -63,6 +63,7 @@ internal sealed partial class AllocationLoop
                         Timestamp = now,
                         Message = "pending task scheduling",
                         Error = "",
+                        Obstacle = TaskObstacle.None,
 
                         // A task that keeps an earlier spec brings its own.
                         HostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts,
@@ -154,9 +155,10 @@ internal sealed partial class AllocationLoop
 
     private static void SetPendingReason(SwarmTask task, string problem, ChangeBatch batch)
     {
-        if (task.Status.Error != problem)
+        if (task.Status.Error != problem || task.Status.Obstacle != TaskObstacle.Allocation)
         {
-            batch.Update(task with { Status = task.Status with { Message = "pending allocation", Error = problem } });
+            var status = task.Status with { Message = "pending allocation", Error = problem, Obstacle = TaskObstacle.Allocation };
+            batch.Update(task with { Status = status });
         }
     }
 

@@ -72,6 +72,7 @@ internal sealed class OrphanLoop : ControlLoop
                         Timestamp = now,
                         Message = "orphaned",
                         Error = "the node is lost",
+                        Obstacle = TaskObstacle.None,
                     },
                 }
             );

@@ -31,6 +31,7 @@ internal static class StatusRules
         {
             Message = Cut(reported.Message),
             Output = Cut(reported.Output),
+            Obstacle = OlderTexts.ObstacleOf(reported),
 
             // Keep the managers' reason for stopping the task, which the agent does not know.
             Error = reported.Error.Length == 0 && task.DesiredState > TaskState.Running ? task.Status.Error : Cut(reported.Error),
@@ -41,6 +42,7 @@ internal static class StatusRules
             status.State > task.Status.State
             || status.Message != task.Status.Message
             || status.Error != task.Status.Error
+            || status.Obstacle != task.Status.Obstacle
             || status.Container != task.Status.Container;
         var uptime = task.Status.State == TaskState.Running ? task.Uptime + (status.Timestamp - task.Status.Timestamp) : TimeSpan.Zero;
         return isNew ? task with { Status = status, Uptime = uptime } : null;

@@ -28,9 +28,9 @@ internal sealed partial class SchedulingLoop
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))
             {
                 _postponed.Add(group.Mark);
-                if (task.Status.Error != reason)
+                if (reason.IsNewTo(task))
                 {
-                    Explain(task, reason, batch);
+                    batch.Update(reason.ApplyTo(task));
                 }
             }
             else if (batch.HasRoom(1 + volumes.Count))

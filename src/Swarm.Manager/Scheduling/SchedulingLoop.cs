@@ -97,13 +97,14 @@ internal sealed partial class SchedulingLoop : ControlLoop
         group.UnmetFilters = null;
         if (
             view.Services.Find(group.Key.ServiceId) is { } service
-            && DependencyGate.Reason(view, service) is { } reason
+            && DependencyGate.Reason(view, service) is { } dependency
             && !new SpecDrift(view, service).HasDrifted(group.Tasks.First())
         )
         {
-            foreach (var task in group.Tasks.TakeWhile(_ => batch.HasRoom(1)).Where(task => task.Status.Error != reason))
+            var reason = new WaitReason(TaskObstacle.Dependency, dependency);
+            foreach (var task in group.Tasks.TakeWhile(_ => batch.HasRoom(1)).Where(reason.IsNewTo))
             {
-                Explain(task, reason, batch);
+                batch.Update(reason.ApplyTo(task));
             }
 
             return;
@@ -126,7 +127,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         var unused = UnusedNodes(first, filters, Math.Min(group.Tasks.Count, batch.Room), now);
         var spread = unused.Count == 0 && group.Plan is { } plan && plan.NodesVersion == _nodes.Version ? plan.Spread : null;
         group.Plan = null;
-        string? explanation = null;
+        WaitReason? explanation = null;
         var placed = 0;
         foreach (var task in group.Tasks)
         {
@@ -149,10 +150,10 @@ internal sealed partial class SchedulingLoop : ControlLoop
             }
 
             group.UnmetFilters = filters;
-            explanation ??= filters.Explain(nodes);
-            if (task.Status.Error != explanation)
+            explanation ??= WaitReason.NoNode(filters.Explain(nodes));
+            if (explanation.IsNewTo(task))
             {
-                Explain(task, explanation, batch);
+                batch.Update(explanation.ApplyTo(task));
             }
         }
     }
@@ -201,15 +202,13 @@ internal sealed partial class SchedulingLoop : ControlLoop
                 Timestamp = now,
                 Message = "scheduler assigned task to node",
                 Error = "",
+                Obstacle = TaskObstacle.None,
             },
         };
         batch.Update(assigned);
         _placed.Add(assigned);
         node.Set(assigned);
     }
-
-    private static void Explain(SwarmTask task, string reason, ChangeBatch batch) =>
-        batch.Update(task with { Status = task.Status with { Error = reason } });
 
     private NodeBranches BranchesFor(SwarmTask task) =>
         task.NodeId.Length == 0

@@ -12,16 +12,17 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     private ILookup<ulong, SwarmTask>? _bySlot;
 
     /// <summary>Returns the node for a task, or why it waits. While the nodes are asked for its volumes, the locator says why.</summary>
-    internal (NodeInfo? Node, string Reason) Choose(SwarmTask task)
+    internal (NodeInfo? Node, WaitReason Reason) Choose(SwarmTask task)
     {
         if (view.Services.Find(task.ServiceId) is null or { PendingDelete: true })
         {
-            return (null, task.Status.Error);
+            return (null, WaitReason.Of(task));
         }
 
         if (_map.ClaimsOf(task).Any(claim => _map.Find(task, claim.Name) is null))
         {
-            return (null, nodes.All.Any(filters.Accepts) ? VolumeTexts.SearchOf(task) : filters.Explain(nodes.All));
+            var search = task.Status.Obstacle == TaskObstacle.VolumeSearch ? WaitReason.Of(task) : WaitReason.None;
+            return (null, nodes.All.Any(filters.Accepts) ? search : WaitReason.NoNode(filters.Explain(nodes.All)));
         }
 
         var volumes = _map.Of(task);
@@ -33,7 +34,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         var binding = volumes.Where(Binds).ToList();
         if (binding.Select(Obstacle).FirstOrDefault(reason => reason is not null) is { } obstacle)
         {
-            return (null, obstacle);
+            return (null, new(TaskObstacle.VolumeData, obstacle));
         }
 
         var free = nodes.All.Where(node => volumes.Except(binding).All(volume => MayBeginOn(volume, node))).ToList();
@@ -47,11 +48,11 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         var home = nodes.Find(binding[0].NodeId)!;
         if (_map.SwitchingOn(home.Id, task) is { } switching)
         {
-            return (null, VolumeTexts.Moving(_map, switching));
+            return (null, Moving(switching));
         }
 
         var isSuitable = binding.TrueForAll(volume => volume.NodeId == home.Id) && free.Contains(home) && filters.Accepts(home);
-        return isSuitable ? (home, "") : (null, Unsuitable(binding, home));
+        return isSuitable ? (home, WaitReason.None) : (null, Unsuitable(binding, home));
     }
 
     /// <summary>
@@ -105,38 +106,40 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
             : null;
     }
 
-    private string Unsuitable(List<ServiceVolume> volumes, NodeInfo home)
+    private WaitReason Moving(ServiceVolume volume) => new(TaskObstacle.VolumeMove, VolumeTexts.Moving(_map, volume));
+
+    private WaitReason Unsuitable(List<ServiceVolume> volumes, NodeInfo home)
     {
         if (volumes.Find(volume => volume.Move is not null) is { } moving)
         {
-            return VolumeTexts.Moving(_map, moving);
+            return Moving(moving);
         }
 
         if (volumes.Find(volume => volume.Failure is not null) is { } failed)
         {
-            return VolumeTexts.Failed(_map, failed, failed.Failure!);
+            return new(TaskObstacle.FailedMove, VolumeTexts.Failed(_map, failed, failed.Failure!));
         }
 
         if (!nodes.All.Any(filters.Accepts))
         {
-            return filters.Explain(nodes.All);
+            return WaitReason.NoNode(filters.Explain(nodes.All));
         }
 
         var places = string.Join(", ", volumes.Select(volume => $"volume {volume.Name} is on node {_map.NameOfNode(volume.NodeId)}"));
-        return $"{filters.Explain([home])}: {places}; `swarm volume move {volumes[0].Name} NODE` moves it";
+        return WaitReason.NoNode($"{filters.Explain([home])}: {places}; `swarm volume move {volumes[0].Name} NODE` moves it");
     }
 
-    private (NodeInfo?, string) Unbound(SwarmTask task)
+    private (NodeInfo?, WaitReason) Unbound(SwarmTask task)
     {
         var candidates = nodes.CandidatesFor(task).ToList();
         var switching = candidates.FindAll(node => filters.Accepts(node) && _map.SwitchingOn(node.Id, task) is not null);
         if (task.NodeId.Length == 0 && Previous(task) is { } previous && !switching.Contains(previous))
         {
-            return (previous, "");
+            return (previous, WaitReason.None);
         }
 
         var (best, reason) = Best(task, [.. candidates.Except(switching)]);
-        return (best, best is null && switching is [var first, ..] ? VolumeTexts.Moving(_map, _map.SwitchingOn(first.Id, task)!) : reason);
+        return (best, best is null && switching is [var first, ..] ? Moving(_map.SwitchingOn(first.Id, task)!) : reason);
     }
 
     /// <summary>A task that no volume binds still prefers the node of its predecessor, unless another replica runs there.</summary>
@@ -154,9 +157,9 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
         return node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, now) && filters.Accepts(node) ? node : null;
     }
 
-    internal (NodeInfo?, string) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
+    internal (NodeInfo?, WaitReason) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
     {
         var best = new Spread(task, NodeBranches.Of(candidates, task.Spec.Placement.SpreadOver), filters, now).Best;
-        return (best, best is null ? filters.Explain(candidates) : "");
+        return (best, best is null ? WaitReason.NoNode(filters.Explain(candidates)) : WaitReason.None);
     }
 }

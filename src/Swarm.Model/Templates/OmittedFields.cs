@@ -67,6 +67,7 @@ internal static class OmittedFields
         [("State", "Health")] = null,
         [("Status", "Err")] = "",
         [("Status", "Message")] = "",
+        [("Status", "Obstacle")] = "",
     };
 
     /// <param name="parent">Name of the field that contains the field, or empty for the fields of the whole object.</param>

@@ -6,8 +6,6 @@ namespace Swarm.Manager.Volumes;
 /// <summary>Says in the same words everywhere what is happening to a volume.</summary>
 internal static class VolumeTexts
 {
-    private const string SearchPrefix = "looking for volume ";
-
     /// <summary>`volume ls --cluster` shows all copies.</summary>
     private const int MaxCandidates = 3;
 
@@ -86,13 +84,9 @@ internal static class VolumeTexts
     internal static string Searching(VolumeMap map, string name, NodeCopies silent)
     {
         var node = map.NameOfNode(silent.NodeId);
-        return $"{SearchPrefix}{name}: waiting for node {node}, which may have its data ({silent.Error}); "
+        return $"looking for volume {name}: waiting for node {node}, which may have its data ({silent.Error}); "
             + $"let the managers reach the node, or go on without it: `swarm node update --availability drain {node}`";
     }
-
-    /// <summary>Returns the task's error if it is a text of <see cref="Searching"/>, and otherwise an empty one.</summary>
-    internal static string SearchOf(SwarmTask task) =>
-        task.Status.Error.StartsWith(SearchPrefix, StringComparison.Ordinal) ? task.Status.Error : "";
 
     internal static string Moving(VolumeMap map, ServiceVolume volume) =>
         $"waiting for volume {volume.Name} to move to node {map.NameOfNode(volume.Move?.TargetNodeId ?? volume.NodeId)}";

@@ -2,40 +2,27 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Checkups;
 
-/// <summary>Chooses the remedy for a task that has failed. Nodes report errors only as text.</summary>
+/// <summary>Chooses the remedy for a task that has failed.</summary>
 internal static class TaskRemedy
 {
-    private static readonly (string Error, string Remedy, string Flag)[] Known =
-    [
-        ("out of memory", "free memory on the node, or raise the limit", "--limit-memory SIZE"),
-        ("unable to find user", "name a user that the image has, or a number", "--user USER"),
-        ("unable to find group", "name a group that the image has, or a number", "--user USER:GROUP"),
-        ("executable file", "name a program that the image has", "--args COMMAND"),
-        (DiscoveryLabel.UnhealthyError, "repair what the health check tests, or correct the check", "--health-cmd COMMAND"),
-    ];
-
     internal static string Of(SwarmTask ended)
     {
         var name = ended.ServiceName;
-        if (
-            Array.Find(Known, known => ended.Status.Error.Contains(known.Error, StringComparison.Ordinal)) is
-            (not null, var remedy, var flag)
-        )
+        return OlderTexts.ObstacleOf(ended.Status) switch
         {
-            return $"{remedy}: swarm service update {flag} {name}";
-        }
-
-        return ended.Status switch
-        {
-            _ when LacksImage(ended) => $"check the registry and its login, or correct the name: swarm service update --image IMAGE {name}",
-            { State: TaskState.Rejected } => $"remove that cause, or correct service {name}",
-            { IsExitUnknown: true } => "wait for its replacement",
+            TaskObstacle.OutOfMemory => Update("free memory on the node, or raise the limit", "--limit-memory SIZE"),
+            TaskObstacle.NoUser => Update("name a user that the image has, or a number", "--user USER"),
+            TaskObstacle.NoGroup => Update("name a group that the image has, or a number", "--user USER:GROUP"),
+            TaskObstacle.NoProgram => Update("name a program that the image has", "--args COMMAND"),
+            TaskObstacle.Unhealthy => Update("repair what the health check tests, or correct the check", "--health-cmd COMMAND"),
+            TaskObstacle.NoImage => Update("check the registry and its login, or correct the name", "--image IMAGE"),
+            _ when ended.Status.State == TaskState.Rejected => $"remove that cause, or correct service {name}",
+            _ when ended.Status.IsExitUnknown => "wait for its replacement",
             _ => $"read its log: swarm service logs {name}",
         };
+
+        string Update(string remedy, string flag) => $"{remedy}: swarm service update {flag} {name}";
     }
 
-    /// <summary>A rejected task keeps the message of its last step.</summary>
-    internal static bool LacksImage(SwarmTask ended) =>
-        ended.Status is { State: TaskState.Rejected, Message: "pulling" }
-        && !ended.Status.Error.Contains("no space left", StringComparison.Ordinal);
+    internal static bool LacksImage(SwarmTask ended) => OlderTexts.ObstacleOf(ended.Status) == TaskObstacle.NoImage;
 }

@@ -34,7 +34,7 @@ internal static class WaitingMembers
 
         var isStuck = tasks.Any(task =>
             (task.Status.State == TaskState.Starting && now - task.Meta.UpdatedAt > Patience)
-            || (task.SpecVersion == service.SpecVersion && task.Status is { Message: "starting", Error: DiscoveryLabel.UnhealthyError })
+            || (task.SpecVersion == service.SpecVersion && task.Status.Obstacle == TaskObstacle.Unhealthy && task.Uptime == TimeSpan.Zero)
         );
         return [.. tasks.Where(task => isStuck && task.DesiredState <= TaskState.Running)];
     }

@@ -100,9 +100,9 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     /// <summary>Leaves the reasons of other loops alone, which would write them again.</summary>
     private static void Explain(SwarmTask task, string reason, StoreTransaction transaction)
     {
-        if (task.Status.Error != reason && task.Status.Error == VolumeTexts.SearchOf(task))
+        if (task.Status.Error != reason && task.Status is { Error: "" } or { Obstacle: TaskObstacle.VolumeSearch })
         {
-            transaction.Update(task with { Status = task.Status with { Error = reason } });
+            transaction.Update(new WaitReason(TaskObstacle.VolumeSearch, reason).ApplyTo(task));
         }
     }
 
