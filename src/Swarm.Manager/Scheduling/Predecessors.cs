@@ -5,31 +5,35 @@ using Swarm.Store;
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Shows the nodes as a service's waiting successors will find them, until it is disposed. A successor may count on the resources and
-/// ports of its own predecessor alone, because it waits for no other. For the spread, all predecessors count as gone.
+/// Shows the nodes as a service's waiting successors will find them, until it is disposed. A stop-first successor may count on the
+/// resources and ports of its own predecessor. For the spread, all predecessors count as gone, in either order.
 /// </summary>
 internal sealed class Predecessors : IDisposable
 {
     private readonly StoreView _view;
     private readonly NodeTable _nodes;
     private readonly List<SwarmTask> _all;
-
-    /// <summary>A limit of replicas per node must also hold if a predecessor stays after all.</summary>
-    private readonly bool _hasLimit;
     private SwarmTask? _removed;
 
     internal Predecessors(StoreView view, NodeTable nodes, SwarmTask sample)
     {
-        (_view, _nodes, _hasLimit) = (view, nodes, sample.Spec.Placement.MaxReplicasPerNode > 0);
+        (_view, _nodes) = (view, nodes);
         var tasks = sample.NodeId.Length > 0 ? view.TasksOnNode(sample.NodeId) : view.TasksOfService(sample.ServiceId);
-        _all =
-        [
-            .. tasks
-                .Where(task => task.ServiceId == sample.ServiceId)
-                .Select(task => NodeHealth.AwaitedPredecessorOf(view, task))
-                .OfType<SwarmTask>(),
-        ];
+        _all = [.. tasks.Where(task => task.ServiceId == sample.ServiceId).Select(task => Of(view, task)).OfType<SwarmTask>()];
         _all.ForEach(CountAsLeaving);
+    }
+
+    /// <summary>Returns the task that this one is about to replace.</summary>
+    internal static SwarmTask? Of(StoreView view, SwarmTask task)
+    {
+        if (task is not { DesiredState: TaskState.Running, PredecessorId.Length: > 0 })
+        {
+            return NodeHealth.AwaitedPredecessorOf(view, task);
+        }
+
+        // One that is rebalanced keeps counting, so that its successor goes elsewhere.
+        var predecessor = view.Tasks.Find(task.PredecessorId);
+        return predecessor is { IsRelocating: false, Status.State: >= TaskState.Assigned and <= TaskState.Running } ? predecessor : null;
     }
 
     internal void MakeRoomFor(SwarmTask successor)
@@ -40,14 +44,30 @@ internal sealed class Predecessors : IDisposable
         }
 
         _removed = NodeHealth.AwaitedPredecessorOf(_view, successor);
-        if (_removed is not null)
+        if (_removed is not null && _nodes.Find(_removed.NodeId) is { } node)
         {
-            _nodes.Find(_removed.NodeId)?.Remove(_removed.Id);
+            node.Remove(_removed.Id);
+            node.Leaving.Remove(_removed.Id);
         }
     }
 
-    public void Dispose() => _all.ForEach(task => _nodes.Find(task.NodeId)?.Set(task));
+    public void Dispose()
+    {
+        foreach (var task in _all)
+        {
+            var node = _nodes.Find(task.NodeId);
+            node?.Set(task);
+            node?.Leaving.Clear();
+        }
+    }
 
-    private void CountAsLeaving(SwarmTask task) =>
-        _nodes.Find(task.NodeId)?.Set(_hasLimit ? task : task with { DesiredState = TaskState.Shutdown });
+    private void CountAsLeaving(SwarmTask task)
+    {
+        var node = _nodes.Find(task.NodeId);
+        node?.Set(task with { DesiredState = TaskState.Shutdown });
+        if (task.DesiredState <= TaskState.Running)
+        {
+            node?.Leaving.Add(task.Id);
+        }
+    }
 }

@@ -116,7 +116,9 @@ internal sealed partial class SchedulingLoop : ControlLoop
         if (
             NamedVolume.MayBeIn(first.Spec)
             || (first.NodeId.Length == 0 && BindHome.MayBeIn(first.Spec))
-            || group.Tasks.Any(task => task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 })
+            || group.Tasks.Any(task =>
+                task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 } || Predecessors.Of(view, task) is not null
+            )
         )
         {
             PlaceOneByOne(group, view, filters, batch, now);

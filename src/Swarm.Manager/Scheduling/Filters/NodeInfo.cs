@@ -28,6 +28,9 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
     /// <summary>Number of tasks of all services that run or should run.</summary>
     internal int Active { get; private set; }
 
+    /// <summary>Ids of the tasks that <see cref="ActiveOf"/> leaves out while their successors are placed, but that may stay.</summary>
+    internal HashSet<string> Leaving { get; } = new(StringComparer.Ordinal);
+
     internal IEnumerable<SwarmTask> Tasks => _tasks.Values;
 
     /// <summary>Returns a node with those of the tasks that are assigned, for a plan outside the scheduling loop.</summary>
