@@ -41,7 +41,10 @@ public interface ITaskExecutor
     /// </exception>
     Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation);
 
-    /// <summary>Completes when the container has exited, immediately if it already has.</summary>
+    /// <summary>
+    /// Completes when the container has exited, immediately if it already has. Also completes when it has become unhealthy. The result
+    /// then has that obstacle, and the caller stops the container.
+    /// </summary>
     Task<TaskExit> WaitAsync(SwarmTask task, CancellationToken cancellation);
 
     /// <summary>

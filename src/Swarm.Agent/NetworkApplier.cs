@@ -85,12 +85,32 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         lock (_lock)
         {
             _dead = _dead with { Tasks = isDead ? _dead.Tasks.Add(taskId) : _dead.Tasks.Remove(taskId) };
-            matters = _wanted.Values.Any(table => table.Endpoints.GetValueOrDefault(taskId) is { IsServing: true } or { IsAvoided: true });
+            matters = IsListed(_wanted, taskId);
         }
 
         if (matters)
         {
             _wantedChanged.Set();
+        }
+    }
+
+    /// <summary>Completes when the leader has taken a task out of service, and this node has applied that.</summary>
+    internal async Task WaitForWithdrawalAsync(string taskId, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Latch next;
+            lock (_lock)
+            {
+                if (!IsListed(networks.Tables, taskId))
+                {
+                    return;
+                }
+
+                next = _next;
+            }
+
+            await next.WaitAsync(cancellation);
         }
     }
 
@@ -235,6 +255,9 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
             await next.WaitAsync(cancellation);
         }
     }
+
+    private static bool IsListed(ImmutableDictionary<string, NetworkTable> tables, string taskId) =>
+        tables.Values.Any(table => table.Endpoints.GetValueOrDefault(taskId) is { IsServing: true } or { IsAvoided: true });
 
     private async Task<bool> ApplyAsync(ConditionBoard conditions, CancellationToken daemonStopping)
     {

@@ -14,9 +14,9 @@ internal sealed partial class TaskWorker
     /// <summary>Timestamps of the restarts that count towards the policy's limit.</summary>
     private readonly List<long> _attempts = [];
 
-    private async Task<TaskExit> WaitForLastExitAsync(CancellationToken cancellation)
+    private async Task<TaskExit> WaitForLastExitAsync(CancellationToken daemonStopping, CancellationToken cancellation)
     {
-        var exit = await _context.Executor.WaitAsync(_task, cancellation);
+        var exit = await WaitForExitAsync(daemonStopping, cancellation);
         for (var restarts = 1; _context.Contact is { } contact && TryCountRestart(exit); restarts++)
         {
             Avoid(isDead: true);
@@ -32,7 +32,7 @@ internal sealed partial class TaskWorker
                 Output = await OutputAsync(!exit.Succeeded),
             }.Cause;
             var message = $"started again by its node without a leader (restart {restarts}) after {cause}";
-            exit = await RunAgainAsync(secrets, message, cancellation);
+            exit = await RunAgainAsync(secrets, message, daemonStopping, cancellation);
         }
 
         return exit;
@@ -85,7 +85,12 @@ internal sealed partial class TaskWorker
         }
     }
 
-    private async Task<TaskExit> RunAgainAsync(TaskSecrets secrets, string message, CancellationToken cancellation)
+    private async Task<TaskExit> RunAgainAsync(
+        TaskSecrets secrets,
+        string message,
+        CancellationToken daemonStopping,
+        CancellationToken cancellation
+    )
     {
         var executor = _context.Executor;
         try
@@ -104,7 +109,7 @@ internal sealed partial class TaskWorker
             return new TaskExit(ended, failure.Message) { Obstacle = ObstacleOf(failure) };
         }
 
-        return await executor.WaitAsync(_task, cancellation);
+        return await WaitForExitAsync(daemonStopping, cancellation);
     }
 
     private void Avoid(bool isDead)

@@ -94,7 +94,7 @@ internal sealed partial class TaskWorker
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(daemonStopping, _stop.Token);
         try
         {
-            await RunContainerAsync(stopping.Token);
+            await RunContainerAsync(daemonStopping, stopping.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -107,6 +107,11 @@ internal sealed partial class TaskWorker
         }
         catch (Exception error) when (error is not OperationCanceledException || !daemonStopping.IsCancellationRequested)
         {
+            if (error is TaskFailedException { Obstacle: TaskObstacle.Unhealthy })
+            {
+                await WithdrawAsync(error.Message, daemonStopping);
+            }
+
             // A container that did not become healthy may still be running.
             var ended = await StopContainerAsync(daemonStopping);
             var failed = _task.Status.State >= TaskState.Starting && error is not TaskRejectedException;
@@ -131,7 +136,7 @@ internal sealed partial class TaskWorker
             _ => TaskObstacle.None,
         };
 
-    private async Task RunContainerAsync(CancellationToken cancellation)
+    private async Task RunContainerAsync(CancellationToken daemonStopping, CancellationToken cancellation)
     {
         var found = _found;
         _found = null;
@@ -150,7 +155,7 @@ internal sealed partial class TaskWorker
             await PrepareAndStartAsync(cancellation);
         }
 
-        var exit = await WaitForLastExitAsync(cancellation);
+        var exit = await WaitForLastExitAsync(daemonStopping, cancellation);
 
         // As in Docker, a failed task keeps the message "started", and the error says what went wrong.
         Report(

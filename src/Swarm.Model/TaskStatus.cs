@@ -41,6 +41,10 @@ public sealed record TaskStatus : VersionedRecord
     [Key(8)]
     public TaskObstacle Obstacle { get; init; }
 
+    /// <summary>Whether the task runs, and has not failed its health check.</summary>
+    [IgnoreMember]
+    internal bool IsUp => State == TaskState.Running && Obstacle != TaskObstacle.Unhealthy;
+
     /// <summary>The error with the output.</summary>
     [IgnoreMember]
     public string Cause => Output.Length > 0 ? $"{Error}: {Output}" : Error;

@@ -76,6 +76,10 @@ internal sealed class ScriptedContainers : ITaskExecutor
         }
     }
 
+    /// <summary>The container keeps running.</summary>
+    public void FailHealthCheck(string task) =>
+        _containers[task].Ended.SetResult(new TaskExit(new ContainerStatus(), "sick") { Obstacle = TaskObstacle.Unhealthy });
+
     /// <summary>Simulates a power failure: nothing is running, and no exit was observed.</summary>
     public void PowerCut()
     {

@@ -76,6 +76,26 @@ public sealed class TaskLifeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Unhealthy_task_is_reported_while_it_stops_and_fails_despite_an_order_to_stop()
+    {
+        _node.Manager.Assign(AgentNode.Assigned("t"));
+        await _node.Start().ReachesAsync("t", TaskState.Running);
+        _node.Containers.FailingStops = int.MaxValue;
+
+        _node.Containers.FailHealthCheck("t");
+        await _node.UntilAsync("it is reported", () =>
+            _node.Manager.LastOf("t") is { State: TaskState.Running, Obstacle: TaskObstacle.Unhealthy }
+        );
+
+        _node.Manager.Assign(AgentNode.Assigned("t", TaskState.Shutdown), AgentNode.Assigned("next"));
+        await _node.ReachesAsync("next", TaskState.Running);
+        _node.Containers.FailingStops = 0;
+        await _node.ReachesAsync("t", TaskState.Failed);
+        Assert.Equal(TaskObstacle.Unhealthy, _node.Manager.LastOf("t")!.Obstacle);
+        Assert.Equal(["next"], _node.Containers.Running);
+    }
+
+    [Fact]
     public async Task Stop_is_repeated_until_it_succeeds_and_a_forgotten_task_leaves_nothing_behind()
     {
         _node.Manager.Assign(AgentNode.Assigned("t"));

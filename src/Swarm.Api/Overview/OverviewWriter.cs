@@ -62,7 +62,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         var rows = tasks.ConvertAll(one => one.Row);
         var update = UpdateNote(service, status.DesiredTasks);
         var waiting = tasks
-            .Where(one => one.Row.Note.Length > 0 && one.Task.Status.State != TaskState.Running)
+            .Where(one => one.Row.Note.Length > 0 && !one.Task.Status.IsUp)
             .CountBy(one => one.Row.Note)
             .OrderByDescending(group => group.Value)
             .Select(group => $"{group.Value} not running{(IsToldBy(update, group.Key) ? "" : ": " + group.Key)}");
@@ -163,8 +163,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         };
 
     /// <summary>The last known state of a task on a node that is down is outdated.</summary>
-    private bool IsRunning(SwarmTask task) =>
-        task.Status.State == TaskState.Running && view.Nodes.Find(task.NodeId) is { Status.State: not NodeState.Down };
+    private bool IsRunning(SwarmTask task) => task.Status.IsUp && view.Nodes.Find(task.NodeId) is { Status.State: not NodeState.Down };
 
     private string HostnameOf(SwarmTask task) => view.Nodes.Find(task.NodeId)?.Description.Hostname ?? task.NodeId;
 

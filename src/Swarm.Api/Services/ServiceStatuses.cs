@@ -19,7 +19,7 @@ internal static class ServiceStatuses
             }
 
             // The last known state of a task on a node that is down is outdated, so it does not count as running.
-            if (task.Status.State == TaskState.Running && view.Nodes.Find(task.NodeId)?.Status.State != NodeState.Down)
+            if (task.Status.IsUp && view.Nodes.Find(task.NodeId)?.Status.State != NodeState.Down)
             {
                 running++;
             }

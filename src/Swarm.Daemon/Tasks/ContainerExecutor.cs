@@ -145,10 +145,7 @@ internal sealed class ContainerExecutor(
         var exited = ContainerEngine.WaitAsync(container, WaitCondition.NotRunning);
         if (await Task.WhenAny(exited, container.BecameUnhealthy).WaitAsync(cancellation) != exited)
         {
-            // As in Docker, an unhealthy container is stopped and its task fails.
-            await engine.Lifecycle.StopAsync(container, seconds: null, signal: "", cancellation);
-            files.Remove(task.Id);
-            return ExitOf(container) with { Error = DiscoveryLabel.UnhealthyError, Obstacle = TaskObstacle.Unhealthy };
+            return new TaskExit(StatusOf(container), DiscoveryLabel.UnhealthyError) { Obstacle = TaskObstacle.Unhealthy };
         }
 
         files.Remove(task.Id);

@@ -85,7 +85,9 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
 
         var node = view.Nodes.Find(task.NodeId);
         var isServing =
-            (task.Status.State == TaskState.Running || ServesWhileStarting(view, task)) && task.DesiredState <= TaskState.Running;
+            (task.Status.State == TaskState.Running || ServesWhileStarting(view, task))
+            && task.Status.Obstacle != TaskObstacle.Unhealthy
+            && task.DesiredState <= TaskState.Running;
         if (isServing && node?.Status.State == NodeState.Down && task.ServiceId.Length > 0)
         {
             _silent.Add(taskId);

@@ -44,7 +44,7 @@ internal static class StatusRules
             || status.Error != task.Status.Error
             || status.Obstacle != task.Status.Obstacle
             || status.Container != task.Status.Container;
-        var uptime = task.Status.State == TaskState.Running ? task.Uptime + (status.Timestamp - task.Status.Timestamp) : TimeSpan.Zero;
+        var uptime = task.Status.IsUp ? task.Uptime + (status.Timestamp - task.Status.Timestamp) : task.Uptime;
         return isNew ? task with { Status = status, Uptime = uptime } : null;
     }
 

@@ -265,6 +265,16 @@ public sealed class NetworkTablesTests
         Assert.Equal([("bare", TaskState.Shutdown), ("t1", TaskState.Running)], message.Tasks.Select(task => (task.Id, task.DesiredState)));
     }
 
+    [Fact]
+    public void Unhealthy_task_keeps_its_address_but_does_not_serve()
+    {
+        var task = _store.View.Tasks.Find("t1")!;
+        Write(transaction => transaction.Update(task with { Status = task.Status with { Obstacle = TaskObstacle.Unhealthy } }));
+
+        Assert.False(Net.Endpoints["t1"].IsServing);
+        Assert.True(Net.Endpoints["t2"].IsServing);
+    }
+
     private (AssignmentSet, NodeSession) Session(string nodeId) =>
         (new AssignmentSet(nodeId, _tables, _drains), _sessions.Open("s-" + nodeId, nodeId, hasNetworks: true));
 

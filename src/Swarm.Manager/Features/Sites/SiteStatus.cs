@@ -37,7 +37,7 @@ public sealed record SiteStatus(SiteAddress Address, Site Site, int Tasks)
     private static int Serving(StoreView view, Site site) =>
         view.TasksOfService(site.ServiceId)
             .Count(task =>
-                task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Running }
+                task is { Status.IsUp: true, DesiredState: <= TaskState.Running }
                 && view.Nodes.Find(task.NodeId) is { Status.State: not NodeState.Down }
             );
 

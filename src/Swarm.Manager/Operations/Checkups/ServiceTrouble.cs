@@ -133,6 +133,11 @@ internal static class ServiceTrouble
             return isInLoop ? Ending(view, task, ended!) with { Level = FindingLevel.Warning } : null;
         }
 
+        if (slot.Find(one => one.Status.Obstacle == TaskObstacle.Unhealthy && !NodeHealth.IsStopped(view, one)) is { } unhealthy)
+        {
+            return Finding.Failure(Topic, "a task has failed its health check, and is being stopped", TaskRemedy.Of(unhealthy));
+        }
+
         if (task.Status is { State: < TaskState.Running, Error: { Length: > 0 } obstacle })
         {
             return Finding.Failure(Topic, obstacle, AdviceToWaiting(name));
@@ -181,6 +186,5 @@ internal static class ServiceTrouble
     private static bool HasLeft(StoreView view, SwarmTask task) =>
         view.Nodes.Find(task.NodeId) is not { } node || NodeHealth.IsLost(node) || NodeHealth.IsDrained(node);
 
-    private static bool Runs(StoreView view, SwarmTask task) =>
-        task.Status.State == TaskState.Running && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
+    private static bool Runs(StoreView view, SwarmTask task) => task.Status.IsUp && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
 }
