@@ -58,6 +58,12 @@ public sealed class StoreTransaction
 
     public int Count => _changes.Count;
 
+    /// <summary>
+    /// The term in which a leader has decided on it, or <c>null</c> if it is valid in any. The next leader makes the same decision, and no
+    /// version would keep both from creating the same task.
+    /// </summary>
+    internal long? Term { get; init; }
+
     internal IReadOnlyList<StoredChange> Changes => _changes;
 
     public StoreTransaction Create(IStoreObject record) => Add(ChangeKind.Create, record, 0);

@@ -7,9 +7,9 @@ namespace Swarm.Manager.Loops;
 /// Collects the changes that a control loop decides on, up to the size limit of a transaction. What does not fit is
 /// decided again after the commit.
 /// </summary>
-internal sealed class ChangeBatch(int limit)
+internal sealed class ChangeBatch(int limit, long? term = null)
 {
-    internal StoreTransaction Transaction { get; } = new();
+    internal StoreTransaction Transaction { get; } = new() { Term = term };
 
     /// <summary>Whether a change did not fit.</summary>
     internal bool Overflowed { get; private set; }

@@ -43,7 +43,7 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
 
     private async Task FollowAsync(ControlLoop loop, StoreWatch watch, CancellationToken cancellation)
     {
-        var view = watch.Start;
+        var (view, term) = (watch.Start, store.Leadership.Term);
         var start = time.GetTimestamp();
         loop.Reset(view, TimeSpan.Zero);
         var limit = StoreTransaction.MaxChanges;
@@ -64,7 +64,7 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
                 loop.WokenUp(view);
             }
 
-            var batch = new ChangeBatch(limit);
+            var batch = new ChangeBatch(limit, term);
             var begun = time.GetElapsedTime(start);
             loop.Decide(view, batch, time.GetUtcNow(), begun);
             if (!batch.IsEmpty)

@@ -108,6 +108,11 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         {
             cancellation.ThrowIfCancellationRequested();
             var leadership = Leadership;
+            if (transaction.Term is { } term && term != leadership.Term)
+            {
+                return new CommitResult(CommitStatus.NoLeader, 0, null);
+            }
+
             var result =
                 leadership.IsLeader ? await _batcher.CommitAsync(changes, owner, leadership.Term, cancellation)
                 : leadership.LeaderId is not null ? await _forwarder.CommitAsync(changes, owner, leadership.Term, cancellation)
