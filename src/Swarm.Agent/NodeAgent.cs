@@ -226,6 +226,7 @@ public sealed partial class NodeAgent(
         var restart = _restart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var description = Describe(await executor.DescribeAsync(daemonStopping));
         var tls = Tls?.Current;
+        var containers = await executor.ListAsync(daemonStopping);
         var request = new SessionRequest
         {
             Description = tls?.In(description) ?? description,
@@ -237,6 +238,10 @@ public sealed partial class NodeAgent(
             Conditions = Conditions.Current,
             Instance = Instance,
             IsClone = _isClone,
+            RunningContainers =
+            [
+                .. containers.Where(found => found.Running).Select(found => found.Container?.ContainerId).OfType<string>(),
+            ],
         };
         _networks.BeginSession();
         Task heartbeats = Task.CompletedTask;

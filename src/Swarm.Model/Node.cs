@@ -207,6 +207,14 @@ public sealed record NodeStatus : VersionedRecord
     /// <summary>Whether the node went Down with most others or in a cold start. Its tasks are then replaced only after a wait.</summary>
     [Key(7)]
     public bool IsAwaited { get; init; }
+
+    /// <summary>Whether the node last went Down soon after it had come back.</summary>
+    [Key(8)]
+    public bool IsFlapping { get; init; }
+
+    /// <summary>Containers of its tasks that did not run when the node last registered. Its reports on those tasks follow.</summary>
+    [Key(9)]
+    public ImmutableArray<string> EndedContainers { get; init; } = [];
 }
 
 [MessagePackObject]

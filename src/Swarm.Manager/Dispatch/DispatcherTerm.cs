@@ -243,10 +243,23 @@ internal sealed class DispatcherTerm
                         DataPathAddress = request.DataPathAddress,
                         Conditions = Checked(request.Conditions),
                         Since = node.Status.State == NodeState.Down ? _time.GetUtcNow() : node.Status.Since,
+                        IsFlapping = node.Status.IsFlapping,
+                        EndedContainers = EndedContainers(node, request),
                     },
                 },
             cancellation
         );
+
+    /// <summary>These are stored with the node's return, so that no decision in between takes a dead task for a live one.</summary>
+    private ImmutableArray<string> EndedContainers(Node node, SessionRequest request)
+    {
+        var believed = _store
+            .View.TasksOnNode(node.Id)
+            .Where(task => task is { Status.State: TaskState.Starting or TaskState.Running, Spec.Attached: null })
+            .Select(task => task.Status.Container?.ContainerId)
+            .OfType<string>();
+        return request.RunningContainers is { } running ? [.. believed.Except(running)] : [];
+    }
 
     /// <summary>A worker chooses the number and the texts of its conditions.</summary>
     private static ImmutableArray<Condition> Checked(ImmutableArray<Condition> reported) =>

@@ -18,6 +18,9 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
     internal const int SuspectPeriods = 2;
     internal const int GracePeriods = 3;
 
+    /// <summary>A node that goes Down within this time of its return will probably do so again.</summary>
+    private static readonly TimeSpan FlapTime = TimeSpan.FromMinutes(2);
+
     private readonly long _termStart = time.GetTimestamp();
 
     internal override string Name => "node liveness";
@@ -97,7 +100,8 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
             if (node.Status.State != NodeState.Down)
             {
                 var isAwaited = (isColdStart && session is null) || AreMostSilent(view, now);
-                var status = node.Status with { Conditions = [], Since = now, IsAwaited = isAwaited };
+                var isFlapping = now - node.Status.Since < FlapTime;
+                var status = node.Status with { Conditions = [], Since = now, IsAwaited = isAwaited, IsFlapping = isFlapping };
                 Write(node with { Status = status }, NodeState.Down, "heartbeat failure", batch);
             }
         }

@@ -20,6 +20,10 @@ internal static class NodeHealth
     internal static bool IsStopped(StoreView view, SwarmTask task) =>
         task.Status.State.IsTerminal() || task.Status.State < TaskState.Assigned || IsLost(view.Nodes.Find(task.NodeId));
 
+    /// <summary>Returns whether the node has said that the task's container has ended, but not yet how.</summary>
+    internal static bool HasLost(Node node, SwarmTask task) =>
+        task.Status.Container is { } container && node.Status.EndedContainers.Contains(container.ContainerId);
+
     /// <summary>Returns whether the task ended without being told to.</summary>
     internal static bool EndedByItself(SwarmTask task) => task.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected;
 

@@ -90,6 +90,10 @@ public sealed record SessionRequest
     /// <summary>Whether a leader has refused this daemon as a clone. Later leaders then do so, too.</summary>
     [Key(8)]
     public bool IsClone { get; init; }
+
+    /// <summary>The ids of the containers of tasks that run; <c>null</c> from earlier versions.</summary>
+    [Key(9)]
+    public ImmutableArray<string>? RunningContainers { get; init; }
 }
 
 [MessagePackObject]
