@@ -45,4 +45,30 @@ internal static class OlderTexts
             _ when error.Contains("executable file", StringComparison.Ordinal) => TaskObstacle.NoProgram,
             _ => TaskObstacle.None,
         };
+
+    /// <summary>Returns why an update has failed, by the message of its status.</summary>
+    internal static (UpdateCause Cause, string Text) CauseOf(string message) =>
+        message.Split("; the rollback is ")[0].Split(" due to ", 2) switch
+        {
+            [_, var text] when text.StartsWith("a task that did not start", StringComparison.Ordinal) => (UpdateCause.Deadline, text),
+            [_, var text] => (UpdateCause.TaskFailure, text),
+            ["update paused because the scheduled restart timed out"] => (UpdateCause.Schedule, ""),
+            _ => (UpdateCause.None, ""),
+        };
+
+    /// <summary>Returns what an update waits for, by the message of its status.</summary>
+    internal static UpdateObstacle WaitOf(string message) =>
+        message.Split(" is waiting", 2).ElementAtOrDefault(1)?.Split(' ', ':') switch
+        {
+            null => UpdateObstacle.None,
+            _ when message.Contains(" did not move to node ", StringComparison.Ordinal) => UpdateObstacle.FailedMove,
+            ["", "for", "a", "node", ..] => UpdateObstacle.Placement,
+            ["", "for", "service", ..] => UpdateObstacle.Dependency,
+            ["", "for", "volume", _, "to", "move", ..] => UpdateObstacle.VolumeMove,
+            _ => UpdateObstacle.Start,
+        };
+
+    /// <summary>Returns how many failures a completed update has tolerated, by the message of its status.</summary>
+    internal static int FailuresOf(string message) =>
+        message.Split(' ') is [.., var count, "of", _, "new", "tasks", "failed"] && int.TryParse(count, out var failures) ? failures : 0;
 }

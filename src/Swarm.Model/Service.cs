@@ -24,6 +24,7 @@ public sealed record Service : VersionedRecord, IStoreObject
     [Key(4)]
     public long SpecVersion { get; init; }
 
+    /// <summary>Shows <see cref="Update"/> to clients and older managers. As in Docker, a change after its end clears it.</summary>
     [Key(5)]
     public UpdateStatus? UpdateStatus { get; init; }
 
@@ -51,6 +52,13 @@ public sealed record Service : VersionedRecord, IStoreObject
     /// <summary>The autoscaler's last change; <c>null</c> if it has made none.</summary>
     [Key(11)]
     public ScaleStatus? Scale { get; init; }
+
+    [Key(12)]
+    public ServiceHistory History { get; init; } = new();
+
+    /// <summary>The latest update to the current revision; <c>null</c> if no task has needed one.</summary>
+    [Key(13)]
+    public ServiceUpdate? Update { get; init; }
 
     /// <summary>A service being removed releases its name immediately.</summary>
     [IgnoreMember]

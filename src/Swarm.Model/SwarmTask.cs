@@ -128,6 +128,18 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(22)]
     public ImmutableArray<string> VolumeCopyIds { get; init; } = [];
 
+    /// <summary>The number of the service's revision that it runs, or 0 if that is unknown.</summary>
+    [Key(23)]
+    public int Revision { get; init; }
+
+    /// <summary>When the restart delay began that the task waits for; <c>null</c> if it waits for none.</summary>
+    [Key(24)]
+    public DateTimeOffset? DelayedSince { get; init; }
+
+    /// <summary>Whether an update gave this successor its revision, because that of its predecessor did not start elsewhere.</summary>
+    [Key(25)]
+    public bool IsFallback { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 

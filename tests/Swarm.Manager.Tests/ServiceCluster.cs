@@ -2,6 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Reaping;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 
@@ -55,17 +56,7 @@ internal sealed class ServiceCluster
     internal void Update(Func<ServiceSpec, ServiceSpec> change)
     {
         var service = Service;
-        Loops.Write(transaction =>
-            transaction.Update(
-                service with
-                {
-                    Spec = change(service.Spec),
-                    PreviousSpec = service.Spec,
-                    SpecVersion = service.Meta.Version,
-                    UpdateStatus = null,
-                }
-            )
-        );
+        Loops.Write(transaction => transaction.Update(Revisions.Change(service, change(service.Spec), author: "", Loops.Time.GetUtcNow())));
     }
 
     /// <summary>Catches up before and after the given time.</summary>

@@ -14,6 +14,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     private const int DefaultRuns = 500;
     private const int Steps = 40;
     private const int Mishaps = 10;
+    private const int Pairs = 4;
     private static readonly TimeSpan MaxConvergence = TimeSpan.FromMinutes(3);
 
     /// <summary>A drain may take five minutes.</summary>
@@ -53,6 +54,14 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// <summary>Laws 13 to 17, with slow starts, bad versions, restart limits, and faults that are never healed.</summary>
     [Fact]
     public void Services_survive_mishaps_and_updates_end_on_the_available_nodes() => SimulateAll(Scenario.Mishaps);
+
+    /// <summary>Law 18, with pairs of events, flapping nodes, late reports and the commits of deposed leaders.</summary>
+    [Fact]
+    public void Slots_serve_the_revision_that_the_user_expects() => SimulateAll(Scenario.Pairs);
+
+    /// <summary>The successor of a silent task crashed, and its restart policy allows no other.</summary>
+    [Fact]
+    public void A_previously_failing_seed_with_mishaps_succeeds() => Simulate(662, Scenario.Mishaps);
 
     /// <summary>
     /// Seeds that failed in the past. 549: an exit that was recorded but not reported before the daemon died was never
@@ -111,6 +120,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         if (scenario == Scenario.Mishaps)
         {
             return SimulateMishaps(world);
+        }
+
+        if (scenario == Scenario.Pairs)
+        {
+            return SimulatePairs(world);
         }
 
         if (scenario == Scenario.Operators)
@@ -175,6 +189,25 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
             world.Run(TimeSpan.FromSeconds(10));
             Converge(world, MaxAftermath, () => [.. Aftermath.Differences(world.Store.View)]);
+        }
+        catch (Exception error)
+        {
+            throw new InvalidOperationException($"{error.Message}\n{string.Join('\n', workload.Log)}", error);
+        }
+
+        return workload.Log;
+    }
+
+    private static List<string> SimulatePairs(SimulatedCluster world)
+    {
+        var workload = new PairWorkload(world);
+        try
+        {
+            foreach (var step in Enumerable.Repeat(workload.Step, Pairs).Prepend(workload.Deploy).Append(workload.Repair))
+            {
+                step();
+                workload.Law.Settle();
+            }
         }
         catch (Exception error)
         {

@@ -3,7 +3,6 @@ using Swarm.Api.Services;
 using Swarm.Api.Volumes;
 using Swarm.Manager.Control;
 using Swarm.Manager.Load;
-using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -88,7 +87,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     {
         if (!ScaleRule.WaitsForUpdate(service))
         {
-            return service.UpdateStatus is { State: UpdateState.RollbackCompleted } status && !RollingUpdate.IsCleanRollback(status)
+            return service is { UpdateStatus.State: UpdateState.RollbackCompleted, Update.Cause: not UpdateCause.None }
                 ? "the last update was rolled back"
                 : null;
         }

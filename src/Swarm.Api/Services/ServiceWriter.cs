@@ -1,3 +1,4 @@
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using static Swarm.Api.Wire.WireValues;
 
@@ -30,7 +31,8 @@ internal static class ServiceWriter
                     Addr = ip.Address,
                 }),
             },
-            UpdateStatus = Update(service.UpdateStatus),
+            UpdateStatus = Update(service.UpdateStatus, OlderServices.Adopted(service).Update ?? new()),
+            Revision = NullIfDefault(service.History.Current),
             ServiceStatus = status,
             JobStatus = service.Job is { } job
                 ? new Wire.JobStatus
@@ -107,7 +109,7 @@ internal static class ServiceWriter
                 Order = config.Order == UpdateOrder.StartFirst ? "start-first" : "stop-first",
             };
 
-    private static Wire.UpdateStatus? Update(UpdateStatus? status) =>
+    private static Wire.UpdateStatus? Update(UpdateStatus? status, ServiceUpdate record) =>
         status is null or { State: UpdateState.Unknown }
             ? null
             : new Wire.UpdateStatus
@@ -124,6 +126,11 @@ internal static class ServiceWriter
                 StartedAt = status.StartedAt?.UtcDateTime,
                 CompletedAt = status.CompletedAt?.UtcDateTime,
                 Message = status.Message,
+                FromRevision = NullIfDefault(record.From),
+                ToRevision = NullIfDefault(record.To),
+                Wait = record.Wait == UpdateObstacle.None ? null : Enum.GetName(record.Wait),
+                Cause = record.Cause == UpdateCause.None ? null : Enum.GetName(record.Cause),
+                FailedSlots = NullIfDefault(record.FailedSlots.Length),
             };
 
     /// <summary>Terraform takes an empty half that it has not sent for a change.</summary>

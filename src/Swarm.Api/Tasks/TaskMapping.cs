@@ -20,6 +20,7 @@ internal static class TaskMapping
             Labels = new Dictionary<string, string>(),
             Spec = TaskSpecWriter.Write(task.Spec, defaults: false),
             ServiceID = task.ServiceId,
+            Revision = NullIfDefault(task.Revision),
             Slot = NullIfDefault(SlotOf(task)),
             NodeID = NullIfEmpty(task.NodeId),
             Status = Status(SilentTasks.StatusOf(view, task)),

@@ -38,7 +38,7 @@ internal sealed class Convergence(Session session)
             var service = await ServiceAsync(id, cancellation);
             var name = service.Spec?.Name ?? id;
             var isScheduled = service.JobStatus is not null && service.Spec?.Labels?.ContainsKey(Model.CronLabel.Name) == true;
-            if (IsScaling && service.UpdateStatus is { State: "paused" } paused)
+            if (IsScaling && service.UpdateStatus is { State: "paused" or "rollback_paused" } paused)
             {
                 // Its tasks will not match its spec, however long the wait.
                 session.Warn($"service {name} is scaled with its earlier spec, and is not waited for: {paused.Message}");

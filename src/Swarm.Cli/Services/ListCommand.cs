@@ -7,8 +7,6 @@ namespace Swarm.Cli.Services;
 /// <summary>`docker service ls`, and the services of a stack.</summary>
 internal static class ListCommand
 {
-    private static readonly string[] TroubleWords = ["update rolled back", " is waiting", "new tasks failed"];
-
     public static Command Create() => Build("", "List services", ArgumentCount.None, _ => [], _ => null);
 
     /// <param name="usage">The arguments in the help.</param>
@@ -60,7 +58,7 @@ internal static class ListCommand
     /// <summary>Returns whether the last update failed or waits. The columns do not show it, since the old tasks run.</summary>
     private static bool HasTroubledUpdate(Service service) =>
         service.UpdateStatus is { State: "paused" or "rollback_paused" }
-        || TroubleWords.Any(words => service.UpdateStatus?.Message?.Contains(words, StringComparison.Ordinal) == true);
+        || UpdateFacts.Of(service.UpdateStatus) is { HasCause: true } or { FailedSlots: > 0 } or { Wait: not Model.UpdateObstacle.None };
 
     private static FieldList<Service> Fields() =>
         new()

@@ -1,6 +1,7 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 using TaskObstacle = Swarm.Model.TaskObstacle;
+using UpdateObstacle = Swarm.Model.UpdateObstacle;
 using WireTask = Swarm.Api.Wire.TaskInspect;
 
 namespace Swarm.Cli.Services;
@@ -12,10 +13,7 @@ namespace Swarm.Cli.Services;
 /// <param name="IsFinal">No incomplete slot has a task that is meant to run, so nothing is being retried.</param>
 internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, string? Problem, bool IsFinal)
 {
-    private const string WaitingForService = "waiting for service ";
-
-    private const string FailedMove = " did not move to node ",
-        Exited = "container exited";
+    private const string Exited = "container exited";
 
     private static readonly string[] Ended = ["complete", "failed", "rejected"];
     private static readonly string[] Unplaced = ["new", "pending"];
@@ -62,30 +60,27 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var dependencies = Model.DependencyLabel.TryParse(service.Spec?.Labels?.GetValueOrDefault(Model.DependencyLabel.Name)) ?? [];
         var expectsDependency = dependencies.Any(other => isExpected(other.Service));
         var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, expectsDependency)).ToList();
-        var dependency =
-            service.UpdateStatus is { State: "updating", Message: { } message }
-            && (
-                (message.Contains(WaitingForService, StringComparison.Ordinal) && !isExpected(message))
-                || message.Contains(FailedMove, StringComparison.Ordinal)
-                || (slots.Count == 0 && message.Contains("waiting for a node", StringComparison.Ordinal))
-            )
-                ? message
-                : null;
-        var problem = dependency ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
+        var wait = UpdateFacts.Of(service.UpdateStatus).Wait;
+        var isStuck = wait switch
+        {
+            UpdateObstacle.Dependency => !expectsDependency,
+            UpdateObstacle.Placement => slots.Count == 0,
+            _ => wait is UpdateObstacle.FailedMove or UpdateObstacle.Retry or UpdateObstacle.Node,
+        };
+        var ofUpdate = isStuck ? service.UpdateStatus!.Message : null;
+        var problem = ofUpdate ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
         if (isOfStack && problem?.EndsWith(Exited, StringComparison.Ordinal) == true)
         {
             problem += " with status 0, and is restarted: if it should run once, write restart: \"no\"";
         }
 
-        var reason = service.UpdateStatus?.Message;
         return new ServiceProgress(done, wanted, unit, problem, !open.Exists(slot => slot.Exists(IsMeantToRun)))
         {
             HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")
                 || open.Exists(slot => TaskErrors.ObstacleOf(slot[0]) is TaskObstacle.Dependency or TaskObstacle.VolumeMove)
-                || reason?.Contains(WaitingForService, StringComparison.Ordinal) == true
-                || IsMoving(reason),
+                || wait is UpdateObstacle.Dependency or UpdateObstacle.VolumeMove,
         };
     }
 
@@ -112,9 +107,6 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             ? WithTaskId(ended, TaskErrors.Of(ended) ?? Exited)
             : null;
     }
-
-    private static bool IsMoving(string? reason) =>
-        reason?.Split("waiting for volume ") is [_, var rest] && rest.Split(' ') is [_, "to", "move", ..];
 
     private static string WithTaskId(WireTask task, string text) => $"task {Units.ShortId(task.ID)}: {text}";
 

@@ -85,7 +85,7 @@ internal sealed class ServiceWatch(bool isRollback)
             : null;
     }
 
-    private static bool HadFailures(UpdateStatus update) => update.Message?.EndsWith("tasks failed", StringComparison.Ordinal) == true;
+    private static bool HadFailures(UpdateStatus update) => UpdateFacts.Of(update).FailedSlots > 0;
 
     private static string CauseOf(UpdateStatus completed) =>
         completed.Message?.Split(": ", 2) is [_, var cause] ? cause : "the update failed";

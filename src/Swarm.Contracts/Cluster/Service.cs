@@ -12,6 +12,9 @@ public sealed record Service
     public UpdateStatus? UpdateStatus { get; init; }
     public ServiceStatus? ServiceStatus { get; init; }
     public JobStatus? JobStatus { get; init; }
+
+    /// <summary>An extension: the number of the revision that <see cref="Spec"/> belongs to.</summary>
+    public int? Revision { get; init; }
 }
 
 public sealed record Endpoint
@@ -33,6 +36,19 @@ public sealed record UpdateStatus
     public DateTime? StartedAt { get; init; }
     public DateTime? CompletedAt { get; init; }
     public string? Message { get; init; }
+
+    /// <summary>An extension, like all that follow: the revision that the update leaves.</summary>
+    public int? FromRevision { get; init; }
+    public int? ToRevision { get; init; }
+
+    /// <summary>What it waits for, such as "Placement" or "Promotion". Later versions may add values.</summary>
+    public string? Wait { get; init; }
+
+    /// <summary>Why it is paused or rolled back: "TaskFailure", "Deadline" or "Schedule".</summary>
+    public string? Cause { get; init; }
+
+    /// <summary>The number of slots in which a new task has failed.</summary>
+    public int? FailedSlots { get; init; }
 }
 
 public sealed record JobStatus

@@ -17,6 +17,9 @@ public sealed record TaskInspect
     public IReadOnlyList<NetworkAttachment>? NetworksAttachments { get; init; }
     public IReadOnlyList<GenericResource>? AssignedGenericResources { get; init; }
     public Version? JobIteration { get; init; }
+
+    /// <summary>An extension: the number of the service's revision that the task runs.</summary>
+    public int? Revision { get; init; }
 }
 
 public sealed record TaskStatus

@@ -39,6 +39,10 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
         }
     }
 
+    /// <summary>A change of the records of revisions and updates alone is nothing that Docker's clients could see.</summary>
+    private static bool IsBookkeeping(Service? old, Service? now) =>
+        old is not null && now is not null && Codec.AreEqual(old with { Meta = now.Meta, History = now.History, Update = now.Update }, now);
+
     private void Publish(StoreChange change)
     {
         var action =
@@ -47,7 +51,7 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
             : "update";
         switch (change.Object)
         {
-            case Service service:
+            case Service service when !IsBookkeeping(change.Old as Service, change.New as Service):
                 Publish(
                     "service",
                     service,

@@ -29,7 +29,8 @@ public sealed class ServiceControl(
     /// <summary>Maximum number of tasks moved by one rebalance, which is a single transaction.</summary>
     public const int MaxMoves = StoreTransaction.MaxChanges;
 
-    private const string ManualRollback = "manually requested rollback";
+    /// <summary>The caller, whom new revisions name.</summary>
+    internal string Author { get; init; } = "";
 
     /// <summary>Creates the service and returns it. A service without a name gets one.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
@@ -60,6 +61,7 @@ public sealed class ServiceControl(
                         ? new JobStatus { LastExecution = time.GetUtcNow(), IsHeld = CronSettings.IsScheduled(spec) }
                         : null,
                 };
+                service = Revisions.Change(service, service.Spec, Author, time.GetUtcNow());
                 return (new StoreTransaction().Create(service), service);
             },
             () => NameTaken(spec),
@@ -79,7 +81,7 @@ public sealed class ServiceControl(
         store.CommitAsync(
             view =>
             {
-                var service = view.Service(idOrName);
+                var service = OlderServices.Adopted(view.Service(idOrName));
                 var spec = WithAuth(
                     ServiceNetworks.Resolve(view, asked, localNetwork),
                     fromPrevious
@@ -89,12 +91,11 @@ public sealed class ServiceControl(
                 );
                 validation.Check(spec);
                 EnsureUpdatable(service.Spec, spec);
-                Commits.EnsureVersion(service.Meta.Version, version);
+                EnsureVersion(service, version);
                 References.Check(view, spec, service.Id);
                 VolumeSharing.Check(view, spec, service);
-                var updated = RollbackNeeds.WithSpec(view, service, ScaleRule.WithReplicas(spec, service.Spec), time.GetUtcNow()) with
+                var updated = Revisions.Change(service, ScaleRule.WithReplicas(spec, service.Spec), Author, time.GetUtcNow()) with
                 {
-                    SpecVersion = version,
                     Job = NextIteration(service, spec),
                 };
                 updated = ImageHistory.Updated(updated, service.Spec.Task.Container.Image, time.GetUtcNow());
@@ -112,7 +113,7 @@ public sealed class ServiceControl(
         store.CommitAsync(
             view =>
             {
-                var service = view.Service(idOrName);
+                var service = OlderServices.Adopted(view.Service(idOrName));
                 if (service.Spec.Mode.IsJob())
                 {
                     throw ControlException.FailedPrecondition(
@@ -126,21 +127,10 @@ public sealed class ServiceControl(
                     throw ControlException.FailedPrecondition($"service {service.Id} does not have a previous spec");
                 }
 
-                Commits.EnsureVersion(service.Meta.Version, version);
+                EnsureVersion(service, version);
                 References.Check(view, service.PreviousSpec, service.Id);
-                var updated = service with
-                {
-                    Spec = ScaleRule.WithReplicas(service.PreviousSpec, service.Spec),
-                    PreviousSpec = service.Spec,
-                    SpecVersion = version,
-                    UpdateStatus = new UpdateStatus
-                    {
-                        State = UpdateState.RollbackStarted,
-                        StartedAt = time.GetUtcNow(),
-                        Message = ManualRollback,
-                    },
-                };
-                updated = ImageHistory.RolledBack(updated, service.Spec.Task.Container.Image, ManualRollback, time.GetUtcNow());
+                var spec = ScaleRule.WithReplicas(service.PreviousSpec, service.Spec);
+                var updated = Revisions.Return(service, spec, new() { To = service.History.Previous }, time.GetUtcNow());
                 return (new StoreTransaction().Update(updated), updated);
             },
             nameTaken: null,
@@ -241,6 +231,15 @@ public sealed class ServiceControl(
         volumes.Of(move.Task) is [var volume, ..]
             ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
             : new[] { move.Task with { IsRelocating = true, IsProvisional = false } };
+
+    private static void EnsureVersion(Service service, long version)
+    {
+        var (oldest, latest) = (service.History.BaseVersion, service.Meta.Version);
+        if (oldest <= service.SpecVersion || version < oldest || version > latest)
+        {
+            Commits.EnsureVersion(latest, version);
+        }
+    }
 
     private static ServiceSpec WithAuth(ServiceSpec spec, ServiceSpec before) =>
         spec.Task.Container.RegistryAuth.Length > 0

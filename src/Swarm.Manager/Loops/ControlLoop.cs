@@ -90,6 +90,14 @@ internal abstract class ControlLoop
 
     protected void Mark(string key) => _marked.Add(key);
 
+    protected void Mark(IEnumerable<string> keys)
+    {
+        foreach (var key in keys)
+        {
+            Mark(key);
+        }
+    }
+
     protected void MarkIn(string key, TimeSpan wait) => _deadlines.Enqueue(key, _elapsed + wait);
 
     /// <summary>

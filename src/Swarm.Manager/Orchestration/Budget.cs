@@ -24,12 +24,30 @@ internal sealed class Budget
             - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next))
             - MovedOnTrial(pass, slots);
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
-        if (pass.Update.IsActive && DependencyGate.Reason(pass.View, pass.Service) is null)
+        if (!pass.Update.IsHalted && (!pass.Update.IsActive || DependencyGate.Reason(pass.View, pass.Service) is null))
         {
             _updates =
                 limit - slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
         }
+
+        // A successor without a node may need the room that the others leave, so the group does not wait for it.
+        var group = slots.Where(slot => slot.Progress == SlotProgress.Preparing).Select(slot => slot.Slot.Successor!);
+        var placed = group.Where(next => !pass.IsUnplaceable(next)).ToList();
+        IsGroupPrepared = placed.TrueForAll(next => Handover.IsPrepared(pass, next));
+        StopsAll = pass.Update.IsAllAtOnce && placed.Exists(next => next.Status.State == TaskState.Ready);
+        IsStopping =
+            pass.Update.IsAllAtOnce
+            && slots.SelectMany(slot => slot.Slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task));
     }
+
+    /// <summary>Whether the successors of the update's present group could start, so that their predecessors stop together.</summary>
+    internal bool IsGroupPrepared { get; }
+
+    /// <summary>Whether even the tasks stop whose successors have no node yet.</summary>
+    internal bool StopsAll { get; }
+
+    /// <summary>Whether no new task may start yet, because it would meet an old one.</summary>
+    internal bool IsStopping { get; }
 
     internal bool TryUpdate() => _updates-- > 0;
 
@@ -68,7 +86,8 @@ internal sealed class Budget
             .OfType<SwarmTask>()
             .Where(task => task.Meta.CreatedAt >= since && (task.PredecessorId.Length > 0 || task.Restarts > 0))
             .ToList();
-        return moved.Exists(pass.HasPassedTrial) ? 0 : moved.Count;
+        var trial = new[] { pass.Update.Config.Monitor, UpdateTerms.DefaultMonitor }.Min();
+        return moved.Exists(task => pass.HasServedFor(task, trial)) ? 0 : moved.Count;
     }
 
     /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>
@@ -84,5 +103,7 @@ internal sealed class Budget
 
     /// <summary>After a failed update, a task that keeps crashing serves for moments. No healthy task is given up for those.</summary>
     private static bool MayCrashSoon(ServicePass pass, SwarmTask serving) =>
-        pass.IsSpecOnTrial && (serving.Restarts > 0 || !pass.HasDrifted(serving)) && !pass.HasPassedTrial(serving);
+        pass.Update is { IsActive: true, IsOnTrial: true }
+        && (serving.Restarts > 0 || !pass.HasDrifted(serving))
+        && !pass.HasServedFor(serving, pass.Update.Config.Monitor);
 }

@@ -26,7 +26,7 @@ internal static class GlobalSlots
             }
         }
 
-        var model = SpecChoice.ForNewSlot(pass);
+        var model = SlotRevision.OfNew(pass);
         var taken = pass.Kept.Select(slot => slot.Key.NodeId).ToHashSet();
         foreach (var node in pass.View.Nodes.Where(model is null ? isEligible : NodesOf(model.Spec)))
         {
@@ -54,13 +54,8 @@ internal static class GlobalSlots
         && pass.View.TasksOnNode(node.Id).All(task => task.ServiceId != pass.Service.Id || pass.IsStopped(task));
 
     /// <summary>Stops the tasks of a node that is no longer eligible. No other node could take them.</summary>
-    internal static void Vacate(ServicePass pass, Slot slot)
-    {
-        foreach (var task in slot.Live)
-        {
-            pass.Stop(task, StopReasons.Of(pass.View.Nodes.Find(slot.Key.NodeId)) ?? StopReasons.Unsuitable);
-        }
-    }
+    internal static void Vacate(ServicePass pass, Slot slot) =>
+        pass.Stop(slot.Live, StopReasons.Of(pass.View.Nodes.Find(slot.Key.NodeId)) ?? StopReasons.Unsuitable);
 
     /// <summary>
     /// A task whose node only the new spec excludes is left to the update. A paused node keeps its task even if its labels have changed.

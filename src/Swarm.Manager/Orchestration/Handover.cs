@@ -2,6 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
+using Swarm.Manager.Volumes;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Model.Templates;
@@ -17,23 +18,27 @@ internal static class Handover
     /// <summary>Nodes that fell silent together return within this time of each other.</summary>
     private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
 
-    internal static void Begin(ServicePass pass, SlotState state) =>
-        pass.StartSuccessor(
-            state.Slot,
-            StartsFirst(pass, state) ? TaskState.Running : TaskState.Ready,
-            SpecChoice.ForSuccessor(pass, state)
-        );
+    internal static void Begin(ServicePass pass, SlotState state, SwarmTask? model, bool isFallback = false)
+    {
+        var desired = StartsFirst(pass, state) ? TaskState.Running : TaskState.Ready;
+        pass.Batch.Create(pass.NewSuccessor(state.Slot, desired, model) with { IsFallback = isFallback });
+    }
 
     internal static void Continue(ServicePass pass, SlotState state, Budget budget)
     {
         var (holder, next) = (state.Slot.Holder!, state.Slot.Successor!);
-        if (pass.Serves(next) && (IsPlanned(state) || !pass.Serves(holder)))
+        if (pass.Serves(next) && (NeedsSuccessor(state) || !pass.Serves(holder)))
         {
             pass.Stop(holder, state.Reason);
         }
         else if (ObjectionTo(pass, state, next) is { } objection)
         {
             pass.Withdraw(next, objection);
+        }
+        else if (NeedsFallback(pass, state, next) && pass.Batch.HasRoom(2) && budget.TryUpdate())
+        {
+            pass.Withdraw(next, StopReasons.Superseded);
+            Begin(pass, state, model: null, isFallback: true);
         }
         else if (next.Status.State.IsTerminal())
         {
@@ -43,14 +48,21 @@ internal static class Handover
         {
             StartBesideSilent(pass, state.Slot, next);
         }
-        else if (
-            MayStopFirst(pass, state, next)
-            && (holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop(pass, state)))
-        )
+        else if (MayStopFirst(pass, state, next, budget))
         {
             pass.Stop(holder, state.Reason);
         }
     }
+
+    internal static bool IsPrepared(ServicePass pass, SwarmTask next) =>
+        (next.Status.State >= TaskState.Ready && pass.View.Nodes.Find(next.NodeId)?.Status.State == NodeState.Ready)
+        || AddressGate.NeedsAddressOfHolder(pass, next);
+
+    /// <summary>Returns whether the slot's own revision does not start on another node, and the current one might.</summary>
+    private static bool NeedsFallback(ServicePass pass, SlotState state, SwarmTask next) =>
+        pass.HasDrifted(next)
+        && (next.Status.State.IsTerminal() || pass.IsUnplaceable(next))
+        && pass.NodesFor(VolumeMap.Prototype(pass.Service, state.Slot.Key.Number)).Any();
 
     private static bool NeedsSuccessor(SlotState state) =>
         IsPlanned(state) || state.Condition is SlotCondition.Silent or SlotCondition.Awaited;
@@ -65,7 +77,7 @@ internal static class Handover
             return StopReasons.NotNeeded;
         }
 
-        if (!SpecChoice.Suits(pass, state, next) || HasOtherOrder(pass, state, next))
+        if (!SlotRevision.Allows(pass, state, next) || HasOtherOrder(pass, state, next))
         {
             return StopReasons.Superseded;
         }
@@ -103,27 +115,24 @@ internal static class Handover
         var isRequestedRebalance = state.Condition == SlotCondition.Outdated && !pass.HasDrifted(holder) && !holder.IsProvisional;
         return IsPlanned(state)
             && (pass.Update.Config.Order == UpdateOrder.StartFirst || isRequestedRebalance)
-            && state.Slot.HasServed
+            && (holder.Status.State == TaskState.Running || pass.IsStable(holder))
             && pass.Volumes.Of(holder).Count == 0
             && state.Slot.Successor?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) != true;
     }
 
-    private static bool MayStopFirst(ServicePass pass, SlotState state, SwarmTask next)
-    {
-        var isPrepared = next.Status.State >= TaskState.Ready && pass.View.Nodes.Find(next.NodeId)?.Status.State == NodeState.Ready;
-        return IsPlanned(state) && !StartsFirst(pass, state) && (isPrepared || AddressGate.NeedsAddressOfHolder(pass, next));
-    }
+    private static bool MayStopFirst(ServicePass pass, SlotState state, SwarmTask next, Budget budget) =>
+        IsPlanned(state)
+        && !StartsFirst(pass, state)
+        && (IsPrepared(pass, next) || (budget.StopsAll && state.Progress == SlotProgress.Preparing))
+        && (state.Condition == SlotCondition.Leaving || budget.IsGroupPrepared)
+        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop(pass, state)));
 
     /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
     private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)
     {
-        var policy = pass.PolicyOf(failed);
-        var mayRetry =
-            state.Condition == SlotCondition.Outdated
-            || !NodeHealth.EndedByItself(failed)
-            || RestartRules.Allows(policy, failed, state.Slot.Tasks);
+        var mayRetry = failed.Status is { State: TaskState.Rejected } or { IsExitUnknown: true } || pass.MayRestart(state.Slot, failed);
         var isQuick = RestartRules.MayTryElsewhere(state.Slot.Tasks, nextNodeId: null);
-        var delay = isQuick ? RestartRules.RejectionDelay : RestartRules.DelayAfter(policy, state.Slot.Tasks);
+        var delay = isQuick ? RestartRules.RejectionDelay : RestartRules.DelayAfter(pass.PolicyOf(failed), state.Slot.Tasks);
         if (mayRetry && pass.HasPassed(failed.Meta.UpdatedAt, delay))
         {
             pass.Withdraw(failed, StopReasons.Superseded);

@@ -63,7 +63,7 @@ internal static class JobSlots
             }
             else
             {
-                pass.Replace(task, StopReasons.Update, task.DesiredState, model: null);
+                pass.Replace(slot, StopReasons.Update, task.DesiredState, model: null);
             }
         }
     }
@@ -101,21 +101,10 @@ internal static class JobSlots
         && !RestartRules.Allows(pass.Service.Spec.Task.Restart, current[^1], slot.Tasks);
 
     /// <summary>Stops the tasks of earlier iterations. New tasks of their slots wait for them.</summary>
-    private static void StopEarlierIterations(ServicePass pass, Slot slot)
-    {
-        foreach (var task in slot.Tasks.Where(task => pass.IsStale(task) && task.DesiredState <= TaskState.Running))
-        {
-            pass.Stop(task, StopReasons.NextRun);
-        }
-    }
+    private static void StopEarlierIterations(ServicePass pass, Slot slot) => pass.Stop(slot.Live.Where(pass.IsStale), StopReasons.NextRun);
 
-    private static void StopOthers(ServicePass pass, List<SwarmTask> current, string reason)
-    {
-        foreach (var task in current.Where(task => task.Status.State != TaskState.Complete && task.DesiredState <= TaskState.Running))
-        {
-            pass.Stop(task, reason);
-        }
-    }
+    private static void StopOthers(ServicePass pass, List<SwarmTask> current, string reason) =>
+        pass.Stop(current.Where(task => task.Status.State != TaskState.Complete), reason);
 }
 
 /// <param name="Active">Slots with a task that is running or waiting to run.</param>

@@ -17,22 +17,14 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     private readonly TaskFactory _factory = new(random);
     private readonly Dependents _dependents = new();
     private readonly OvercommittedNodes _overcommitted = new();
-    private readonly ReportingNodes _reporting = new();
+    private DateTimeOffset? _termStart;
 
     internal override string Name => "orchestrator";
 
     protected override void Begin(StoreView view)
     {
-        foreach (var service in view.Services)
-        {
-            Mark(service.Id);
-        }
-
-        foreach (var task in view.Tasks)
-        {
-            Mark(task.ServiceId);
-        }
-
+        Mark(view.Services.Select(service => service.Id));
+        MarkServicesOf(view.Tasks);
         _dependents.Begin(view);
         _overcommitted.Begin(view);
     }
@@ -41,7 +33,6 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     {
         foreach (var change in commit.Changes)
         {
-            _reporting.Observe(change.Old as Node, change.New as Node);
             switch (change.Object)
             {
                 case Service service:
@@ -59,10 +50,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                     break;
             }
 
-            foreach (var waiting in _dependents.Of(change))
-            {
-                Mark(waiting);
-            }
+            Mark(_dependents.Of(change));
         }
     }
 
@@ -75,11 +63,21 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             return;
         }
 
-        _reporting.TermStart ??= now;
-        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _reporting, now, wait => MarkWithin(key, wait));
+        if (OlderServices.Adopt(view, service, batch))
+        {
+            return;
+        }
+
+        _termStart ??= now;
+        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _termStart.Value, now, wait => MarkWithin(key, wait));
         if (service.Job is { IsHeld: true })
         {
             JobSlots.StopAll(pass);
+            return;
+        }
+
+        if (service.Job is null && (Revisions.Renumber(pass) || Store(pass, RollingUpdate.Begin(pass))))
+        {
             return;
         }
 
@@ -103,17 +101,28 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         }
 
         var slots = pass.Kept.ConvertAll(slot => SlotClassifier.Classify(pass, slot));
-        if (RollingUpdate.Judge(pass, slots) is { } judged)
+        if (Store(pass, RollingUpdate.Judge(pass, slots)))
         {
-            batch.Update(judged);
             return;
         }
 
         SlotRules.Apply(pass, slots);
-        if (!pass.HasActed && Review(pass, slots) is { } reviewed)
+        if (!pass.HasActed)
         {
-            batch.Update(reviewed);
+            Store(pass, Review(pass, slots));
         }
+    }
+
+    /// <summary>Returns whether there was a change to store. The next pass goes on from it.</summary>
+    private static bool Store(ServicePass pass, Service? changed)
+    {
+        if (changed is null)
+        {
+            return false;
+        }
+
+        pass.Batch.Update(Revisions.KeepingBase(changed));
+        return true;
     }
 
     private static Service? Review(ServicePass pass, List<SlotState> slots) =>
@@ -126,36 +135,22 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             _ => null,
         };
 
+    private void MarkServicesOf(IEnumerable<SwarmTask> tasks) => Mark(tasks.Select(task => task.ServiceId));
+
     private void MarkServicesOf(StoreView view, Node node)
     {
-        foreach (var task in view.TasksOnNode(node.Id))
-        {
-            Mark(task.ServiceId);
-        }
-
-        foreach (var service in view.Services)
-        {
-            if (service.Spec.Mode.IsPerNode())
-            {
-                Mark(service.Id);
-            }
-        }
+        MarkServicesOf(view.TasksOnNode(node.Id));
+        var needNodes = view.Services.Where(service => service.Spec.Mode.IsPerNode() || service.Update?.Phase == UpdatePhase.Running);
+        Mark(needNodes.Select(service => service.Id));
     }
 
     /// <summary>A move also stops the tasks of other services that mount a volume with that name.</summary>
     private void MarkServicesOf(StoreView view, ServiceVolume volume)
     {
-        foreach (var user in volume.Users.Select(user => view.Services.FindByName(user.ServiceName)).OfType<Service>())
-        {
-            Mark(user.Id);
-        }
-
+        Mark(volume.Users.Select(user => view.Services.FindByName(user.ServiceName)?.Id).OfType<string>());
         if (volume.Move is { IsStopping: true } move)
         {
-            foreach (var task in view.TasksOnNode(volume.NodeId).Concat(view.TasksOnNode(move.TargetNodeId)))
-            {
-                Mark(task.ServiceId);
-            }
+            MarkServicesOf(view.TasksOnNode(volume.NodeId).Concat(view.TasksOnNode(move.TargetNodeId)));
         }
     }
 
@@ -164,6 +159,9 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         || now is null
         || old.Status.State != now.Status.State
         || old.Status.Error != now.Status.Error
+        || old.Status.Obstacle != now.Status.Obstacle
+        || old.Status.Container != now.Status.Container
+        || old.Revision != now.Revision
         || old.DesiredState != now.DesiredState
         || old.IsRelocating != now.IsRelocating;
 }

@@ -26,9 +26,8 @@ internal static class ReplicatedSlots
     }
 
     /// <summary>
-    /// Orders slots for removal: first those without a running task, then those on drained nodes, then those on the nodes with the most
-    /// tasks of the service, then the newest. The slot on the node with the service's data stays. Slots with data of their own go by
-    /// number alone.
+    /// Orders slots for removal: by their rank, then those on drained nodes, then those on the nodes with the most tasks of the service,
+    /// then the newest. The slot on the node with the service's data stays. Slots with data of their own go by number alone.
     /// </summary>
     private static IEnumerable<Slot> InRemovalOrder(ServicePass pass, List<Slot> occupied)
     {
@@ -44,15 +43,10 @@ internal static class ReplicatedSlots
                 var node = slot.Live.FirstOrDefault(task => task.Status.State == TaskState.Running && !pass.IsStopped(task))?.NodeId;
                 // The third task on a node has position 3, so it is removed before the second task of another node.
                 var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
-                return (
-                    Slot: slot,
-                    Runs: node is not null,
-                    Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home),
-                    Position: position
-                );
+                return (Slot: slot, Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home), Position: position);
             })
             .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
-            .ThenBy(one => one.Runs)
+            .ThenBy(one => pass.RankOf(one.Slot))
             .ThenBy(one => one.Stays)
             .ThenByDescending(one => one.Position)
             .ThenByDescending(one => one.Slot.Key)
@@ -67,33 +61,18 @@ internal static class ReplicatedSlots
             return;
         }
 
-        // Do not reuse a slot while its task is being removed, or two tasks would run in it.
-        var taken = pass
-            .View.TasksOfService(pass.Service.Id)
-            .Where(task => task.DesiredState == TaskState.Remove || task.DesiredState <= TaskState.Running || !pass.IsStopped(task))
-            .Select(task => task.Slot)
-            .Concat(occupied.Select(slot => slot.Key.Number))
-            .ToHashSet();
         var numbers = Enumerable.InfiniteSequence(1UL, 1UL);
         if (HasDataPerSlot(pass))
         {
-            // Another number would be another volume, so these slots are waited for. Those that have data come first.
             var withData = pass.View.Volumes.SelectMany(volume => volume.Users).Where(user => user.ServiceName == pass.Service.UniqueName);
-            numbers = withData
-                .Select(user => user.Slot)
-                .Order()
-                .Concat(numbers)
-                .Except(occupied.Select(slot => slot.Key.Number))
-                .Take(int.CreateSaturating(missing));
+            numbers = withData.Select(user => user.Slot).Order().Concat(numbers);
         }
 
-        var model = SpecChoice.ForNewSlot(pass);
-        foreach (
-            var number in numbers
-                .Where(number => !taken.Contains(number))
-                .Take(int.CreateSaturating(missing))
-                .TakeWhile(_ => pass.Batch.HasRoom(1))
-        )
+        // Applications make names and volumes from the number, so a slot whose last task is still stopping is waited for.
+        var busy = pass.View.TasksOfService(pass.Service.Id).Where(task => !pass.IsStopped(task)).Select(task => task.Slot);
+        var free = numbers.Except(occupied.Select(slot => slot.Key.Number)).Take(int.CreateSaturating(missing)).Except(busy);
+        var model = SlotRevision.OfNew(pass);
+        foreach (var number in free.TakeWhile(_ => pass.Batch.HasRoom(1)))
         {
             pass.Start(new SlotKey(number, ""), TaskState.Running, model);
         }

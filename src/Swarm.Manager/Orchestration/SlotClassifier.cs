@@ -8,9 +8,6 @@ namespace Swarm.Manager.Orchestration;
 /// <summary>Decides which situation a slot is in. It changes nothing.</summary>
 internal static class SlotClassifier
 {
-    /// <summary>Time that a node has after its return to report the tasks that ended meanwhile.</summary>
-    private static readonly TimeSpan ReportTime = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Time for which a drain looks for a node, if the service can do without the task.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(30);
 
@@ -57,9 +54,19 @@ internal static class SlotClassifier
             return (OnSilentNode(pass, holder, node), eviction ?? StopReasons.Silent(node));
         }
 
-        if (node.Status.Since is { } returned && holder.Meta.CreatedAt <= returned && !pass.HasPassed(returned, ReportTime))
+        if (NodeHealth.HasLost(node, holder))
         {
             return (SlotCondition.Awaited, StopReasons.Silent(node));
+        }
+
+        if (
+            node.Status.IsFlapping
+            && slot.Successor is { Status.State: >= TaskState.Assigned and <= TaskState.Running } next
+            && next.DesiredState == TaskState.Running
+            && next.Meta.CreatedAt <= node.Status.Since
+        )
+        {
+            return (SlotCondition.Silent, StopReasons.Silent(node));
         }
 
         return eviction is null ? null : OnUnsuitableNode(pass, slot, holder, node, eviction);
@@ -88,7 +95,7 @@ internal static class SlotClassifier
     {
         if (MoveGate.Holds(pass, holder) is { } move)
         {
-            return (SlotCondition.Held, move);
+            return (SlotCondition.Held, move.Text);
         }
 
         var isJob = pass.Service.Spec.Mode.IsJob();
@@ -118,7 +125,8 @@ internal static class SlotClassifier
 
     private static (SlotCondition, string) BySpec(ServicePass pass, Slot slot, SwarmTask holder)
     {
-        if (!pass.IsStale(holder) || pass.Update.IsPaused || HasFailed(pass, slot, holder))
+        var isMoving = holder.IsRelocating && !pass.Update.HasFailedIn(slot.Key);
+        if (!(isMoving || pass.HasDrifted(holder)) || pass.Update.IsHalted)
         {
             return (SlotCondition.Steady, StopReasons.Superseded);
         }
@@ -135,7 +143,7 @@ internal static class SlotClassifier
 
         if (MoveGate.Holds(pass, holder) is { } move)
         {
-            return (SlotCondition.Held, move);
+            return (SlotCondition.Held, move.Text);
         }
 
         var update = pass.Update.IsRollingBack ? StopReasons.Rollback : StopReasons.Update;
@@ -163,21 +171,23 @@ internal static class SlotClassifier
             _ when HasUnusableNode(pass, slot.Key) && (pass.IsStale(holder) || !pass.Serves(holder)) => SlotProgress.Unavailable,
             _ when pass.IsStale(holder) => SlotProgress.Outdated,
             _ when pass.IsUnplaceable(holder) => SlotProgress.Unavailable,
-            _ when holder.Status.State != TaskState.Running => SlotProgress.Starting,
+            _ when holder.Status.State != TaskState.Running && !pass.IsSteady(slot, TimeSpan.Zero) => SlotProgress.Starting,
             _ => IsMonitored(pass, holder) ? SlotProgress.Monitored : SlotProgress.Updated,
         };
     }
 
     /// <summary>Passing over a new task whose node has just gone down would risk another slot for a spec that may not run.</summary>
     private static bool IsTrialUnseen(ServicePass pass, SwarmTask holder) =>
-        pass.IsSpecOnTrial
+        pass.Update.IsOnTrial
         && !pass.IsStale(holder)
         && pass.View.Nodes.Find(holder.NodeId)?.Status is { State: NodeState.Down, Since: { } since }
         && !pass.HasPassed(since, NodeHealth.Patience);
 
-    /// <summary>Once an update has completed, its failure only matters to a slot that still has its earlier spec.</summary>
+    /// <summary>A further attempt that has taken the slot counts like the first, so that not all of them stop their tasks at once.</summary>
     private static bool HasFailed(ServicePass pass, Slot slot, SwarmTask holder) =>
-        pass.Update.HasFailedIn(slot.Key) && (pass.Update.IsActive || pass.Update.IsPaused || pass.HasDrifted(holder));
+        pass.Update.HasFailedIn(slot.Key)
+        && (pass.HasDrifted(holder) || holder.Restarts > 0 || holder.Status.State.IsTerminal())
+        && !pass.IsSteady(slot, pass.Update.FailureTime);
 
     /// <summary>Returns whether the slot belongs to one node, which cannot start a task now.</summary>
     private static bool HasUnusableNode(ServicePass pass, SlotKey slot) =>
@@ -189,6 +199,6 @@ internal static class SlotClassifier
 
     /// <summary>Without the wait for a proof, a version that crashes after a second could replace all tasks before it does.</summary>
     private static bool IsMonitored(ServicePass pass, SwarmTask running) =>
-        (pass.Update.IsActive && pass.Update.Includes(running) && !pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay))
-        || pass.IsSpecOnTrial;
+        pass.Update.IsOnTrial
+        || (pass.Update.IsActive && pass.Update.Includes(running) && !pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay));
 }

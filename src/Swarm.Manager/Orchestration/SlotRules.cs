@@ -14,12 +14,12 @@ internal static class SlotRules
         var budget = new Budget(pass, slots);
 
         // An update begins where it has nothing to lose.
-        foreach (var state in slots.OrderBy(state => state.Slot.HasRunning).TakeWhile(_ => !pass.Batch.Overflowed))
+        foreach (var state in slots.OrderBy(state => pass.RankOf(state.Slot)).TakeWhile(_ => !pass.Batch.Overflowed))
         {
             if (state.Slot.Holder is { } holder && !state.Slot.Live.Any(pass.IsTouched))
             {
                 Apply(pass, state, holder, budget);
-                StartIfDue(pass, state.Slot, holder);
+                StartIfDue(pass, state.Slot, holder, budget);
             }
         }
     }
@@ -43,39 +43,44 @@ internal static class SlotRules
                 break;
             case SlotCondition.Evicted:
                 var isFree = state.Slot.Tasks.All(pass.IsStopped);
-                var model = SpecChoice.ForReplacement(pass, state.Slot.Key, holder);
-                pass.Replace(holder, state.Reason, isFree ? TaskState.Running : TaskState.Ready, model);
+                pass.Replace(state.Slot, state.Reason, isFree ? TaskState.Running : TaskState.Ready, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Outdated when IsExpendable(pass, state.Slot, holder) && budget.TryUpdate():
-                pass.Replace(holder, state.Reason, TaskState.Ready, model: null);
+            case SlotCondition.Outdated when IsExpendable(pass, holder) && budget.TryUpdate():
+                pass.Replace(state.Slot, state.Reason, TaskState.Ready, model: null);
+                break;
+            case SlotCondition.Outdated when state.Progress == SlotProgress.Failed || budget.TryUpdate():
+                Handover.Begin(pass, state, model: null);
                 break;
             case SlotCondition.Silent:
             case SlotCondition.Leaving when budget.TryMove():
-            case SlotCondition.Outdated when budget.TryUpdate():
-                Handover.Begin(pass, state);
+                Handover.Begin(pass, state, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Excluded when pass.IsSpecProven:
+            case SlotCondition.Excluded when !pass.Update.IsOnTrial:
                 pass.Stop(holder, state.Reason);
                 break;
-            case SlotCondition.Steady when holder.IsRelocating && state.Progress == SlotProgress.Failed:
+            case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):
                 pass.Write(holder with { IsRelocating = false, IsProvisional = false });
                 break;
         }
     }
 
-    /// <summary>A holder without a node needs no handover, unless its spec has run and the new one has not.</summary>
-    private static bool IsExpendable(ServicePass pass, Slot slot, SwarmTask holder) =>
-        holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && (!slot.HasServed || pass.IsSpecProven);
+    /// <summary>A holder without a node needs no handover, unless its revision is stable and the new one is on trial.</summary>
+    private static bool IsExpendable(ServicePass pass, SwarmTask holder) =>
+        holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && !(pass.IsStable(holder) && pass.Update.IsOnTrial);
 
-    /// <summary>Leaves the slot to its successor, or withdraws it, so that the next pass treats the holder like any other.</summary>
+    /// <summary>Leaves the slot to its successor. That of an update must earn it, so the holder restarts beside it.</summary>
     private static void Bequeath(ServicePass pass, SlotState state, SwarmTask holder, SwarmTask next)
     {
         var isAllowed = MayFollow(pass, state.Slot, holder) || holder.Status.IsExitUnknown;
-        var hasSpec = pass.HasSpecOf(next, holder) || pass.HasSpecOf(next, SpecChoice.ForReplacement(pass, state.Slot.Key, holder));
+        var hasSpec = pass.HasSpecOf(next, holder) || pass.HasSpecOf(next, SlotRevision.Of(pass, state.Slot));
         var hasTakenOver = next.Status.State == TaskState.Running || MoveGate.HasFailedOver(holder, next);
         if (hasTakenOver || (isAllowed && hasSpec && !next.Status.State.IsTerminal()))
         {
             pass.Stop(holder, state.Reason);
+        }
+        else if (state.Condition == SlotCondition.Ended && isAllowed && !hasSpec && SlotRevision.Allows(pass, state, next))
+        {
+            Restart(pass, state.Slot, holder);
         }
         else
         {
@@ -91,7 +96,7 @@ internal static class SlotRules
             return;
         }
 
-        var model = SpecChoice.ForReplacement(pass, slot.Key, ended);
+        var model = SlotRevision.Of(pass, slot);
         var isRetry = NodeHealth.EndedByItself(ended) && pass.HasSpecOf(ended, model);
 
         // The task was rejected before it was due to start. Its replacement must not start earlier than it would have.
@@ -101,33 +106,32 @@ internal static class SlotRules
         }
 
         var hasDelay = isRetry && RestartRules.DelayAfter(pass.PolicyOf(ended), slot.Holders) > TimeSpan.Zero;
-        pass.Replace(ended, reason: "", hasDelay || !pass.AreOthersStopped(slot, ended) ? TaskState.Ready : TaskState.Running, model);
+        pass.Replace(slot, reason: "", hasDelay || !pass.AreOthersStopped(slot, ended) ? TaskState.Ready : TaskState.Running, model);
     }
 
     /// <summary>Returns whether the slot may get another task after this one. A new spec gets a new chance.</summary>
     private static bool MayFollow(ServicePass pass, Slot slot, SwarmTask last) =>
-        !NodeHealth.EndedByItself(last)
-        || (pass.HasDrifted(last) && !SpecChoice.IsSpared(pass, slot.Key))
-        || RestartRules.Allows(pass.PolicyOf(last), last, slot.Tasks);
+        pass.MayRestart(slot, last) || !pass.HasSpecOf(last, SlotRevision.Of(pass, slot));
 
-    private static void StartIfDue(ServicePass pass, Slot slot, SwarmTask holder)
+    private static void StartIfDue(ServicePass pass, Slot slot, SwarmTask holder, Budget budget)
     {
         if (
             holder is { DesiredState: TaskState.Ready, Status.State: <= TaskState.Ready }
             && slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped)
             && HasWaited(pass, slot, holder)
+            && !budget.IsStopping
         )
         {
             pass.Release(holder);
         }
     }
 
-    /// <summary>The restart delay counts from the creation of the replacement, by the managers' clock: those of nodes may differ.</summary>
+    /// <summary>The restart delay counts from the first replacement, by the managers' clock: those of nodes may differ.</summary>
     private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting)
     {
         var earlier = slot.Holders.Where(task => task.DesiredState > TaskState.Running);
         return waiting.Restarts == 0
             || (waiting.NodeId.Length > 0 && RestartRules.MayTryElsewhere(earlier, waiting.NodeId))
-            || pass.HasPassed(waiting.Meta.CreatedAt, RestartRules.DelayAfter(pass.PolicyOf(waiting), earlier));
+            || pass.HasPassed(waiting.DelayedSince ?? waiting.Meta.CreatedAt, RestartRules.DelayAfter(pass.PolicyOf(waiting), earlier));
     }
 }

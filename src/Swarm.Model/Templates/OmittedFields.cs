@@ -19,6 +19,7 @@ internal static class OmittedFields
         [(Root, "Parent")] = "",
         [(Root, "Peers")] = TemplateNil.List,
         [(Root, "PreviousSpec")] = null,
+        [(Root, "Revision")] = null,
         [(Root, "ServiceStatus")] = null,
         [(Root, "SizeRootFs")] = null,
         [(Root, "SizeRw")] = null,
@@ -68,6 +69,9 @@ internal static class OmittedFields
         [("Status", "Err")] = "",
         [("Status", "Message")] = "",
         [("Status", "Obstacle")] = "",
+        [("UpdateStatus", "Cause")] = "",
+        [("UpdateStatus", "FailedSlots")] = null,
+        [("UpdateStatus", "Wait")] = "",
     };
 
     /// <param name="parent">Name of the field that contains the field, or empty for the fields of the whole object.</param>

@@ -1,6 +1,5 @@
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
-using Swarm.Manager.Rollout;
 using Swarm.Model;
 using static Swarm.Ui.Pages.Parts;
 using static Swarm.Ui.Pages.ServiceSettings;
@@ -98,7 +97,7 @@ internal static class ServicePages
             ("Previous image", Text(previous == image ? "" : previous)),
             ("Addresses", Text(SiteLabels.Find(service.Spec) is { } site ? string.Join(", ", site.Addresses) : "")),
             ("Ports", Lines(PortsOf(service.Endpoint.Ports))),
-            ("Last update", service.UpdateStatus is { } update ? UpdateOf(update) : Html.Empty)
+            ("Last update", service.UpdateStatus is { } update ? UpdateOf(update, service.Update) : Html.Empty)
         );
         return $"""
             {facts}
@@ -163,13 +162,13 @@ internal static class ServicePages
     private static Html Replicas(ServiceOverview service) =>
         $"""<span class="{(service.Running < service.Desired ? "busy" : "good")}">{service.Running}/{service.Desired}</span>""";
 
-    private static Html UpdateOf(Model.UpdateStatus update)
+    private static Html UpdateOf(Model.UpdateStatus update, ServiceUpdate? record)
     {
         var tone = update.State switch
         {
             UpdateState.Completed => "good",
             UpdateState.Updating or UpdateState.RollbackStarted => "busy",
-            _ when RollingUpdate.IsCleanRollback(update) => "good",
+            UpdateState.RollbackCompleted when record is { Cause: UpdateCause.None, FailedSlots.IsEmpty: true } => "good",
             _ => "bad",
         };
         return $"""<span class="{tone}">{update.Message}</span> {Time(update.CompletedAt ?? update.StartedAt)}""";

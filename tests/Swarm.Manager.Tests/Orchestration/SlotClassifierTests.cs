@@ -16,7 +16,7 @@ public sealed class SlotClassifierTests
     [InlineData(ServiceMode.Replicated, "update", "Outdated Outdated")]
     [InlineData(ServiceMode.Replicated, "update act", "Outdated Preparing")]
     [InlineData(ServiceMode.Replicated, "update run", "Steady Monitored")]
-    [InlineData(ServiceMode.Replicated, "update run wait", "Steady Updated")]
+    [InlineData(ServiceMode.Replicated, "update run wait act", "Steady Updated")]
     [InlineData(ServiceMode.Replicated, "update run crash act", "Steady Failed")]
     [InlineData(ServiceMode.Replicated, "pause update act", "Outdated Unavailable")]
     [InlineData(ServiceMode.Replicated, "down", "Silent Starting")]
@@ -35,7 +35,7 @@ public sealed class SlotClassifierTests
         _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
         Array.ForEach(events.Split(' '), name => Event(name)());
 
-        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), new(), Now, _ =>
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now, _ =>
         { });
         var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
 
@@ -44,14 +44,14 @@ public sealed class SlotClassifierTests
     }
 
     [Fact]
-    public void Trial_of_a_new_task_begins_again_after_a_gap_in_the_reports_of_its_node()
+    public void Trial_of_a_new_task_does_not_end_while_its_node_is_silent()
     {
         _cluster.Create(new ServiceSpec());
 
-        Array.ForEach("update run suspect act wait return act".Split(' '), name => Event(name)());
+        Array.ForEach("update run suspect act wait act".Split(' '), name => Event(name)());
         Assert.Equal(UpdateState.Updating, _cluster.Service.UpdateStatus!.State);
 
-        Array.ForEach(["wait", "act"], name => Event(name)());
+        Array.ForEach(["return", "act"], name => Event(name)());
         Assert.Equal(UpdateState.Completed, _cluster.Service.UpdateStatus!.State);
     }
 

@@ -11,7 +11,7 @@ internal static class Aftermath
     {
         foreach (
             var service in view.Services.Where(service =>
-                service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted
+                service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted && !AwaitsAbsentNodes(view, service)
             )
         )
         {
@@ -52,7 +52,7 @@ internal static class Aftermath
         }
 
         var isSound = !Images.Bad.Contains(Images.NameOf(task.Spec)) && task.Spec.Placement.Constraints.IsEmpty;
-        if (isSound && (task.Status.State != TaskState.Running || node?.Status.State != NodeState.Ready))
+        if (isSound && !HasNoAttemptLeft(view, task) && (task.Status.State != TaskState.Running || node?.Status.State != NodeState.Ready))
         {
             return "does not serve";
         }
@@ -61,4 +61,26 @@ internal static class Aftermath
             service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused || Convergence.HasFailedIn(service, task);
         return hasFailed || task.Spec.Container.Image == service.Spec.Task.Container.Image ? null : "is outdated";
     }
+
+    /// <summary>By law 17, a successor that has crashed is not tried again if its restart policy forbids that.</summary>
+    private static bool HasNoAttemptLeft(StoreView view, SwarmTask task)
+    {
+        var slot = view.TasksOfService(task.ServiceId)
+            .Where(other => other.Slot == task.Slot && other.Status.State == TaskState.Failed)
+            .ToList();
+        return slot.Exists(next =>
+            next is { DesiredState: TaskState.Running, PredecessorId.Length: > 0, Spec.Restart: var policy }
+            && (policy.Condition == RestartCondition.None || (policy.MaxAttempts > 0 && (ulong)slot.Count > policy.MaxAttempts))
+        );
+    }
+
+    /// <summary>An update has no deadline while all tasks are on nodes that are down or paused, and cannot leave them.</summary>
+    private static bool AwaitsAbsentNodes(StoreView view, Service service) =>
+        view.TasksOfService(service.Id)
+            .Where(task => task.DesiredState <= TaskState.Running)
+            .Select(task => view.Nodes.Find(task.NodeId))
+            .OfType<Node>()
+            .ToList()
+            is [_, ..] homes
+        && homes.TrueForAll(node => node is { Status.State: NodeState.Down } or { Spec.Availability: NodeAvailability.Pause });
 }

@@ -158,9 +158,9 @@ public static class Convergence
         service.UpdateStatus?.Message.Contains("waiting for a free address", StringComparison.Ordinal) == true
         && (view.Tasks.Any(task => NetworkLaws.WaitsForAddress(view, task)) || NetworkLaws.CannotJoin(view, service));
 
-    /// <summary>An update that tolerates failures tries each slot once.</summary>
+    /// <summary>An update that tolerates failures completes without these slots.</summary>
     internal static bool HasFailedIn(Service service, SwarmTask task) =>
-        service.UpdateStatus?.FailedSlots.Contains(task.Slot > 0 ? $"{task.Slot}" : task.NodeId) == true;
+        service.Update?.FailedSlots.Contains(task.Slot > 0 ? $"{task.Slot}" : task.NodeId) == true;
 
     /// <summary>A task that meets new constraints is not replaced. Simulated constraints name a node's id.</summary>
     private static bool IsUpToDate(SwarmTask task, TaskSpec spec) =>

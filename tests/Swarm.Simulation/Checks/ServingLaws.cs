@@ -87,9 +87,15 @@ internal sealed class ServingLaws(SimulatedCluster world)
 
         // RolloutLaws counts the slots. A successor on a full network needs the address of its predecessor before all else.
         var config = service.UpdateStatus?.State == UpdateState.RollbackStarted ? service.Spec.Rollback : service.Spec.Update;
-        return (isDrained || service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted)
+        var isUpdated =
+            service.Update is { Phase: UpdatePhase.Running }
+            || (service.Update?.Phase == UpdatePhase.Completed && task.Revision != service.Update.To);
+
+        // Tasks that are replaced all at once stop when the group is prepared, even if some successors still lack room.
+        var prepared = config?.Parallelism == 0 && successors.Exists(next => next.Status.State == TaskState.Pending) ? others : successors;
+        return (isDrained || isUpdated)
             && (config?.Order != UpdateOrder.StartFirst || !task.Spec.Container.Mounts.IsEmpty)
-            && successors.Exists(next =>
+            && prepared.Exists(next =>
                 next.Status is { State: TaskState.Ready or TaskState.Starting } or { State: TaskState.New, Error.Length: > 0 }
             );
     }

@@ -6,13 +6,9 @@ namespace Swarm.Simulation.Mishaps;
 
 public sealed class BadUpdateTests : MishapTest
 {
-    private const string Next = Images.Slow + ":2";
-
-    private static readonly UpdateConfig RollsBack = OneByOne with { FailureAction = FailureAction.Rollback };
-
     [Theory]
     [InlineData(ServiceMode.Replicated, FailureAction.Pause, UpdateState.Paused)]
-    [InlineData(ServiceMode.Replicated, FailureAction.Continue, UpdateState.Completed)]
+    [InlineData(ServiceMode.Replicated, FailureAction.Continue, UpdateState.Updating)]
     [InlineData(ServiceMode.Global, FailureAction.Rollback, UpdateState.RollbackCompleted)]
     public void A_missing_image_stops_nothing(ServiceMode mode, FailureAction action, UpdateState outcome)
     {
@@ -137,13 +133,19 @@ public sealed class BadUpdateTests : MishapTest
     }
 
     [Fact]
-    public void An_update_that_continues_after_failures_tries_each_slot_once()
+    public void An_update_that_continues_after_failures_is_paused_at_its_deadline_if_no_task_runs()
     {
-        Deploy(Web with { Update = OneByOne with { Order = UpdateOrder.StartFirst, FailureAction = FailureAction.Continue } });
+        Deploy(
+            Operator.WithLabel(Web, "swarm.update.timeout", "1m") with
+            {
+                Update = OneByOne with { Order = UpdateOrder.StartFirst, FailureAction = FailureAction.Continue },
+            }
+        );
         UpdateTo(Images.Broken);
         Run(120);
         AssertUntouched();
-        Assert.Equal((12, "update completed, but 6 of 6 new tasks failed"), (Starts, Status.Message));
+        Assert.Equal((UpdateState.Paused, UpdateCause.Deadline), (Status.State, Service.Update!.Cause));
+        Assert.EndsWith("6 of 6 have failed", Status.Message);
     }
 
     [Fact]
@@ -156,12 +158,14 @@ public sealed class BadUpdateTests : MishapTest
     }
 
     [Fact]
-    public void A_crash_after_the_monitor_period_does_not_fail_the_update()
+    public void One_crash_after_the_monitor_period_and_the_delay_does_not_fail_the_update()
     {
         Deploy(Web with { Replicas = 3, Update = RollsBack with { Delay = TimeSpan.FromSeconds(40) } });
         UpdateTo(Next);
         Run(30);
-        Crash(Serving.Single(task => !Originals.Contains(task.Id)));
+        var first = Serving.Single(task => !Originals.Contains(task.Id));
+        Run(40);
+        Crash(first);
         Run(180);
         AssertServing(3, Next);
         Assert.Equal("update completed", Status.Message);

@@ -6,7 +6,9 @@ namespace Swarm.Simulation.Mishaps;
 /// <summary>A manager's node and three workers with one service, whose tasks need eight seconds to start. All laws apply.</summary>
 public abstract class MishapTest
 {
-    private const string Name = "web";
+    private protected const string Name = "web";
+    private protected const string Next = Images.Slow + ":2";
+    private protected const string Third = Images.Slow + ":3";
 
     private protected MishapTest()
     {
@@ -28,6 +30,8 @@ public abstract class MishapTest
         );
 
     private protected static UpdateConfig OneByOne { get; } = new() { Parallelism = 1 };
+
+    private protected static UpdateConfig RollsBack { get; } = OneByOne with { FailureAction = FailureAction.Rollback };
 
     private protected SimulatedCluster World { get; } = new(seed: 1, machines: 4, Scenario.Mishaps) { IsFaulty = false };
 
@@ -90,6 +94,16 @@ public abstract class MishapTest
     }
 
     private protected void Crash(SwarmTask task) => World.Call(() => World.Machines.ForEach(machine => machine.Executor.Kill(task.Id, 1)));
+
+    private protected void BreakStarts(params string[] images) =>
+        World.Machines.ForEach(machine => machine.Executor.CannotStart = images.Contains);
+
+    private protected void BreakPulls(params string[] images) =>
+        World.Machines.ForEach(machine => machine.Executor.CannotPull = images.Contains);
+
+    private protected void Scale(ulong replicas) => Update(spec => spec with { Replicas = replicas });
+
+    private protected int CountOf(string image) => Serving.Count(task => task.Spec.Container.Image == image);
 
     private protected void AssertUntouched() => Assert.Equal(Originals, Serving.Select(task => task.Id));
 

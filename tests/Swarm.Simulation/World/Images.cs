@@ -23,6 +23,13 @@ internal static class Images
     /// <summary>Serves, and exits after <see cref="CrashTime"/>.</summary>
     internal const string Crashing = "crashing";
 
+    /// <summary>Serves, and exits after <see cref="LateCrashTime"/>, which is after the default monitor period.</summary>
+    internal const string Leaking = "leaking";
+
+    /// <summary>Does its work in <see cref="CrashTime"/>, and exits with status 0.</summary>
+    internal const string Brief = "brief";
+
+    internal static readonly TimeSpan LateCrashTime = TimeSpan.FromSeconds(10);
     internal static readonly TimeSpan StartTime = TimeSpan.FromSeconds(8);
     internal static readonly TimeSpan CrashTime = TimeSpan.FromSeconds(2);
 

@@ -20,6 +20,9 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
 
     public TimeSpan HealthySince { get; private set; }
 
+    /// <summary>How long after its return the node sends heartbeats, but no reports on its tasks, as a busy machine does.</summary>
+    public TimeSpan ReportLag { get; set; }
+
     public void Cut()
     {
         IsCut = true;
@@ -69,6 +72,11 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
 
     public async Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation)
     {
+        if (HealthySince + ReportLag - world.Time.Elapsed is { Ticks: > 0 } lag)
+        {
+            await Task.Delay(lag, world.Time, cancellation);
+        }
+
         await PassAsync(cancellation);
         await world.LeadingDispatcher.UpdateTaskStatusAsync(Identity(), request, cancellation);
 

@@ -31,4 +31,7 @@ public enum Scenario
 
     /// <summary>The workload of <see cref="OperatorWorkload"/>.</summary>
     Operators,
+
+    /// <summary>The workload of <see cref="PairWorkload"/>.</summary>
+    Pairs,
 }

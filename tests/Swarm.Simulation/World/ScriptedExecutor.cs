@@ -25,6 +25,18 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     /// <summary>Whether preparations never end.</summary>
     public bool IsDiskHanging { get; set; }
 
+    /// <summary>Selects the images whose containers fail at their start for now, as they do without their database.</summary>
+    public Predicate<string> CannotStart { get; set; } = _ => false;
+
+    /// <summary>Selects the images that the node cannot get for now.</summary>
+    public Predicate<string> CannotPull { get; set; } = _ => false;
+
+    /// <summary>Additional seconds of each pull, in which it keeps receiving data.</summary>
+    public int PullSeconds { get; set; }
+
+    /// <summary>Additional time that each container needs to stop.</summary>
+    public TimeSpan StopTime { get; set; }
+
     public IEnumerable<string> All => _containers.Keys;
 
     /// <summary>Simulates a power cut: all containers stop, and their exit status is lost.</summary>
@@ -82,8 +94,18 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             await Task.Delay(TimeSpan.FromDays(1), world.Time, cancellation);
         }
 
+        for (var second = 0; second < PullSeconds; second++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), world.Time, cancellation);
+            progress($"pulling ({second} MB)");
+        }
+
         await SpendAsync(5, world.Random.Next(10) == 0 ? 3000 : 200, cancellation);
-        if (task.Spec.Container.Image.Contains(Images.Missing, StringComparison.Ordinal) || Fails(50))
+        if (
+            task.Spec.Container.Image.Contains(Images.Missing, StringComparison.Ordinal)
+            || Fails(50)
+            || CannotPull(task.Spec.Container.Image)
+        )
         {
             throw new TaskRejectedException($"No such image: {task.Spec.Container.Image}");
         }
@@ -110,7 +132,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         Starts++;
         world.Checks.OnOrder(nodeId, task);
         await SpendAsync(2, 100, cancellation);
-        if (Fails(50) || Images.NameOf(task.Spec) == Images.Broken)
+        if (Fails(50) || Images.NameOf(task.Spec) == Images.Broken || CannotStart(task.Spec.Container.Image))
         {
             throw new TaskFailedException("unhealthy container");
         }
@@ -148,10 +170,10 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             End(task.Id, container, Fails(4) ? 1 : 0);
         }
 
-        if (Images.NameOf(task.Spec) == Images.Crashing)
+        if (Images.NameOf(task.Spec) is (Images.Crashing or Images.Leaking or Images.Brief) and var name)
         {
-            await ReachAgeAsync(container, Images.CrashTime, cancellation);
-            End(task.Id, container, 1);
+            await ReachAgeAsync(container, name == Images.Leaking ? Images.LateCrashTime : Images.CrashTime, cancellation);
+            End(task.Id, container, name == Images.Brief ? 0 : 1);
         }
 
         return await container.Ended.Task.WaitAsync(cancellation);
@@ -164,6 +186,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             return null;
         }
 
+        await Task.Delay(StopTime, world.Time, cancellation);
         await SpendAsync(5, world.Random.Next(10) == 0 ? 5000 : 200, cancellation);
         if (Fails(20))
         {
@@ -185,8 +208,18 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         _containers.Remove(taskId);
     }
 
-    public Task<IReadOnlyList<RecoveredTask>> ListAsync(CancellationToken cancellation) =>
-        Task.FromResult<IReadOnlyList<RecoveredTask>>([
+    public Task<IReadOnlyList<RecoveredTask>> ListAsync(CancellationToken cancellation)
+    {
+        // A container also crashes while no daemon waits for it.
+        foreach (var (id, container) in _containers.Where(one => Images.NameOf(one.Value.Task.Spec) == Images.Crashing))
+        {
+            if (container.StartedAt + Images.CrashTime <= world.Time.Elapsed)
+            {
+                End(id, container, 1);
+            }
+        }
+
+        return Task.FromResult<IReadOnlyList<RecoveredTask>>([
             .. _containers.Select(one => new RecoveredTask(
                 one.Key,
                 one.Value.IsRunning,
@@ -194,6 +227,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
                 one.Value.Ended.Task.IsCompleted ? one.Value.Ended.Task.Result : null
             )),
         ]);
+    }
 
     /// <summary>The tasks of all running containers.</summary>
     internal IEnumerable<SwarmTask> RunningTasks =>

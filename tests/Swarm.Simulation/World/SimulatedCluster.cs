@@ -88,6 +88,9 @@ public sealed class SimulatedCluster
     /// <summary>Whether executors fail and commits have unknown outcomes.</summary>
     public bool IsFaulty { get; set; } = true;
 
+    /// <summary>How long the leader's commits take in addition, as when it is cut off and does not know it yet.</summary>
+    public TimeSpan CommitLag { get; set; }
+
     /// <summary>Index of the leading manager, or -1 if there is none.</summary>
     public int Leader { get; private set; }
 

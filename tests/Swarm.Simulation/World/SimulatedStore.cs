@@ -16,6 +16,11 @@ public sealed class SimulatedStore(MemoryStore shared, SimulatedCluster world, i
 
     public async Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation)
     {
+        if (world.CommitLag > TimeSpan.Zero)
+        {
+            return await ForwardLateAsync(transaction);
+        }
+
         var term = world.Term;
         await Task.Delay(TimeSpan.FromMilliseconds(world.Random.Next(1, 6)), world.Time, cancellation);
         if (world.Leader != manager || world.Term != term)
@@ -42,5 +47,19 @@ public sealed class SimulatedStore(MemoryStore shared, SimulatedCluster world, i
             yield return Leadership;
             await change.WaitAsync(cancellation);
         }
+    }
+
+    /// <summary>A deposed leader has decided on its old view, and passes the commit to the new leader before its loops are stopped.</summary>
+    private async Task<CommitResult> ForwardLateAsync(StoreTransaction transaction)
+    {
+        await Task.Delay(world.CommitLag, world.Time);
+        if (transaction.Term < world.Term)
+        {
+            return new CommitResult(CommitStatus.NoLeader, 0, null);
+        }
+
+        var result = await shared.CommitAsync(transaction, CancellationToken.None);
+        world.OnCommit();
+        return result;
     }
 }

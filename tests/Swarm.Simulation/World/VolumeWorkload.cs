@@ -1,4 +1,5 @@
 using Swarm.Manager.Requests;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -45,15 +46,7 @@ internal sealed class VolumeWorkload(SimulatedCluster world, Action<string, Acti
     internal static void Deploy(SimulatedCluster world, ServiceSpec spec) =>
         world.Write(
             world.Store.View.Services.FindByName(spec.Annotations.Name) is { } old
-                ? new StoreTransaction().Update(
-                    old with
-                    {
-                        Spec = spec,
-                        PreviousSpec = old.Spec,
-                        SpecVersion = old.Meta.Version,
-                        UpdateStatus = null,
-                    }
-                )
+                ? new StoreTransaction().Update(Revisions.Change(OlderServices.Adopted(old), spec, author: "", world.Time.GetUtcNow()))
                 : new StoreTransaction().Create(new Service { Id = Ids.New(world.Random), Spec = spec })
         );
 

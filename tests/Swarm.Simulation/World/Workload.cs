@@ -1,4 +1,5 @@
 using Swarm.Manager.Control;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Store;
@@ -58,7 +59,6 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
                 Change("update", service =>
                     service with
                     {
-                        PreviousSpec = service.Spec,
                         Spec =
                             scenario == Scenario.Networks && random.Next(2) == 0
                                 ? _services.WithNetworks(service.Spec)
@@ -263,8 +263,10 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
                 (what, change) = ("run again", one => one with { Job = job with { Iteration = job.Iteration + 1 } });
             }
 
+            var asked = change(service);
+            var changed = Revisions.Change(OlderServices.Adopted(service), asked.Spec, author: "", world.Time.GetUtcNow());
             Do($"{what} {service.Spec.Annotations.Name}", () =>
-                world.Write(new StoreTransaction().Update(change(service) with { SpecVersion = service.Meta.Version, UpdateStatus = null }))
+                world.Write(new StoreTransaction().Update(changed with { Job = asked.Job }))
             );
         }
     }

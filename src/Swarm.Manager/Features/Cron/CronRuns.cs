@@ -11,38 +11,35 @@ internal static class CronRuns
     /// <summary>Limits the size of the history, which is part of the service's record.</summary>
     private const int MaxErrorLength = 300;
 
+    private const string Author = "schedule";
+
     internal static long IterationOf(Service service) => service.Job?.Iteration ?? unchecked((long)service.Spec.Task.ForceUpdate);
 
     /// <summary>The new version of the spec also makes the restart policy count the attempts of this run alone.</summary>
-    internal static Service Start(Service service, DateTimeOffset now) =>
-        service.Job is { } job
-            ? service with
-            {
-                SpecVersion = service.Meta.Version,
-                Job = job with { Iteration = job.Iteration + 1, LastExecution = now, IsHeld = false },
-            }
-            : service with
-            {
-                Spec = service.Spec with { Task = service.Spec.Task with { ForceUpdate = service.Spec.Task.ForceUpdate + 1 } },
-                PreviousSpec = service.Spec,
-                SpecVersion = service.Meta.Version,
-                UpdateStatus = RollingUpdate.Started(now),
-            };
+    internal static Service Start(Service service, DateTimeOffset now)
+    {
+        service = OlderServices.Adopted(service);
+        if (service.Job is { } job)
+        {
+            job = job with { Iteration = job.Iteration + 1, LastExecution = now, IsHeld = false };
+            return Revisions.Change(service, service.Spec, Author, now) with { Job = job };
+        }
 
-    internal static Service Stop(Service service) =>
-        service.Job is { } job
-            ? service with
-            {
-                Job = job with { IsHeld = true },
-            }
-            : service with
-            {
-                UpdateStatus = service.UpdateStatus! with
-                {
-                    State = UpdateState.Paused,
-                    Message = "update paused because the scheduled restart timed out",
-                },
-            };
+        var forced = service.Spec with { Task = service.Spec.Task with { ForceUpdate = service.Spec.Task.ForceUpdate + 1 } };
+        var changed = Revisions.Change(service, forced, Author, now);
+        return RollingUpdate.Start(changed, new() { From = changed.History.Previous, IsPromoted = true }, now);
+    }
+
+    internal static Service Stop(Service service)
+    {
+        if (service.Job is { } job)
+        {
+            return service with { Job = job with { IsHeld = true } };
+        }
+
+        service = OlderServices.Adopted(service);
+        return service.With(service.Update! with { Phase = UpdatePhase.Paused, Wait = UpdateObstacle.None, Cause = UpdateCause.Schedule });
+    }
 
     /// <summary>Returns why the service must not be restarted now. A restart would spread an update that was paused.</summary>
     internal static string? ObstacleOf(Service service) => RollingUpdate.Unfinished(service);

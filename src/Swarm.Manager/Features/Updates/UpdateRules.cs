@@ -55,22 +55,14 @@ internal static class UpdateRules
     internal static Service Start(Service service, UpdateSettings settings, FoundTag found, DateTimeOffset now)
     {
         var (task, isJob) = (service.Spec.Task, service.Spec.Mode.IsJob());
-        var updated = service with
+        var next = task with
         {
-            Spec = service.Spec with
-            {
-                Task = task with
-                {
-                    Container = task.Container with { Image = found.Image },
-                    Placement = task.Placement with { ImagePlatforms = found.Platforms ?? [] },
-                },
-            },
-            PreviousSpec = service.Spec,
-            SpecVersion = service.Meta.Version,
-            UpdateStatus = isJob ? null : RollingUpdate.Started(now),
+            Container = task.Container with { Image = found.Image },
+            Placement = task.Placement with { ImagePlatforms = found.Platforms ?? [] },
         };
+        var updated = Revisions.Change(OlderServices.Adopted(service), service.Spec with { Task = next }, "automatic update", now);
         return ImageHistory.Add(
-            updated,
+            isJob ? updated : RollingUpdate.Start(updated, new() { From = updated.History.Previous }, now),
             new ImageUpdate
             {
                 From = task.Container.Image,

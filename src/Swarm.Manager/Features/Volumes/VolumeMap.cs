@@ -110,8 +110,8 @@ internal sealed class VolumeMap(StoreView view)
     {
         var prototype = Prototype(service, slot);
         var isKept =
-            service.UpdateStatus is { } update
-            && (update.State is UpdateState.Paused or UpdateState.RollbackPaused || update.FailedSlots.Contains($"{slot}"));
+            service.Update is { } update
+            && (update.Phase is UpdatePhase.Paused or UpdatePhase.Holding || update.FailedSlots.Contains($"{slot}"));
         var live = View.TasksOfService(service.Id).Where(task => task.Slot == slot && task.DesiredState <= TaskState.Running);
         return isKept && live.MinBy(task => task.Meta.CreatedAt) is { } holder ? prototype with { Spec = holder.Spec } : prototype;
     }

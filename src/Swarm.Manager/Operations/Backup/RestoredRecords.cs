@@ -49,15 +49,21 @@ internal static class RestoredRecords
         network.Keys is null ? network : network with { Keys = KeyRotation.First(now) };
 
     /// <summary>Versions are positions in the old log. Published ports stay, and the allocator assigns new addresses.</summary>
-    internal static Service Service(Service saved, DateTimeOffset now) =>
-        saved with
+    internal static Service Service(Service saved, DateTimeOffset now)
+    {
+        saved = OlderServices.Adopted(saved);
+        var restored = saved with
         {
             SpecVersion = 0,
-            UpdateStatus = ImageHistory.Current(saved) is null ? null : RollingUpdate.Started(now),
+            History = saved.History with { SpecVersion = 0, BaseVersion = 0 },
+            Update = null,
+            UpdateStatus = null,
             Endpoint = saved.Endpoint with { VirtualIps = [] },
             Job = saved.Job is { } job ? job with { IsHeld = true } : null,
             Cron = saved.Cron is { } cron ? cron with { Schedule = "", Runs = [.. cron.Runs.Select(Ended)] } : null,
         };
+        return ImageHistory.Current(saved) is null ? restored : RollingUpdate.Start(restored, new() { From = saved.History.Previous }, now);
+    }
 
     /// <summary>The data is missing until a node shows it, or an operator restores it.</summary>
     internal static ServiceVolume Volume(ServiceVolume saved, Cluster present) =>

@@ -18,8 +18,6 @@ internal static class ServiceTrouble
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
 
     /// <summary>An update can wait for these before it has made any task.</summary>
-    private static readonly string[] Obstacles = ["waiting for a node", "waiting for service"];
-
     /// <summary>Also covers jobs, schedules and updates.</summary>
     internal static IEnumerable<Finding> AllOf(StoreView view, Service service, DateTimeOffset now) =>
         new[] { Of(view, service, now), OfSchedule(service) ?? OfJob(view, service, now), OfUpdate(view, service, now) }.OfType<Finding>();
@@ -84,19 +82,21 @@ internal static class ServiceTrouble
     private static Finding? OfUpdate(StoreView view, Service service, DateTimeOffset now)
     {
         var name = service.UniqueName;
+        var wait = OlderServices.Adopted(service).Update?.Wait;
         var advice = service.UpdateStatus switch
         {
             { State: UpdateState.Paused } => $"update it again with a correction, or go back: swarm service rollback {name}",
             { State: UpdateState.RollbackPaused } => $"give it settings that work: swarm service update {name}",
-            { State: UpdateState.Updating or UpdateState.RollbackStarted } status when RollingUpdate.IsWaiting(status) && IsStuck() =>
-                AdviceToWaiting(name),
+            { State: UpdateState.Updating or UpdateState.RollbackStarted } when wait != UpdateObstacle.None && IsStuck() => AdviceToWaiting(
+                name
+            ),
             _ => null,
         };
         return advice is null ? null : Finding.Warning(Topic, $"service {name}: {service.UpdateStatus!.Message}", advice);
 
         bool IsStuck() =>
             now - service.Meta.UpdatedAt >= SettleTime
-            || Obstacles.Any(words => service.UpdateStatus!.Message.Contains(words, StringComparison.Ordinal))
+            || wait is UpdateObstacle.Placement or UpdateObstacle.Dependency or UpdateObstacle.Retry
             || view.TasksOfService(service.Id).Any(task => task is { DesiredState: <= TaskState.Running, Status.Error.Length: > 0 });
     }
 

@@ -12,13 +12,7 @@ internal sealed class ReapingLoop : ControlLoop
 {
     internal override string Name => "reaper";
 
-    protected override void Begin(StoreView view)
-    {
-        foreach (var task in view.Tasks)
-        {
-            Mark(KeyOf(task));
-        }
-    }
+    protected override void Begin(StoreView view) => Mark(view.Tasks.Select(KeyOf));
 
     internal override void Observe(StoreCommit commit)
     {
@@ -33,11 +27,7 @@ internal sealed class ReapingLoop : ControlLoop
                     Mark(task.ServiceId);
                     break;
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
-                    foreach (var task in commit.View.TasksOnNode(node.Id))
-                    {
-                        Mark(task.ServiceId);
-                    }
-
+                    Mark(commit.View.TasksOnNode(node.Id).Select(task => task.ServiceId));
                     break;
                 case Cluster:
                     Begin(commit.View);

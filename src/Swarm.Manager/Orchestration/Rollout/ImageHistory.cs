@@ -61,11 +61,8 @@ internal static class ImageHistory
         var image = service.Spec.Task.Container.Image;
         if (service.ImageUpdates is not { } updates || image == before)
         {
-            return Current(service) is { } current
-                ? service with
-                {
-                    UpdateStatus = service.UpdateStatus ?? RollingUpdate.Started(current.StartedAt),
-                }
+            return Current(service) is not null && service.Update is null
+                ? RollingUpdate.Start(service, new() { From = service.History.Previous }, now)
                 : service;
         }
 

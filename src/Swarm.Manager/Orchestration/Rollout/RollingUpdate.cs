@@ -4,27 +4,16 @@ using Swarm.Model;
 namespace Swarm.Manager.Rollout;
 
 /// <summary>
-/// Keeps the status of a service's update: begins it, says what it waits for, and ends it. All its state is in the store, so a new
-/// leader continues where the last one stopped.
+/// Keeps the record of a service's update: begins it, says what it waits for, and ends it. All its state is in the store, so a new
+/// leader continues where the last one stopped. The steps of a pass return the changed service, or <c>null</c> if it stays.
 /// </summary>
 internal static class RollingUpdate
 {
-    /// <summary>Start of the message of a rollback that no user requested. The cause follows.</summary>
-    internal const string RolledBackPrefix = "update rolled back due to ";
-
-    private const string RollbackWaits = "; the rollback is ";
-
-    /// <summary>Each change of the message makes a client's concurrent update fail, so short waits are not reported.</summary>
+    /// <summary>Every update waits for its tasks to start, so that is worth a message only if it lasts.</summary>
     private static readonly TimeSpan OrdinaryWait = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns the status of an update that the managers begin themselves.</summary>
-    internal static UpdateStatus Started(DateTimeOffset now) =>
-        new()
-        {
-            State = UpdateState.Updating,
-            StartedAt = now,
-            Message = "update in progress",
-        };
+    internal static Service Start(Service service, ServiceUpdate update, DateTimeOffset now) =>
+        service.With(update with { To = service.History.Current, StartedAt = now, ProgressAt = now });
 
     /// <summary>Describes an update or rollback that has not ended. Returns <c>null</c> if there is none.</summary>
     internal static string? Unfinished(Service service) =>
@@ -36,122 +25,92 @@ internal static class RollingUpdate
             _ => null,
         };
 
-    /// <summary>Returns whether a user has requested the rollback, and nothing went wrong in it.</summary>
-    internal static bool IsCleanRollback(UpdateStatus status) =>
-        status is { State: UpdateState.RollbackCompleted, Message: "rollback completed" };
-
-    internal static bool IsWaiting(UpdateStatus status) => status.Message.Contains(" is waiting", StringComparison.Ordinal);
-
-    /// <summary>Returns the service with the status that must be stored before any slot is acted on, or <c>null</c> if it has it.</summary>
-    internal static Service? Judge(ServicePass pass, List<SlotState> slots)
+    /// <summary>A revision gets one update. Slots that follow after its end begin no other.</summary>
+    internal static Service? Begin(ServicePass pass)
     {
-        if (pass.Service.Spec.Mode.IsJob() || pass.Update.IsPaused)
+        var (service, held) = (pass.Service, pass.Slots.Values.Where(slot => slot.Holder is not null));
+        if (service.Update is null && held.Any(slot => pass.HasDrifted(slot.Holder!)))
         {
-            return null;
+            var exits = held.All(slot => slot.HasCompleted && !pass.HasServedFor(slot.Holder!, RevisionVerdict.RecoveryTime));
+            return Start(service, new() { From = service.History.Previous, ExpectsExit = exits }, pass.Now);
         }
 
-        return pass.Update.IsActive ? UpdateFailure.Record(pass, slots) : Begin(pass, slots);
+        var isMoving =
+            service.Update is null or { Phase: UpdatePhase.Completed }
+            && held.Any(slot => slot is { Holder.IsRelocating: true, Successor: null } && pass.Serves(slot.Holder));
+        return isMoving ? Start(service, new() { Kind = UpdateKind.Rebalance, From = service.History.Current }, pass.Now) : null;
     }
 
-    /// <summary>Returns the service with a new status after a pass that found nothing to do, or <c>null</c> if it stays.</summary>
-    internal static Service? Review(ServicePass pass, List<SlotState> slots)
+    /// <summary>Records what the new tasks have shown, before any slot is acted on.</summary>
+    internal static Service? Judge(ServicePass pass, List<SlotState> slots)
     {
         if (!pass.Update.IsActive)
         {
             return null;
         }
 
-        if (UpdateWait.Of(pass, slots) is not { } wait)
-        {
-            return IsOver(pass, slots) ? Completed(pass, slots) : WithWait(pass, null);
-        }
-
-        var since = UpdateWait.Since(pass, slots);
-        return UpdateFailure.TimedOut(pass, wait, since)
-            ?? WithWait(pass, wait.IsOrdinary && !pass.HasPassed(since, OrdinaryWait) ? null : wait.Text);
+        var hasPassed = pass.Update.IsOnTrial && slots.Exists(slot => pass.IsSteady(slot.Slot, pass.Update.Watch));
+        return UpdateFailure.Record(pass, slots)
+            ?? (hasPassed ? pass.Service.With(pass.Service.Update! with { HasPassedTrial = true }) : null);
     }
 
-    /// <summary>A slot that an update has passed over begins another one when its node is available.</summary>
-    private static Service? Begin(ServicePass pass, List<SlotState> slots)
+    /// <summary>Follows a pass that found nothing to do.</summary>
+    internal static Service? Review(ServicePass pass, List<SlotState> slots)
     {
-        var stale = slots
-            .Where(slot => slot.Progress is SlotProgress.Outdated or SlotProgress.Preparing || pass.Service.UpdateStatus is null)
-            .Select(slot => slot.Slot.Holder)
-            .OfType<SwarmTask>()
-            .Where(pass.IsStale)
-            .ToList();
-        if (stale.Count == 0)
+        var (update, history) = (pass.Service.Update, pass.Service.History);
+        if (pass.Update.IsActive)
         {
-            return null;
+            return Continue(pass, slots, update!);
         }
 
-        var status = Started(pass.Now);
-        if (!stale.Exists(pass.HasDrifted))
+        if (pass.Update.IsUnfinished && RevisionVerdict.HasRecovered(pass, slots))
         {
-            status = status with { IsRebalance = true, Message = "rebalance in progress" };
-        }
-        else if (pass.Update.State == UpdateState.RollbackCompleted)
-        {
-            status = status with { State = UpdateState.RollbackStarted, Message = "rollback in progress" };
+            return Complete(pass, slots, update! with { HasPassedTrial = true, Cause = UpdateCause.None, CauseText = "" });
         }
 
-        return pass.Service with
-        {
-            UpdateStatus = status,
-        };
+        return RevisionVerdict.Of(pass, slots, update) == history.StateOf(history.Current)
+            ? null
+            : RevisionVerdict.With(pass, slots, update);
     }
 
-    private static Service? WithWait(ServicePass pass, string? wait)
+    private static Service? Continue(ServicePass pass, List<SlotState> slots, ServiceUpdate update)
     {
-        var status = pass.Service.UpdateStatus!;
-        var message = (pass.Update.IsRollingBack, wait) switch
+        var (wait, since) = (UpdateWait.Of(pass, slots), UpdateWait.Since(pass, slots));
+        if (wait == UpdateWait.None && IsOver(pass, slots) && pass.HasPassed(since, pass.Update.Watch))
         {
-            (true, null) => CauseOfRollback(status),
-            (true, _) => CauseOfRollback(status) + RollbackWaits + wait,
-            (false, null) => $"{KindOf(status)} in progress",
-            (false, _) => $"{KindOf(status)} is {wait}",
-        };
-        return message == status.Message ? null : pass.Service with { UpdateStatus = status with { Message = message } };
+            return Complete(pass, slots, update);
+        }
+
+        if (UpdateWait.IsOpenEnded(update.Wait) && update.Wait != wait.Reason)
+        {
+            update = update with { ProgressAt = pass.Now };
+        }
+        else if (UpdateFailure.TimedOut(pass, slots, wait, since) is { } failed)
+        {
+            return failed;
+        }
+
+        var shown = wait.Reason == UpdateObstacle.Start && !pass.HasPassed(since, OrdinaryWait) ? UpdateWait.None : wait;
+        update = update with { Wait = shown.Reason, WaitText = shown.Text };
+        return update == pass.Service.Update ? null : pass.Service.With(update);
     }
 
-    /// <summary>Tasks may still fail during the monitor period after the last one has started.</summary>
     private static bool IsOver(ServicePass pass, List<SlotState> slots) =>
-        !slots.Exists(slot => slot.Progress == SlotProgress.Outdated || (slot.Progress == SlotProgress.Monitored && pass.IsSpecOnTrial))
-        && pass.HasPassed(UpdateWait.Since(pass, slots), pass.Update.Config.Monitor);
+        slots.TrueForAll(slot => slot.Progress != SlotProgress.Outdated && !pass.Update.IsOnTrial);
 
-    /// <summary>The message keeps what went wrong, since the tasks that show it are removed in time.</summary>
-    private static Service Completed(ServicePass pass, List<SlotState> slots)
+    /// <summary>The record keeps what went wrong, since the tasks that show it are removed in time.</summary>
+    private static Service Complete(ServicePass pass, List<SlotState> slots, ServiceUpdate update)
     {
-        var status = pass.Service.UpdateStatus!;
-        var message = $"{KindOf(status)} completed";
-        if (pass.Update.IsRollingBack && status.Message.StartsWith(RolledBackPrefix, StringComparison.Ordinal))
+        update = update with
         {
-            message += $": {CauseOfRollback(status)}";
-        }
-
-        if (slots.Count(slot => slot.Progress == SlotProgress.Unavailable) is > 0 and var left)
-        {
-            message += $", except for {left} of {slots.Count} tasks that had no available node";
-        }
-
-        var failed = slots.Count(slot => slot.Progress == SlotProgress.Failed);
-        var failures = failed > 0 ? $"{failed} of {slots.Count} new tasks failed" : "";
-        status = status with
-        {
-            State = pass.Update.IsRollingBack ? UpdateState.RollbackCompleted : UpdateState.Completed,
+            Phase = UpdatePhase.Completed,
             CompletedAt = pass.Now,
-            Message = failed > 0 ? $"{message}, but {failures}" : message,
+            Wait = UpdateObstacle.None,
+            Slots = slots.Count,
+            UnavailableSlots = slots.Count(slot => slot.Progress == SlotProgress.Unavailable),
+            FailedSlots = [.. slots.Where(slot => slot.Progress == SlotProgress.Failed).Select(slot => $"{slot.Slot.Key}")],
         };
-        return ImageHistory.End(pass.Service with { UpdateStatus = status }, ImageUpdateState.Completed, failures, pass.Now);
+        var service = RevisionVerdict.With(pass, slots, update);
+        return ImageHistory.End(service, ImageUpdateState.Completed, UpdateText.FailuresOf(update), pass.Now);
     }
-
-    private static string CauseOfRollback(UpdateStatus status) => status.Message.Split(RollbackWaits)[0];
-
-    private static string KindOf(UpdateStatus status) =>
-        status switch
-        {
-            { State: UpdateState.RollbackStarted } => "rollback",
-            { IsRebalance: true } => "rebalance",
-            _ => "update",
-        };
 }

@@ -21,7 +21,7 @@ internal static class UpdateFailure
     internal static Service? Record(ServicePass pass, List<SlotState> slots)
     {
         var failures = slots
-            .Where(slot => slot.Progress != SlotProgress.Failed)
+            .Where(slot => !pass.Update.HasFailedIn(slot.Slot.Key))
             .SelectMany(slot => FailuresIn(pass, slot.Slot).Where(task => !IsFaultOfNode(pass, slot.Slot, task)).Take(1))
             .ToList();
         if (failures is not [.., var last])
@@ -29,55 +29,67 @@ internal static class UpdateFailure
             return null;
         }
 
-        var (status, config) = (pass.Service.UpdateStatus!, pass.Update.Config);
-        status = status with
+        var keys = failures.Select(task => $"{SlotKey.Of(task, pass.Service.Spec.Mode)}");
+        var update = pass.Service.Update! with { FailedSlots = pass.Service.Update.FailedSlots.AddRange(keys), ProgressAt = pass.Now };
+        var continues = pass.Update.Config.FailureAction == FailureAction.Continue && AutomaticOf(pass) is null;
+        if (continues || IsWithinRatio(pass, slots, update.FailedSlots.Length))
         {
-            FailedSlots = [.. status.FailedSlots, .. failures.Select(task => SlotKey.Of(task, pass.Service.Spec.Mode).ToString())],
-            FailedAt = pass.Now,
-        };
-        var isTolerated =
-            status.FailedSlots.Length <= config.MaxFailureRatio * slots.Count(slot => slot.Progress != SlotProgress.Unavailable)
-            || (config.FailureAction == FailureAction.Continue && AutomaticOf(pass) is null);
-        return isTolerated
-            ? pass.Service with
-            {
-                UpdateStatus = status,
-            }
-            : Fail(pass, status, $"failure or early termination of task {last.Id}{Detail(last.Status.Cause)}");
+            return pass.Service.With(update);
+        }
+
+        var cause = $"failure or early termination of task {last.Id}{Detail(last.Status.Cause)}";
+        return Fail(pass, slots, update with { Cause = UpdateCause.TaskFailure, CauseText = cause });
     }
 
+    internal static bool IsWithinRatio(ServicePass pass, List<SlotState> slots, int failures) =>
+        failures <= pass.Update.Config.MaxFailureRatio * slots.Count(slot => slot.Progress != SlotProgress.Unavailable);
+
     /// <summary>Returns the service with its update rolled back or paused, or <c>null</c> if the update may wait longer.</summary>
-    internal static Service? TimedOut(ServicePass pass, UpdateWait wait, DateTimeOffset since)
+    internal static Service? TimedOut(ServicePass pass, List<SlotState> slots, UpdateWait wait, DateTimeOffset since)
     {
+        // The time that an old task is granted for its stop counts as progress.
+        var stops = slots
+            .SelectMany(slot => slot.Slot.Holders)
+            .Where(task => task.DesiredState == TaskState.Shutdown && !NodeHealth.EndedByItself(task) && pass.IsStale(task))
+            .Select(task => task.Meta.UpdatedAt + (pass.IsStopped(task) ? TimeSpan.Zero : StuckTasks.GraceOf(task)));
         var timeout = AutomaticOf(pass)?.Timeout ?? Deadlines.OfUpdate(pass.Service.Spec);
-        return wait.HasDeadline && pass.HasExpired(since, timeout + pass.Update.Config.Delay)
-            ? Fail(pass, pass.Service.UpdateStatus!, $"a task that did not start within {timeout.TotalSeconds}s{Detail(wait.Text)}")
-            : null;
+        if (
+            wait == UpdateWait.None
+            || UpdateWait.IsOpenEnded(wait.Reason)
+            || !pass.HasExpired(stops.Append(since).Max(), timeout + pass.Update.Config.Delay)
+        )
+        {
+            return null;
+        }
+
+        var cause = $"a task that did not start within {timeout.TotalSeconds}s{Detail(wait.Text)}";
+        return Fail(pass, slots, pass.Service.Update! with { Cause = UpdateCause.Deadline, CauseText = cause });
     }
 
     private static IEnumerable<SwarmTask> FailuresIn(ServicePass pass, Slot slot)
     {
         // A slot without restarts is lost to the trial, also in a repetition of the update, and also if its node has rebooted.
-        if (slot is { Holder: null, LastHolder: { } last } && pass.IsSpecOnTrial && !pass.IsOutdated(last))
+        if (slot is { Holder: null, LastHolder: { } last } && pass.Update.IsOnTrial && !pass.IsOutdated(last))
         {
-            return IsFailure(pass, last) || last.Status.IsExitUnknown ? [last] : [];
+            return pass.IsSteady(slot, TimeSpan.Zero) ? [] : [last];
         }
 
-        return slot.Live.Where(task => pass.Update.Includes(task) && IsFailure(pass, task));
+        // A late crash counts if it is repeated, or if no user attends the update.
+        var crashes = slot.Tasks.Where(task => pass.Update.Includes(task) && !pass.IsStale(task) && HasCrashed(pass, task)).ToList();
+        var isStrict = crashes.Count > 1 || AutomaticOf(pass) is not null;
+        return crashes.Where(task => task.DesiredState <= TaskState.Running && (isStrict || task.Uptime <= pass.Update.FailureTime));
     }
 
-    private static bool IsFailure(ServicePass pass, SwarmTask task)
-    {
-        // As in SwarmKit, a period of zero means the default. An automatic update watches all its tasks until it ends.
-        var monitor = pass.Update.Config.Monitor > TimeSpan.Zero ? pass.Update.Config.Monitor : UpdateTerms.TrialTime;
-        return NodeHealth.EndedWithin(task, AutomaticOf(pass) is null ? monitor : TimeSpan.MaxValue) && !pass.IsStale(task);
-    }
+    private static bool HasCrashed(ServicePass pass, SwarmTask task) =>
+        NodeHealth.EndedByItself(task)
+        && !task.Status.IsExitUnknown
+        && !(task.Status.State == TaskState.Complete && pass.Service.Update!.ExpectsExit);
 
     /// <summary>A full disk says nothing about the new spec. The node may not have reported it yet.</summary>
     private static bool IsFaultOfNode(ServicePass pass, Slot slot, SwarmTask task)
     {
         var isSick = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId));
-        if (task.Status.State != TaskState.Rejected || !(isSick || task.Status.Error.Contains("no space left", StringComparison.Ordinal)))
+        if (task.Status.State != TaskState.Rejected || !(isSick || task.Status.Obstacle == TaskObstacle.DiskFull))
         {
             return false;
         }
@@ -89,66 +101,38 @@ internal static class UpdateFailure
 
     private static ImageUpdate? AutomaticOf(ServicePass pass) => pass.Update.IsRollingBack ? null : ImageHistory.Current(pass.Service);
 
-    private static Service Fail(ServicePass pass, UpdateStatus status, string cause)
+    private static Service Fail(ServicePass pass, List<SlotState> slots, ServiceUpdate update)
     {
-        if (AutomaticOf(pass) is { } automatic)
+        var paused = RevisionVerdict.With(pass, slots, update with { Phase = UpdatePhase.Paused, Wait = UpdateObstacle.None });
+        var automatic = AutomaticOf(pass);
+        var returns = automatic is not null || pass.Update.Config.FailureAction == FailureAction.Rollback;
+        if (!returns || update.Kind != UpdateKind.Update || update.From == update.To || paused.PreviousSpec is not { } target)
         {
-            return RollBack(pass, WithImageOf(pass.Service.Spec, automatic), cause);
+            return paused;
         }
 
-        if (pass.Update.IsRollingBack)
+        var rollback = new ServiceUpdate
         {
-            return pass.Service with
-            {
-                UpdateStatus = status with { State = UpdateState.RollbackPaused, Message = $"rollback paused due to {cause}" },
-            };
-        }
-
-        // A rebalance does not change the spec, so there is nothing to roll back.
-        if (pass.Update.Config.FailureAction == FailureAction.Rollback && !status.IsRebalance && pass.Service.PreviousSpec is { } previous)
-        {
-            if (RollbackNeeds.AreMet(pass.View, previous))
-            {
-                return RollBack(pass, previous, cause);
-            }
-
-            cause += "; a secret, config or network of the previous spec was removed, so it cannot be rolled back";
-        }
-
-        return pass.Service with
-        {
-            UpdateStatus = status with { State = UpdateState.Paused, Message = $"update paused due to {cause}" },
+            To = paused.History.Previous,
+            Cause = update.Cause,
+            CauseText = update.CauseText,
         };
+        if (automatic is not null)
+        {
+            // Only the tasks return, because a user may have changed other settings since.
+            target = paused.Spec with { Task = target.Task };
+        }
+
+        if (!RollbackNeeds.AreMet(pass.View, target))
+        {
+            const string gone = "; a secret, config or network of the previous spec was removed, so it cannot be rolled back";
+            return paused.With(paused.Update! with { CauseText = update.CauseText + gone });
+        }
+
+        // As in Docker, no further rollback leads to the spec that has failed.
+        var returned = Revisions.Return(paused, target, rollback, pass.Now);
+        return returned with { PreviousSpec = null, History = returned.History with { Previous = 0 } };
     }
 
     private static string Detail(string error) => error.Length > 0 ? $": {error[..Math.Min(error.Length, MaxErrorLength)]}" : "";
-
-    /// <summary>Only the image returns, because other settings, such as the replicas, may have changed since.</summary>
-    private static ServiceSpec WithImageOf(ServiceSpec spec, ImageUpdate update) =>
-        spec with
-        {
-            Task = spec.Task with
-            {
-                Container = spec.Task.Container with { Image = update.From },
-                Placement = spec.Task.Placement with { ImagePlatforms = update.FromPlatforms },
-            },
-        };
-
-    private static Service RollBack(ServicePass pass, ServiceSpec target, string cause)
-    {
-        var message = RollingUpdate.RolledBackPrefix + cause;
-        var service = pass.Service with
-        {
-            Spec = target,
-            PreviousSpec = null,
-            SpecVersion = pass.Service.Meta.Version,
-            UpdateStatus = new UpdateStatus
-            {
-                State = UpdateState.RollbackStarted,
-                StartedAt = pass.Now,
-                Message = message,
-            },
-        };
-        return ImageHistory.RolledBack(service, pass.Service.Spec.Task.Container.Image, message, pass.Now);
-    }
 }

@@ -8,85 +8,96 @@ namespace Swarm.Manager.Rollout;
 
 /// <summary>What an update is waiting for.</summary>
 /// <param name="Text">Begins with "waiting".</param>
-/// <param name="IsOrdinary">Whether every update waits for this, so that it is worth a message only if it lasts.</param>
-internal sealed record UpdateWait(string Text, bool IsOrdinary = false)
+internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
 {
-    /// <summary>The copy of a large volume takes as long as it needs, and fails by its own limits.</summary>
-    internal bool HasDeadline => !MoveGate.IsCopying(Text);
+    /// <summary>The update can take its next step, or only waits for its delay or its monitor period.</summary>
+    internal static readonly UpdateWait None = new(UpdateObstacle.None, "");
 
-    /// <summary>Returns <c>null</c> if the update can take its next step, or only waits for its delay or its monitor period.</summary>
-    internal static UpdateWait? Of(ServicePass pass, List<SlotState> slots)
+    /// <summary>These waits say nothing about the new revision, so they have no deadline. A copy fails by its own limits.</summary>
+    internal static bool IsOpenEnded(UpdateObstacle reason) =>
+        reason is UpdateObstacle.VolumeMove or UpdateObstacle.Node or UpdateObstacle.Promotion;
+
+    internal static UpdateWait Of(ServicePass pass, List<SlotState> slots)
     {
-        var outdated = slots.FindAll(slot => slot.Progress == SlotProgress.Outdated);
-        if (outdated.Count > 0 && DependencyGate.Reason(pass.View, pass.Service) is { } dependency)
+        var with = slots.ToLookup(slot => slot.Progress);
+        var (outdated, failed) = (with[SlotProgress.Outdated], with[SlotProgress.Failed].Count());
+        if (outdated.Any() && DependencyGate.Reason(pass.View, pass.Service) is { } dependency)
         {
-            return new(dependency);
+            return new(UpdateObstacle.Dependency, dependency);
         }
 
-        var underway = slots.Where(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting);
-        if (underway.Select(slot => For(pass, slot)).MinBy(wait => wait.IsOrdinary) is { } first)
+        var underway = with[SlotProgress.Preparing].Concat(with[SlotProgress.Starting]).Select(slot => For(pass, slot));
+        if (underway.MinBy(wait => wait.Reason == UpdateObstacle.Start) is { } first)
         {
             return first;
         }
 
-        if (
-            outdated.Exists(slot => slot.Condition == SlotCondition.Outdated)
-            || slots.Exists(slot => slot.Progress == SlotProgress.Monitored)
-        )
+        if (outdated.Any(slot => slot.Condition == SlotCondition.Outdated) || with.Contains(SlotProgress.Monitored))
         {
-            return null;
+            return None;
         }
 
-        if (outdated.Count > 0)
+        if (failed > 0 && (pass.Update.IsOnTrial || !UpdateFailure.IsWithinRatio(pass, slots, failed)))
         {
-            return For(pass, outdated[0]);
+            return new(UpdateObstacle.Retry, $"waiting for new tasks that run: {failed} of {slots.Count} have failed");
         }
 
         // An update that has reached no slot at all has not succeeded.
-        return slots.Count > 0 && slots.TrueForAll(slot => slot.Progress == SlotProgress.Unavailable) ? For(pass, slots[0]) : null;
+        var open = outdated.Concat(pass.Update.IsOnTrial ? with[SlotProgress.Unavailable] : []);
+        return open.Select(slot => For(pass, slot)).FirstOrDefault(None);
     }
 
-    /// <summary>Returns when the update last took a step. A task that keeps being restarted is none.</summary>
+    /// <summary>Returns when the update last took a step. Each report on a new task is one, unless it keeps being restarted.</summary>
     internal static DateTimeOffset Since(ServicePass pass, List<SlotState> slots) =>
         slots
             .Where(slot => slot.Progress != SlotProgress.Failed)
             .SelectMany(slot => slot.Slot.Live)
             .Where(task => task.Restarts <= 1 && !pass.HasDrifted(task))
-            .Select(task => task.Status.State == TaskState.Running ? task.Meta.UpdatedAt : task.Meta.CreatedAt)
-            .Append(pass.Service.UpdateStatus!.FailedAt ?? pass.Service.UpdateStatus.StartedAt ?? pass.Now)
+            .Select(task => task.Status.State >= TaskState.Assigned ? task.Meta.UpdatedAt : task.Meta.CreatedAt)
+            .Append(pass.Service.Update!.ProgressAt)
             .Max();
 
     private static UpdateWait For(ServicePass pass, SlotState slot)
     {
-        var task = slot.Slot.Successor ?? slot.Slot.Holder!;
-        var node = pass.Volumes.NameOfNode(task.NodeId);
-        return (slot, task.Status) switch
+        var (holder, task) = (slot.Slot.Holder!, slot.Slot.Successor ?? slot.Slot.Holder!);
+        if (slot.Condition == SlotCondition.Held && MoveGate.Holds(pass, holder) is { } move)
         {
-            ({ Condition: SlotCondition.Held }, _) => new(slot.Reason),
-            ({ Condition: SlotCondition.Excluded }, _) when pass.Kept.TrueForAll(other => other.Live.All(pass.HasDrifted)) => new(
+            return new(move.Reason, move.Text);
+        }
+
+        if (
+            slot.Progress == SlotProgress.Unavailable
+            && pass.View.Nodes.Find(holder.NodeId) is { } home
+            && (!NodeHealth.TakesTasks(home) || NodeHealth.IsSick(home))
+        )
+        {
+            var trouble = NodeHealth.IsSick(home) ? "whose disk has failed" : "which is down or paused";
+            return new(UpdateObstacle.Node, $"waiting for node {pass.Volumes.NameOfNode(home.Id)}, {trouble}");
+        }
+
+        if (slot.Condition == SlotCondition.Excluded)
+        {
+            return new(
+                UpdateObstacle.Placement,
                 "waiting for a node: no suitable node (scheduling constraints or platforms not satisfied on any available node)"
-            ),
-            ({ Condition: SlotCondition.Excluded }, _) => new("waiting for a new task that keeps running", IsOrdinary: true),
-            (_, { State: < TaskState.Ready, Error: var error }) when error.StartsWith("waiting", StringComparison.Ordinal) => new(error),
-            (_, { State: < TaskState.Assigned, Error: { Length: > 0 } error }) => new($"waiting for a node: {error}"),
-            ({ Progress: SlotProgress.Unavailable }, _) when NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) => new(
-                $"waiting for node {node}, whose disk has failed"
-            ),
-            ({ Progress: SlotProgress.Unavailable }, _) => new($"waiting for node {node}, which is down or paused"),
-            (_, { State: TaskState.Preparing }) => new(
-                $"waiting for node {node} to prepare task {task.Id}: {task.Status.Message}",
-                IsOrdinary: true
-            ),
-            (_, { State: TaskState.Starting }) => new($"waiting for task {task.Id} on node {node} to become healthy", IsOrdinary: true),
-            ({ Progress: SlotProgress.Preparing }, { State: TaskState.Ready }) => new(
-                "waiting for the other replicas to run",
-                IsOrdinary: true
-            ),
-            (_, { State: TaskState.Ready }) when !pass.AreOthersStopped(slot.Slot, task) => new(
-                $"waiting for the predecessor of task {task.Id} to stop",
-                IsOrdinary: true
-            ),
-            _ => new($"waiting for task {task.Id} to start", IsOrdinary: true),
+            );
+        }
+
+        var (node, error) = (pass.Volumes.NameOfNode(task.NodeId), task.Status.Error);
+        return task.Status switch
+        {
+            { Obstacle: TaskObstacle.NoNode } => new(UpdateObstacle.Placement, $"waiting for a node: {error}"),
+            { Obstacle: TaskObstacle.Dependency } => new(UpdateObstacle.Dependency, error),
+            { Obstacle: TaskObstacle.VolumeMove } => new(UpdateObstacle.VolumeMove, error),
+            { Obstacle: TaskObstacle.FailedMove } => new(UpdateObstacle.FailedMove, $"waiting, because {error}"),
+            { State: < TaskState.Ready, Error.Length: > 0 } => new(UpdateObstacle.Other, $"waiting for task {task.Id}: {error}"),
+            { State: TaskState.Preparing } => Start($"node {node} to prepare task {task.Id}: {task.Status.Message}"),
+            { State: TaskState.Starting } => Start($"task {task.Id} on node {node} to become healthy"),
+            { State: TaskState.Ready } when slot.Progress == SlotProgress.Preparing => Start("the other replicas to run"),
+            { State: TaskState.Ready } when !pass.AreOthersStopped(slot.Slot, task) => Start($"the predecessor of task {task.Id} to stop"),
+            _ => Start($"task {task.Id} to start"),
         };
+
+        static UpdateWait Start(string what) => new(UpdateObstacle.Start, $"waiting for {what}");
     }
 }

@@ -1,4 +1,6 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Restart;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
@@ -13,7 +15,7 @@ internal sealed class ServicePass(
     ChangeBatch batch,
     TaskFactory factory,
     OvercommittedNodes overcommitted,
-    ReportingNodes reporting,
+    DateTimeOffset termStart,
     DateTimeOffset now,
     Action<TimeSpan> wakeIn
 )
@@ -27,7 +29,6 @@ internal sealed class ServicePass(
     private readonly SpecDrift _drift = new(view, service);
     private readonly MisplacedTasks _misplaced = new(view, service, overcommitted);
     private readonly int _changesBefore = batch.Transaction.Count;
-    private bool? _isSpecProven;
     private bool? _hasTaskThatStays;
 
     internal StoreView View { get; } = view;
@@ -51,25 +52,42 @@ internal sealed class ServicePass(
     /// <summary>Whether the pass has decided on a change, so that another one follows.</summary>
     internal bool HasActed => Batch.Transaction.Count > _changesBefore || Batch.Overflowed;
 
-    /// <summary>Whether a task of the current spec has passed its trial.</summary>
-    internal bool IsSpecProven => _isSpecProven ??= Serving.Any(task => !HasDrifted(task) && HasPassedTrial(task));
-
-    /// <summary>Whether an update is trying a spec of which no task has passed its trial.</summary>
-    internal bool IsSpecOnTrial => Update.TriesNewSpec && !IsSpecProven;
-
     /// <summary>Whether a task serves on a node that it need not leave.</summary>
     internal bool HasTaskThatStays =>
         _hasTaskThatStays ??= Serving.Any(task => !NodeHealth.IsDrained(View.Nodes.Find(task.NodeId)!) && MisplacementOf(task) is null);
 
     private IEnumerable<SwarmTask> Serving => Slots.Values.SelectMany(slot => slot.Live).Where(Serves);
 
-    /// <summary>Returns whether the task runs on a node that is known to be alive.</summary>
+    /// <summary>Returns whether the task runs and is healthy, on a node that is known to be alive.</summary>
     internal bool Serves(SwarmTask task) =>
-        task.Status.State == TaskState.Running && View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Ready;
+        task.Status is { State: TaskState.Running, Obstacle: not TaskObstacle.Unhealthy }
+        && View.Nodes.Find(task.NodeId) is { Status.State: NodeState.Ready } node
+        && !NodeHealth.HasLost(node, task);
 
-    /// <summary>Returns whether the task has been seen to serve for the time of a trial.</summary>
-    internal bool HasPassedTrial(SwarmTask task) =>
-        Serves(task) && HasPassed(task.Meta.UpdatedAt, Update.Trial) && HasPassed(reporting.Since(task.NodeId), Update.Trial);
+    /// <summary>A new leader has not heard from the nodes yet, so it first gives them the time to report.</summary>
+    internal bool HasServedFor(SwarmTask task, TimeSpan time) =>
+        Serves(task) && HasPassed(task.Meta.UpdatedAt, time) && HasPassed(termStart, UpdateTerms.DefaultMonitor);
+
+    /// <summary>Returns whether the current revision has worked in the slot for this long, or has done its work there.</summary>
+    internal bool IsSteady(Slot slot, TimeSpan time) =>
+        slot.LastHolder is { } last
+        && !HasDrifted(last)
+        && (HasServedFor(last, time) || (Service.Update?.ExpectsExit != false && slot.HasCompleted));
+
+    internal bool IsStable(SwarmTask task) => Service.History.StateOf(task.Revision) == RevisionState.Stable;
+
+    /// <summary>Ranks a slot for each choice among them. Those with the lowest rank are updated and removed first.</summary>
+    internal (bool Serves, bool IsStable) RankOf(Slot slot) => (slot.Live.Any(Serves), slot.Live.Any(IsStable));
+
+    internal bool MayRestart(Slot slot, SwarmTask last) =>
+        !NodeHealth.EndedByItself(last) || RestartRules.Allows(PolicyOf(last), last, slot.Tasks);
+
+    /// <summary>Returns the nodes that could take such a task now.</summary>
+    internal IEnumerable<Node> NodesFor(SwarmTask task)
+    {
+        var filters = new FilterPipeline(TaskNeeds.Of(View, task));
+        return View.Nodes.Where(node => filters.Accepts(NodeInfo.Of(node, View.TasksOnNode(node.Id))));
+    }
 
     /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
     internal bool IsUnplaceable(SwarmTask task) =>
@@ -78,7 +96,7 @@ internal sealed class ServicePass(
 
     /// <param name="model">Another task, or <c>null</c> for the service's current spec.</param>
     internal bool HasSpecOf(SwarmTask task, SwarmTask? model) =>
-        task.SpecVersion == model?.SpecVersion || (!HasDrifted(task) && (model is null || !HasDrifted(model)));
+        model is not null && HasDrifted(model) ? task.SpecVersion == model.SpecVersion : !HasDrifted(task);
 
     /// <summary>A job's policy can change during a run. A task that keeps an earlier spec also keeps its policy.</summary>
     internal RestartPolicy PolicyOf(SwarmTask task) => HasDrifted(task) ? task.Spec.Restart : Service.Spec.Task.Restart;
@@ -128,15 +146,18 @@ internal sealed class ServicePass(
 
     internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null) => Batch.Create(NewTask(slot, desired, model));
 
-    internal void StartSuccessor(Slot slot, TaskState desired, SwarmTask? model) =>
-        Batch.Create(NewTask(slot.Key, desired, model) with { PredecessorId = slot.Holder!.Id });
+    internal SwarmTask NewSuccessor(Slot slot, TaskState desired, SwarmTask? model) =>
+        NewTask(slot.Key, desired, model) with
+        {
+            PredecessorId = slot.Holder!.Id,
+        };
 
     /// <summary>Lets a waiting task start.</summary>
     internal void Release(SwarmTask task)
     {
         if (task.DesiredState == TaskState.Ready)
         {
-            Write(task with { DesiredState = TaskState.Running });
+            Write(task with { DesiredState = TaskState.Running, DelayedSince = null });
         }
     }
 
@@ -149,22 +170,31 @@ internal sealed class ServicePass(
         Write(successor.Stopped(reason, isUnused ? TaskState.Remove : TaskState.Shutdown) with { IsWithdrawn = true });
     }
 
-    /// <summary>Stops <paramref name="old"/> and starts a new task in its slot, in one transaction.</summary>
-    internal void Replace(SwarmTask old, string reason, TaskState desired, SwarmTask? model)
+    /// <summary>Gives a slot a new holder, in one transaction. A successor then follows the new one.</summary>
+    internal void Replace(Slot slot, string reason, TaskState desired, SwarmTask? model)
     {
-        if (_touched.Add(old.Id))
+        if (!Batch.HasRoom(3) || !_touched.Add(slot.Holder!.Id))
         {
-            Batch.Replace(old.Stopped(reason), NewTask(SlotKey.Of(old, Service.Spec.Mode), desired, model));
+            return;
+        }
+
+        var replacement = NewTask(slot.Key, desired, model);
+        Batch.Replace(slot.Holder.Stopped(reason), replacement);
+        if (slot.Successor is { } next)
+        {
+            Write(next with { PredecessorId = replacement.Id });
         }
     }
 
-    internal void Remove(Slot slot)
+    internal void Stop(IEnumerable<SwarmTask> tasks, string reason, TaskState desired = TaskState.Shutdown)
     {
-        foreach (var task in slot.Tasks)
+        foreach (var task in tasks.Where(task => task.DesiredState < desired))
         {
-            Write(task.Stopped(StopReasons.ScaledDown, TaskState.Remove));
+            Write(task.Stopped(reason, desired));
         }
     }
+
+    internal void Remove(Slot slot) => Stop(slot.Tasks, StopReasons.ScaledDown, TaskState.Remove);
 
     /// <summary>Only the first change of a task in a pass takes effect.</summary>
     internal void Write(SwarmTask changed)
@@ -183,12 +213,26 @@ internal sealed class ServicePass(
             return task;
         }
 
-        var isRestart = NodeHealth.EndedByItself(last) && HasSpecOf(last, model);
-        return task with
+        task = task with { IsProvisional = IsInBlackout(last) || last is { IsProvisional: true, IsRelocating: true } };
+        if (!HasSpecOf(last, model))
         {
-            Restarts = isRestart ? last.Restarts + 1 : 0,
-            IsProvisional = IsInBlackout(last) || last is { IsProvisional: true, IsRelocating: true },
-        };
+            return task;
+        }
+
+        if (NodeHealth.EndedByItself(last))
+        {
+            return task with { Restarts = last.Restarts + 1, DelayedSince = desired == TaskState.Ready ? Now : null };
+        }
+
+        // A task that was still waiting for its restart passes that wait on.
+        return last.DelayedSince is null
+            ? task
+            : task with
+            {
+                Restarts = last.Restarts,
+                DelayedSince = last.DelayedSince,
+                DesiredState = TaskState.Ready,
+            };
     }
 
     /// <summary>Returns whether the task has lost its node along with most other nodes, or with all others of its service.</summary>

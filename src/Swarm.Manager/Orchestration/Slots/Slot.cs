@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -13,7 +14,7 @@ internal readonly record struct SlotKey(ulong Number, string NodeId) : IComparab
     public int CompareTo(SlotKey other) =>
         Number != other.Number ? Number.CompareTo(other.Number) : string.CompareOrdinal(NodeId, other.NodeId);
 
-    /// <summary>The form in <see cref="UpdateStatus.FailedSlots"/>.</summary>
+    /// <summary>The form in <see cref="ServiceUpdate.FailedSlots"/>.</summary>
     public override string ToString() => NodeId.Length > 0 ? NodeId : $"{Number}";
 }
 
@@ -49,13 +50,10 @@ internal sealed class Slot
 
     internal SwarmTask? LastHolder => Holder ?? Holders.LastOrDefault();
 
-    /// <summary>Whether the holder's spec runs or has run in this slot, so that a holder that is only starting is worth keeping.</summary>
-    internal bool HasServed =>
-        Tasks.Any(task =>
-            task.SpecVersion == Holder?.SpecVersion && (task.Status.State == TaskState.Running || task.Uptime > UpdateTerms.TrialTime)
-        );
-
-    internal bool HasRunning => Live.Any(task => task.Status.State == TaskState.Running);
+    /// <summary>Whether the last task that ended had the slot's revision, and ran to completion.</summary>
+    internal bool HasCompleted =>
+        Holders.LastOrDefault(NodeHealth.EndedByItself) is { Status.State: TaskState.Complete } last
+        && last.Revision == LastHolder!.Revision;
 
     internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service) =>
         new(

@@ -22,7 +22,7 @@ internal enum SlotCondition
     /// <summary>Its node is down but expected back, or is back and about to report on it. Nothing is decided meanwhile.</summary>
     Awaited,
 
-    /// <summary>Its node is down. It may still run, and keeps the slot until a successor serves.</summary>
+    /// <summary>Its node is down, or keeps going down. It may still run, and keeps the slot until a successor serves.</summary>
     Silent,
 
     /// <summary>It would leave, but runs until its data has been copied or its job is done.</summary>
@@ -58,6 +58,6 @@ internal enum SlotProgress
 
     Updated,
 
-    /// <summary>A new task has failed in it. The update does not try it again.</summary>
+    /// <summary>A new task has failed in it, and none runs steadily yet. The update goes on without it.</summary>
     Failed,
 }

@@ -7,28 +7,13 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Slots;
 
-/// <summary>
-/// Finds tasks that no longer match their service's spec. Only changes that concern the task itself count, so scaling
-/// does not.
-/// </summary>
+/// <summary>Finds the tasks that the current revision must replace. Those of another revision may stay if they would be no different.</summary>
 internal sealed class SpecDrift(StoreView? view, Service service)
 {
-    private readonly Dictionary<long, Difference> _byVersion = new() { [service.SpecVersion] = Difference.None };
-    private ImmutableArray<Constraint>? _constraints;
+    private readonly Dictionary<long, bool> _differs = new() { [service.SpecVersion] = false };
+    private readonly Dictionary<ImmutableArray<string>, ImmutableArray<Constraint>> _parsed = [];
 
-    private enum Difference
-    {
-        None,
-        Constraints,
-        Other,
-    }
-
-    /// <summary>The version of the previous spec is not stored, so it gets a negative one that no other spec has.</summary>
-    internal static long VersionOfPrevious(Service service) => -1 - service.SpecVersion;
-
-    /// <summary>
-    /// Returns whether the task no longer matches the current spec. For jobs, only the iteration counts, not the spec.
-    /// </summary>
+    /// <summary>For jobs, only the iteration counts. As in Docker, a task is not replaced for constraints that its node meets.</summary>
     internal bool HasDrifted(SwarmTask task)
     {
         if (service.Spec.Mode.IsJob())
@@ -36,50 +21,43 @@ internal sealed class SpecDrift(StoreView? view, Service service)
             return task.JobIteration != service.Job?.Iteration;
         }
 
-        var difference = DifferenceOf(task);
-        return difference == Difference.Other
-            || (difference == Difference.Constraints && !MeetsConstraints(task))
-            || (
-                task.SpecVersion != service.SpecVersion
-                && task.Status.State >= TaskState.Pending
-                && (
-                    !HostPorts.Satisfy(task.Status.HostPorts, HostPorts.Of(service.Spec))
-                    || !NetworkNeeds.SatisfiesIngress(task, service.Spec)
-                )
-            );
+        return task.SpecVersion != service.SpecVersion
+            && (Differs(task) || (IsOutdated(task) && !IsWellPlaced(task)) || HasOtherPorts(task));
     }
 
     /// <summary>Returns whether a task that has not started yet would be created differently now.</summary>
-    internal bool IsOutdated(SwarmTask waiting) => DifferenceOf(waiting) != Difference.None;
+    internal bool IsOutdated(SwarmTask waiting) =>
+        Differs(waiting) || !waiting.Spec.Placement.Constraints.SequenceEqual(service.Spec.Task.Placement.Constraints);
 
-    private Difference DifferenceOf(SwarmTask task)
+    internal bool Meets(Node node, TaskSpec spec)
     {
-        if (!_byVersion.TryGetValue(task.SpecVersion, out var difference))
+        if (!_parsed.TryGetValue(spec.Placement.Constraints, out var constraints))
         {
-            // All tasks of a version were created from the same spec.
-            _byVersion[task.SpecVersion] = difference = DifferenceOf(
-                ComparableSpec.Of(task.Spec),
-                ComparableSpec.Of(TaskFactory.SpecOf(service))
-            );
+            _parsed[spec.Placement.Constraints] = constraints = Constraint.Parse(spec.Placement.Constraints, out _) ?? [];
         }
 
-        return difference;
+        return constraints.All(one => one.IsSatisfiedBy(node));
     }
 
-    private static Difference DifferenceOf(TaskSpec old, TaskSpec now) =>
-        Codec.AreEqual(old, now) ? Difference.None
-        : Codec.AreEqual(old with { Placement = old.Placement with { Constraints = now.Placement.Constraints } }, now)
-            ? Difference.Constraints
-        : Difference.Other;
+    private static TaskSpec Unconstrained(TaskSpec spec) =>
+        ComparableSpec.Of(spec with { Placement = spec.Placement with { Constraints = [] } });
 
-    /// <summary>
-    /// Returns whether the task's node meets the new constraints. As in Docker, the task is then not restarted.
-    /// </summary>
-    private bool MeetsConstraints(SwarmTask task)
+    /// <summary>All tasks of a version were created from the same spec.</summary>
+    private bool Differs(SwarmTask task)
     {
-        _constraints ??= Constraint.Parse(service.Spec.Task.Placement.Constraints, out _) ?? [];
-        return task.Status.State >= TaskState.Assigned
-            && view?.Nodes.Find(task.NodeId) is { } node
-            && _constraints.Value.All(one => one.IsSatisfiedBy(node));
+        if (!_differs.TryGetValue(task.SpecVersion, out var differs))
+        {
+            differs = !Codec.AreEqual(Unconstrained(task.Spec), Unconstrained(TaskFactory.SpecOf(service.Spec)));
+            _differs[task.SpecVersion] = differs;
+        }
+
+        return differs;
     }
+
+    private bool IsWellPlaced(SwarmTask task) =>
+        task.Status.State >= TaskState.Assigned && view?.Nodes.Find(task.NodeId) is { } node && Meets(node, service.Spec.Task);
+
+    private bool HasOtherPorts(SwarmTask task) =>
+        task.Status.State >= TaskState.Pending
+        && !(HostPorts.Satisfy(task.Status.HostPorts, HostPorts.Of(service.Spec)) && NetworkNeeds.SatisfiesIngress(task, service.Spec));
 }

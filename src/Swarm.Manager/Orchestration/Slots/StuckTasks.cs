@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
 namespace Swarm.Manager.Slots;
@@ -21,11 +20,13 @@ internal static class StuckTasks
             return false;
         }
 
-        var grace =
-            task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? TaskDefaults.StopGracePeriod;
+        var grace = GraceOf(task);
         var margin = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
         return grace >= TimeSpan.Zero && pass.HasExpired(task.Meta.UpdatedAt, grace + margin);
     }
+
+    internal static TimeSpan GraceOf(SwarmTask task) =>
+        task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? TaskDefaults.StopGracePeriod;
 
     /// <summary>Returns why a task that has not started must go to another node, or <c>null</c> if it need not or cannot.</summary>
     internal static string? ReasonToLeave(ServicePass pass, SwarmTask task)
@@ -41,11 +42,7 @@ internal static class StuckTasks
             return null;
         }
 
-        var filters = new FilterPipeline(new TaskNeeds(task));
-        var hasRoom = pass.View.Nodes.Any(other =>
-            !NodeHealth.IsSick(other) && filters.Accepts(NodeInfo.Of(other, pass.View.TasksOnNode(other.Id)))
-        );
-        return hasRoom ? StopReasons.Sick(node) : null;
+        return pass.NodesFor(task).Any(other => !NodeHealth.IsSick(other)) ? StopReasons.Sick(node) : null;
     }
 
     private static bool MayRunTwice(ServicePass pass, SwarmTask task) =>

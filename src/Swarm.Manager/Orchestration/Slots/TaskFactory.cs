@@ -26,7 +26,8 @@ internal sealed class TaskFactory(Random random)
             Slot = slot.Number,
             NodeId = slot.NodeId,
             Name = $"{service.Spec.Annotations.Name}.{place}.{id}",
-            Spec = model?.Spec ?? SpecOf(service),
+            Spec = model?.Spec ?? SpecOf(service.Spec),
+            Revision = model?.Revision ?? service.History.Current,
             SpecVersion = model?.SpecVersion ?? service.SpecVersion,
             DesiredState = desired,
             JobIteration = service.Job?.Iteration,
@@ -44,11 +45,6 @@ internal sealed class TaskFactory(Random random)
     /// <summary>
     /// Returns the task spec with all networks, which may be defined in the service or in its task template.
     /// </summary>
-    internal static TaskSpec SpecOf(Service service) =>
-        service.Spec.Networks.IsDefaultOrEmpty || !service.Spec.Task.Networks.IsDefaultOrEmpty
-            ? service.Spec.Task
-            : service.Spec.Task with
-            {
-                Networks = service.Spec.Networks,
-            };
+    internal static TaskSpec SpecOf(ServiceSpec spec) =>
+        spec.Networks.IsDefaultOrEmpty || !spec.Task.Networks.IsDefaultOrEmpty ? spec.Task : spec.Task with { Networks = spec.Networks };
 }

@@ -5,29 +5,41 @@ namespace Swarm.Manager.Slots;
 /// <summary>The state and the settings of a service's latest update or rollback.</summary>
 internal sealed class UpdateTerms(Service service)
 {
-    /// <summary>A task that has run this long shows that its spec can run. It is also SwarmKit's default monitor period.</summary>
-    internal static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
+    /// <summary>SwarmKit's default monitor period.</summary>
+    internal static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
 
-    private static readonly UpdateConfig Default = new() { Parallelism = 1 };
+    internal static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
-    private readonly HashSet<string> _failed = [.. service.UpdateStatus?.FailedSlots ?? []];
+    private readonly HashSet<string> _failed = [.. service.Update?.FailedSlots ?? []];
 
-    internal UpdateState State { get; } = service.UpdateStatus?.State ?? UpdateState.Unknown;
+    internal bool IsActive => service.Update?.Phase is UpdatePhase.Running or UpdatePhase.Holding;
 
-    internal bool IsActive => State is UpdateState.Updating or UpdateState.RollbackStarted;
+    /// <summary>Whether the update takes no further slot until a user acts.</summary>
+    internal bool IsHalted => service.Update?.Phase is UpdatePhase.Paused or UpdatePhase.Holding;
 
-    internal bool IsPaused => State is UpdateState.Paused or UpdateState.RollbackPaused;
+    /// <summary>Whether the service is between two revisions.</summary>
+    internal bool IsUnfinished => service.Update is { Kind: not UpdateKind.Rebalance, Phase: not UpdatePhase.Completed };
 
-    internal bool IsRollingBack => State == UpdateState.RollbackStarted;
+    internal bool IsOnTrial => IsUnfinished && !service.Update!.HasPassedTrial;
 
-    internal bool TriesNewSpec => service.UpdateStatus is { State: UpdateState.Updating, IsRebalance: false };
+    internal bool IsRollingBack => IsActive && service.Update!.Kind == UpdateKind.Rollback;
 
     internal UpdateConfig Config => (IsRollingBack ? service.Spec.Rollback : service.Spec.Update) ?? Default;
 
-    internal TimeSpan Trial => Config.Monitor < TrialTime ? Config.Monitor : TrialTime;
+    /// <summary>Whether all tasks are replaced together, which is how users keep two versions from meeting.</summary>
+    internal bool IsAllAtOnce => IsActive && Config is { Parallelism: 0, Order: UpdateOrder.StopFirst };
+
+    /// <summary>How long a new task is watched. As in SwarmKit, that covers the delay.</summary>
+    internal TimeSpan Watch => Config.Monitor > Config.Delay ? Config.Monitor : Config.Delay;
+
+    /// <summary>A new task that ends within this time has failed. As in SwarmKit, zero means the default.</summary>
+    internal TimeSpan FailureTime => Watch > TimeSpan.Zero ? Watch : DefaultMonitor;
 
     internal bool HasFailedIn(SlotKey slot) => _failed.Count > 0 && _failed.Contains(slot.ToString());
 
+    /// <summary>Returns whether a slot keeps its revision, even if that does not run.</summary>
+    internal bool Spares(SlotKey slot) => (IsUnfinished && IsHalted) || HasFailedIn(slot);
+
     /// <summary>Returns whether the task was created since the update began.</summary>
-    internal bool Includes(SwarmTask task) => task.Meta.CreatedAt >= service.UpdateStatus?.StartedAt;
+    internal bool Includes(SwarmTask task) => task.Meta.CreatedAt >= service.Update?.StartedAt;
 }

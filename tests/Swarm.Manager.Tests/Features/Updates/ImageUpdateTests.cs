@@ -53,6 +53,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
     public async Task Service_follows_its_tag_at_the_interval_and_a_check_without_news_writes_nothing()
     {
         await CreateAsync();
+        _cluster.Advance(5);
         var version = _cluster.Service.Meta.Version;
         await PassAsync(0);
         _version = 2;
@@ -89,11 +90,17 @@ public sealed class ImageUpdateTests : IOutsideRegistries
     public async Task Update_whose_task_does_not_start_is_rolled_back()
     {
         await CreateAsync("swarm.update.timeout=1m");
-        foreach (var id in new[] { "node0", "node1" })
-        {
-            _cluster.Loops.Node(id, node => node with { Spec = node.Spec with { Availability = NodeAvailability.Pause } });
-        }
-
+        await _cluster.UpdateAsync(spec =>
+            spec with
+            {
+                Update = new() { Order = UpdateOrder.StartFirst },
+                Task = spec.Task with { Placement = new() { MaxReplicasPerNode = 1 } },
+                Replicas = 0,
+            }
+        );
+        _cluster.Advance(6);
+        await _cluster.UpdateAsync(spec => spec with { Replicas = 2 });
+        _cluster.Advance(6);
         _version = 2;
         await PassAsync(0, 59);
         Assert.Equal(Image(2), Wanted);
@@ -123,8 +130,8 @@ public sealed class ImageUpdateTests : IOutsideRegistries
     public async Task Update_of_a_user_that_tolerates_failures_names_them()
     {
         await CreateAsync();
-        var config = new UpdateConfig { FailureAction = FailureAction.Continue };
-        await _cluster.UpdateAsync(spec => spec with { Update = config, Task = spec.Task with { ForceUpdate = 1 } });
+        var (config, once) = (new UpdateConfig { MaxFailureRatio = 0.5 }, new RestartPolicy { Condition = RestartCondition.None });
+        await _cluster.UpdateAsync(spec => spec with { Update = config, Task = spec.Task with { Restart = once } });
         _cluster.End(TaskState.Failed, task => task.Slot == 1);
         await PassAsync(6, 6);
         Assert.Equal("update completed, but 1 of 2 new tasks failed", _cluster.Service.UpdateStatus!.Message);

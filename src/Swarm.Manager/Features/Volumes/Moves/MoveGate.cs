@@ -19,11 +19,8 @@ internal static class MoveGate
         && successor.NodeId != holder.NodeId
         && successor.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name));
 
-    /// <summary>Returns whether a reason of <see cref="Holds"/> or of the scheduler describes a move that has not failed.</summary>
-    internal static bool IsCopying(string reason) => reason.Split(' ') is ["waiting", "for", "volume", _, "to", "move", ..];
-
     /// <summary>Returns why a task that should be replaced keeps running, or <c>null</c> if no move holds it.</summary>
-    internal static string? Holds(ServicePass pass, SwarmTask task)
+    internal static (UpdateObstacle Reason, string Text)? Holds(ServicePass pass, SwarmTask task)
     {
         if (task.Status.State is not (TaskState.Starting or TaskState.Running) || pass.Volumes.Of(task) is not [var first, ..] volumes)
         {
@@ -45,10 +42,10 @@ internal static class MoveGate
         pass.WakeIn(Recheck);
         if (!group.IsMoving && volumes.FirstOrDefault(volume => volume.Failure is not null) is { } failed)
         {
-            return $"waiting, because {VolumeTexts.Failed(pass.Volumes, failed, failed.Failure!)}";
+            return (UpdateObstacle.FailedMove, $"waiting, because {VolumeTexts.Failed(pass.Volumes, failed, failed.Failure!)}");
         }
 
-        return $"waiting for volume {first.Name} to move";
+        return (UpdateObstacle.VolumeMove, $"waiting for volume {first.Name} to move");
     }
 
     /// <summary>A task that has not started goes back to the scheduler, which names the candidates. One that runs is kept.</summary>

@@ -1,0 +1,61 @@
+using Swarm.Model;
+
+namespace Swarm.Manager.Rollout;
+
+/// <summary>Keeps the specs of a service's revisions, for `service history` and `service rollback --to`.</summary>
+internal static class RevisionArchive
+{
+    internal const int MaxRevisions = 10;
+
+    /// <summary>The specs are part of the service's record, which must fit into one entry of the log.</summary>
+    internal const int MaxBytes = 256 << 10;
+
+    /// <summary>Returns the revision that a change to this spec makes.</summary>
+    internal static Revision Next(Service service, ServiceSpec spec, string author, DateTimeOffset now) =>
+        new()
+        {
+            Number = service.History.Revisions is [.., var last] ? last.Number + 1 : 1,
+            CreatedAt = now,
+            Author = author,
+            Changes = service.History.Current == 0 ? "" : string.Join(' ', SpecChanges.Of(service.Spec, spec)),
+        };
+
+    /// <summary>Returns the history with a revision and its latest spec, and without what exceeds the limits.</summary>
+    internal static ServiceHistory Keep(ServiceHistory history, Revision revision, ServiceSpec spec)
+    {
+        var all = history.With(revision with { Spec = Codec.Serialize(spec) }).Revisions;
+        var stable = all.LastOrDefault(one => one.State == RevisionState.Stable)?.Number;
+
+        // Nightly restarts must not displace the releases.
+        var byWorth = all.OrderByDescending(one => one.Number == history.Current || one.Number == history.Previous || one.Number == stable)
+            .ThenBy(one => one.Changes == SpecChanges.Force)
+            .ThenByDescending(one => one.Number);
+        var (kept, bytes) = (new List<Revision>(), 0);
+        foreach (var one in byWorth.Take(MaxRevisions))
+        {
+            bytes += one.Spec.Length;
+            kept.Add(bytes <= MaxBytes ? one : one with { Spec = [] });
+        }
+
+        return history with
+        {
+            Revisions = [.. kept.OrderBy(one => one.Number)],
+        };
+    }
+
+    /// <summary>Returns <c>null</c> if the revision or its spec was not kept.</summary>
+    internal static ServiceSpec? SpecOf(Service service, int number)
+    {
+        if (number == service.History.Current)
+        {
+            return service.Spec;
+        }
+
+        if (number == service.History.Previous)
+        {
+            return service.PreviousSpec;
+        }
+
+        return service.History.Find(number) is { Spec: [_, ..] bytes } ? Codec.Deserialize<ServiceSpec>(bytes) : null;
+    }
+}

@@ -1,0 +1,94 @@
+using Swarm.Manager.Slots;
+using Swarm.Model;
+
+namespace Swarm.Manager.Rollout;
+
+/// <summary>Records each change of a service's spec, and keeps the target of its next rollback.</summary>
+internal static class Revisions
+{
+    /// <summary>Returns the service with a new spec, which is a new revision if it changes the tasks.</summary>
+    internal static Service Change(Service service, ServiceSpec spec, string author, DateTimeOffset now)
+    {
+        if (service.History.Current == 0 || SpecChanges.AffectTasks(service.Spec, spec))
+        {
+            return Enter(service, spec, RevisionArchive.Next(service, spec, author, now)) with { Update = null, UpdateStatus = null };
+        }
+
+        var changed = Enter(service, spec, service.History.Find(service.History.Current)!);
+        var again = new ServiceUpdate { From = changed.History.Previous, ExpectsExit = service.Update?.ExpectsExit == true };
+        return service.Update switch
+        {
+            null or { Phase: UpdatePhase.Completed } => changed with { UpdateStatus = null },
+            { Kind: UpdateKind.Rebalance } update => changed with
+            {
+                Update = update with { Phase = UpdatePhase.Completed },
+                UpdateStatus = null,
+            },
+            { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
+
+            // Clients take a rollback for the failure of their own request, so it goes on as an update without a way back.
+            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, again with { From = update.To }, now),
+            { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(changed, again with { From = update.From }, now),
+            _ => changed,
+        };
+    }
+
+    /// <summary>Returns the service on its way back to an earlier revision.</summary>
+    /// <param name="rollback">Names that revision, and the cause.</param>
+    internal static Service Return(Service service, ServiceSpec spec, ServiceUpdate rollback, DateTimeOffset now)
+    {
+        rollback = rollback with
+        {
+            Kind = UpdateKind.Rollback,
+            From = service.History.Current,
+            ExpectsExit = service.Update?.ExpectsExit == true,
+        };
+        var returned = RollingUpdate.Start(Enter(service, spec, service.History.Find(rollback.To)!), rollback, now);
+        return ImageHistory.RolledBack(returned, service.Spec.Task.Container.Image, returned.UpdateStatus!.Message, now);
+    }
+
+    /// <summary>Gives the current revision to the tasks that it need not replace, and returns whether there were any.</summary>
+    internal static bool Renumber(ServicePass pass)
+    {
+        var (service, constraints) = (pass.Service, pass.Service.Spec.Task.Placement.Constraints);
+        var placed = pass.Slots.Values.SelectMany(slot => slot.Live).Where(task => task.Status.State >= TaskState.Assigned);
+        foreach (var task in placed.Where(task => task.Revision != service.History.Current && !pass.HasDrifted(task)))
+        {
+            var spec = task.Spec with { Placement = task.Spec.Placement with { Constraints = constraints } };
+            pass.Write(task with { Revision = service.History.Current, Spec = spec, SpecVersion = service.SpecVersion });
+        }
+
+        return pass.HasActed;
+    }
+
+    /// <inheritdoc cref="ServiceHistory.BaseVersion"/>
+    internal static Service KeepingBase(Service service) =>
+        service.History.BaseVersion > service.SpecVersion
+            ? service
+            : service with
+            {
+                History = service.History with { BaseVersion = service.Meta.Version },
+            };
+
+    /// <summary>The spec that is left becomes the target of a rollback, unless the present target has done better.</summary>
+    private static Service Enter(Service service, ServiceSpec spec, Revision revision)
+    {
+        var (history, previous) = (service.History, service.PreviousSpec);
+        var isSame = revision.Number == history.Current;
+        var keepsTarget =
+            history.Current == 0
+            || history.StateOf(history.Previous) > history.StateOf(history.Current)
+            || (isSame && (new UpdateTerms(service).IsUnfinished || !SpecChanges.Of(service.Spec, spec).Any()));
+        if (!keepsTarget)
+        {
+            (history, previous) = (history with { Previous = history.Current }, service.Spec);
+        }
+        else if (isSame && previous is not null && spec.Replicas != service.Spec.Replicas)
+        {
+            previous = previous with { Replicas = spec.Replicas };
+        }
+
+        history = RevisionArchive.Keep(history with { Current = revision.Number, SpecVersion = service.Meta.Version }, revision, spec);
+        return service with { Spec = spec, PreviousSpec = previous, SpecVersion = history.SpecVersion, History = history };
+    }
+}

@@ -1,0 +1,113 @@
+using Swarm.Model;
+using Swarm.Simulation.World;
+
+namespace Swarm.Simulation.Mishaps;
+
+/// <summary>An update completes when its slots run it, fails when its tasks do, and otherwise takes the time that it needs.</summary>
+public sealed class UpdateEndTests : MishapTest
+{
+    [Fact]
+    public void An_update_that_continues_completes_only_when_its_image_has_arrived()
+    {
+        Deploy(Web with { Replicas = 3, Update = OneByOne with { FailureAction = FailureAction.Continue } });
+        BreakPulls(Next);
+        UpdateTo(Next);
+        Run(25);
+        Assert.Equal("update is waiting for new tasks that run: 3 of 3 have failed", Status.Message);
+        BreakPulls();
+        Run(120);
+        AssertServing(3, Next);
+        Assert.Equal(("update completed", 2), (Status.Message, FewestServing));
+    }
+
+    [Fact]
+    public void A_program_that_always_ends_is_updated_on_all_nodes()
+    {
+        var task = Web.Task with { Restart = new() { Delay = TimeSpan.FromSeconds(10) } };
+        User.Create(Operator.WithImage(Web with { Mode = ServiceMode.Global, Task = task }, Images.Brief));
+        Run(30);
+        UpdateTo(Images.Brief + ":2");
+        Run(90);
+        Assert.Equal("update completed", Status.Message);
+        Assert.All(Tasks.Where(one => one.DesiredState <= TaskState.Running), one => Assert.EndsWith(":2", one.Spec.Container.Image));
+    }
+
+    [Fact]
+    public void A_server_that_ends_with_status_0_fails_its_update()
+    {
+        Deploy(Web);
+        UpdateTo(Images.Brief);
+        Run(90);
+        Assert.Equal((UpdateState.Paused, 5), (Status.State, FewestServing));
+    }
+
+    [Theory]
+    [InlineData(1, 20, 5)]
+    [InlineData(3, 20, 5)]
+    [InlineData(3, 0, 60)]
+    public void A_crash_within_the_delay_or_the_monitor_period_costs_one_slot_and_is_rolled_back(int replicas, int delay, int monitor)
+    {
+        Deploy(
+            Web with
+            {
+                Replicas = (ulong)replicas,
+                Update = RollsBack with { Delay = TimeSpan.FromSeconds(delay), Monitor = TimeSpan.FromSeconds(monitor) },
+            }
+        );
+        UpdateTo(Images.Leaking);
+        Run(90);
+        AssertServing(replicas, Images.Slow);
+        Assert.Equal(replicas - 1, Serving.Count(task => Originals.Contains(task.Id)));
+    }
+
+    [Fact]
+    public void A_task_that_keeps_crashing_after_its_watch_fails_the_update()
+    {
+        Deploy(Web with { Update = RollsBack with { Delay = TimeSpan.FromSeconds(8) } });
+        UpdateTo(Images.Leaking);
+        Run(150);
+        AssertServing(6, Images.Slow);
+    }
+
+    [Theory]
+    [InlineData(30, 0)]
+    [InlineData(0, 30)]
+    public void Versions_that_are_replaced_together_never_serve_together(int pull, int stop)
+    {
+        Deploy(Web with { Update = new() });
+        (Workers[0].Executor.PullSeconds, Workers[0].Executor.StopTime) = (pull, TimeSpan.FromSeconds(stop));
+        UpdateTo(Next);
+        Run(20);
+        Assert.Equal(pull > 0 ? 6 : 2, CountOf(Images.Slow));
+        Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(Next) > 0 && CountOf(Images.Slow) > 0));
+        AssertServing(6, Next);
+    }
+
+    [Theory]
+    [InlineData(100, 0)]
+    [InlineData(0, 100)]
+    public void Received_data_and_a_grace_period_count_as_progress(int pull, int stop)
+    {
+        var task = Web.Task with { Container = Web.Task.Container with { StopGracePeriod = TimeSpan.FromMinutes(2) } };
+        Deploy(Operator.WithLabel(Web, "swarm.update.timeout", "30s") with { Replicas = 1, Task = task, Update = RollsBack });
+        Workers.ForEach(machine => (machine.Executor.PullSeconds, machine.Executor.StopTime) = (pull, TimeSpan.FromSeconds(stop)));
+        UpdateTo(Next);
+        Run(150);
+        AssertServing(1, Next);
+        Assert.Equal("update completed", Status.Message);
+    }
+
+    [Fact]
+    public void A_pinned_task_follows_when_its_node_returns_after_the_deadline()
+    {
+        Deploy(Operator.WithLabel(Operator.WithConstraint(Web, "node.id==node1"), "swarm.update.timeout", "30s") with { Replicas = 1 });
+        Begin(Outage.Cut, Workers[0]);
+        Run(10);
+        UpdateTo(Next);
+        Run(120);
+        Assert.Equal("update is waiting for node node1, which is down or paused", Status.Message);
+        Heal(Workers[0]);
+        Run(30);
+        AssertServing(1, Next);
+    }
+}
