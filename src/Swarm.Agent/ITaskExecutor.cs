@@ -14,8 +14,16 @@ public interface ITaskExecutor
     /// <summary>Returns why the node lacks the data of a volume that the task has to itself, or <c>null</c> if it lacks none.</summary>
     string? MissingDataOf(SwarmTask task) => null;
 
+    /// <summary>Returns whether the task needs an image that the node does not have.</summary>
+    bool LacksImageOf(SwarmTask task) => false;
+
+    /// <summary>Pulls the task's image, if the node still lacks it.</summary>
+    /// <param name="received">Gets the number of bytes so far, on any thread.</param>
+    /// <exception cref="TaskRejectedException">The image is not available.</exception>
+    Task PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>
-    /// Pulls the image and creates the container. <paramref name="progress"/> receives descriptions of the current
+    /// Creates the container, after a pull if the image is missing. <paramref name="progress"/> receives descriptions of the current
     /// step, such as "pulling".
     /// </summary>
     /// <exception cref="TaskRejectedException">

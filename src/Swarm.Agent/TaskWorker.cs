@@ -196,9 +196,15 @@ internal sealed partial class TaskWorker
             await System.Threading.Tasks.Task.Delay(VolumeTurns.Recheck, _context.Time, cancellation);
         }
 
+        if (_context.Executor.LacksImageOf(_task))
+        {
+            Report(TaskState.Preparing, "pulling");
+            await _context.Pulls.RunAsync(_task.Spec.Container.Image, () => PullAsync(cancellation), cancellation);
+        }
+
+        Report(TaskState.Preparing, "preparing");
         using (await _context.Prepares.EnterAsync(cancellation))
         {
-            Report(TaskState.Preparing, "preparing");
             await _context.Executor.PrepareAsync(_task, secrets, text => Report(TaskState.Preparing, text), cancellation);
         }
 

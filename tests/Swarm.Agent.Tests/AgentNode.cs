@@ -109,6 +109,12 @@ internal sealed class AgentNode(string? folder = null) : IAsyncDisposable
         }
     }
 
+    public Task PassAsync(TimeSpan time)
+    {
+        var end = _time.GetUtcNow() + time;
+        return UntilAsync($"{time} has passed", () => _time.GetUtcNow() >= end);
+    }
+
     public Task ReachesAsync(string task, TaskState state) => UntilAsync($"{task} is {state}", () => Manager.LastOf(task)?.State == state);
 
     public async ValueTask DisposeAsync()

@@ -20,6 +20,12 @@ internal sealed class ScriptedContainers : ITaskExecutor
     /// <summary>While set, containers with a health check wait for it to become healthy.</summary>
     public TaskCompletionSource? Health { get; set; }
 
+    /// <summary>An image whose download never ends.</summary>
+    public string? Slow { get; set; }
+
+    /// <summary>Tells the last task that began to download it how many bytes have arrived.</summary>
+    public Action<long>? Receive { get; private set; }
+
     /// <summary>Number of stops that fail before one succeeds.</summary>
     public int FailingStops { get; set; }
 
@@ -91,8 +97,22 @@ internal sealed class ScriptedContainers : ITaskExecutor
 
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) => Task.FromResult(new NodeDescription { Hostname = "n1" });
 
+    public bool LacksImageOf(SwarmTask task) => task.Spec.Container.Image == Slow;
+
+    public Task PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation)
+    {
+        Record("pull", task.Id);
+        Receive = received;
+        return Task.Delay(Timeout.Infinite, cancellation);
+    }
+
     public async Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation)
     {
+        if (LacksImageOf(task))
+        {
+            await PullAsync(task, _ => { }, cancellation);
+        }
+
         Record("prepare", task.Id);
         Task pulled;
         lock (_lock)

@@ -40,13 +40,21 @@ internal sealed class TaskImages(ImageStore images, string directory)
     }
 
     /// <summary>Pulls the image of a task. One that the node already had under another name does not count as pulled.</summary>
-    internal async Task PullAsync(string name, string? credentials, CancellationToken cancellation)
+    /// <param name="received">Gets the number of bytes so far. Those of a layer that begins again count once.</param>
+    internal async Task PullAsync(string name, string? credentials, Action<long> received, CancellationToken cancellation)
     {
         var before = images.List().Select(image => image.Id).ToHashSet();
-        await images.PullAsync(name, credentials, progress: null, cancellation);
+        Dictionary<string, long> layers = [];
+        await images.PullAsync(name, credentials, Count, cancellation);
         if (images.Find(name) is { } pulled && !before.Contains(pulled.Id))
         {
             Change(record => record with { Pulled = record.Pulled.SetItem(pulled.Id, [.. pulled.RepoTags]) });
+        }
+
+        void Count(PullProgress step)
+        {
+            layers[step.Id] = Math.Max(step.Current, layers.GetValueOrDefault(step.Id));
+            received(layers.Values.Sum());
         }
     }
 

@@ -57,11 +57,10 @@ internal sealed class ContainerExecutor(
 
             var request = WithLogLimit(TaskContainer.Of(task, template));
 
-            // An existing image is used without contacting the registry, which may be slow.
-            if (images.Find(task.Spec.Container.Image) is null)
+            if (LacksImageOf(task))
             {
                 progress("pulling");
-                await PullAsync(task, cancellation);
+                await PullAsync(task, received: _ => { }, cancellation);
             }
 
             progress("creating");
@@ -75,12 +74,20 @@ internal sealed class ContainerExecutor(
         }
     }
 
-    private async Task PullAsync(SwarmTask task, CancellationToken cancellation)
+    /// <summary>An existing image is used without contacting the registry, which may be slow.</summary>
+    public bool LacksImageOf(SwarmTask task) => images.Find(task.Spec.Container.Image) is null && Find(task.Id) is null;
+
+    public async Task PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation)
     {
+        if (!LacksImageOf(task))
+        {
+            return;
+        }
+
         var spec = task.Spec.Container;
         try
         {
-            await taskImages.PullAsync(spec.Image, spec.RegistryAuth is { Length: > 0 } auth ? auth : null, cancellation);
+            await taskImages.PullAsync(spec.Image, spec.RegistryAuth is { Length: > 0 } auth ? auth : null, received, cancellation);
         }
         catch (EngineException e)
         {

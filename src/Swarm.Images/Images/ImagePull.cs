@@ -21,6 +21,9 @@ internal sealed class ImagePull(
     private const int MinReportBytes = 256 * 1024;
     public const string Os = "linux";
 
+    /// <summary>A slow download is reported this often, however few bytes have arrived.</summary>
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
+
     /// <summary>Delay before asking again nodes that are busy sending the image to another node.</summary>
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(250);
 
@@ -398,6 +401,7 @@ internal sealed class ImagePull(
 
         Report(new PullProgress("Pulling fs layer", Short(layer)));
         var next = 0L;
+        var reportedAt = store.Time.GetTimestamp();
         var source = sources[index % sources.Count];
         try
         {
@@ -413,8 +417,9 @@ internal sealed class ImagePull(
 
         void ReportBytes(long bytes)
         {
-            if (bytes >= next)
+            if (bytes >= next || store.Time.GetElapsedTime(reportedAt) >= ReportInterval)
             {
+                reportedAt = store.Time.GetTimestamp();
                 next = bytes + Math.Max(layer.Size / ReportsPerLayer, MinReportBytes);
                 Report(new PullProgress("Downloading", Short(layer), bytes, layer.Size));
             }
