@@ -30,6 +30,7 @@ internal sealed partial class TaskWorker
         if (found is { Running: true })
         {
             context.Volumes.Adopt(this);
+            context.Ports.Hold(this);
         }
     }
 
@@ -83,6 +84,7 @@ internal sealed partial class TaskWorker
 
         Avoid(isDead: true);
         _context.Volumes.Leave(this);
+        _context.Ports.Leave(this);
         _ended.Open();
         await _forget.WaitAsync(daemonStopping);
         await RemoveAsync(daemonStopping);
@@ -208,6 +210,7 @@ internal sealed partial class TaskWorker
             await _context.Executor.PrepareAsync(_task, secrets, text => Report(TaskState.Preparing, text), cancellation);
         }
 
+        await _context.Ports.WaitForSuccessorsAsync(this, ReportHeldPort, cancellation);
         Report(TaskState.Ready, "prepared");
         await _start.WaitAsync(cancellation);
         while (_context.Volumes.TryEnter(this) is { } predecessor)
@@ -216,6 +219,7 @@ internal sealed partial class TaskWorker
             await predecessor.EndedAsync(cancellation);
         }
 
+        await _context.Ports.EnterAsync(this, ReportHeldPort, cancellation);
         ContainerStatus container;
         using (await _context.Starts.EnterAsync(cancellation))
         {
@@ -228,6 +232,9 @@ internal sealed partial class TaskWorker
         // Release the semaphore first: the first health check may take place a minute from now.
         await BecomeHealthyAsync(container, cancellation);
     }
+
+    private void ReportHeldPort(SwarmTask holder) =>
+        Report(_task.Status.State, $"waiting for task {holder.Id} to release its host port", obstacle: TaskObstacle.HostPort);
 
     /// <summary>An adopted container is checked too. Managers that already know it as running ignore the earlier state.</summary>
     private async Task BecomeHealthyAsync(ContainerStatus? container, CancellationToken cancellation)

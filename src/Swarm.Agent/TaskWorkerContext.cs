@@ -30,6 +30,8 @@ internal sealed record TaskWorkerContext(
 
     internal VolumeTurns Volumes { get; } = new();
 
+    internal PortTurns Ports { get; } = new();
+
     internal PullTurns Pulls { get; } = new(Width);
 
     internal FifoSemaphore Prepares { get; } = new(Width);

@@ -50,4 +50,7 @@ public enum TaskObstacle : byte
 
     /// <summary>The image lacks its program.</summary>
     NoProgram = 15,
+
+    /// <summary>It waits for a host port that another task of its node holds.</summary>
+    HostPort = 16,
 }

@@ -48,6 +48,15 @@ public sealed record TaskStatus : VersionedRecord
     /// <summary>The error with the output.</summary>
     [IgnoreMember]
     public string Cause => Output.Length > 0 ? $"{Error}: {Output}" : Error;
+
+    /// <summary>Returns whether two tasks cannot run on one node because of their ports.</summary>
+    internal bool SharesHostPortWith(TaskStatus other) =>
+        !HostPorts.IsDefaultOrEmpty
+        && !other.HostPorts.IsDefaultOrEmpty
+        && HostPorts.Any(port =>
+            port.PublishedPort != 0
+            && other.HostPorts.Any(held => (held.Protocol, held.PublishedPort) == (port.Protocol, port.PublishedPort))
+        );
 }
 
 [MessagePackObject]

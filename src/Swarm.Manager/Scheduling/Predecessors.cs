@@ -6,7 +6,8 @@ namespace Swarm.Manager.Scheduling;
 
 /// <summary>
 /// Shows the nodes as a service's waiting successors will find them, until it is disposed. A stop-first successor may count on the
-/// resources and ports of its own predecessor. For the spread, all predecessors count as gone, in either order.
+/// resources and ports of its own predecessor, and on the ports of a <see cref="PortSwap"/>. For the spread, all predecessors count as
+/// gone, in either order.
 /// </summary>
 internal sealed class Predecessors : IDisposable
 {
@@ -14,6 +15,7 @@ internal sealed class Predecessors : IDisposable
     private readonly NodeTable _nodes;
     private readonly List<SwarmTask> _all;
     private SwarmTask? _removed;
+    private List<SwarmTask> _partners = [];
 
     internal Predecessors(StoreView view, NodeTable nodes, SwarmTask sample)
     {
@@ -38,6 +40,7 @@ internal sealed class Predecessors : IDisposable
 
     internal void MakeRoomFor(SwarmTask successor)
     {
+        RestorePartners();
         if (_removed is not null)
         {
             CountAsLeaving(_removed);
@@ -48,17 +51,26 @@ internal sealed class Predecessors : IDisposable
         {
             node.Remove(_removed.Id);
             node.Leaving.Remove(_removed.Id);
+            _partners = PortSwap.PartnersOf(_view, successor, _removed);
+            _partners.ForEach(partner => node.Set(partner with { Status = partner.Status with { HostPorts = [] } }));
         }
     }
 
     public void Dispose()
     {
+        RestorePartners();
         foreach (var task in _all)
         {
             var node = _nodes.Find(task.NodeId);
             node?.Set(task);
             node?.Leaving.Clear();
         }
+    }
+
+    private void RestorePartners()
+    {
+        _partners.ForEach(partner => _nodes.Find(partner.NodeId)?.Set(partner));
+        _partners = [];
     }
 
     private void CountAsLeaving(SwarmTask task)

@@ -252,6 +252,12 @@ internal sealed partial class SchedulingLoop : ControlLoop
             _freed.Add(node);
         }
 
+        // The other successors of a swap of ports can now follow this one.
+        if (now is { DesiredState: TaskState.Ready, Status: { State: TaskState.Assigned, HostPorts.IsDefaultOrEmpty: false } })
+        {
+            _freed.Add(node);
+        }
+
         if (now.Status is { State: TaskState.Failed or TaskState.Rejected, IsExitUnknown: false } && old?.Status.State != now.Status.State)
         {
             node.Failed(now);
