@@ -28,6 +28,7 @@ public sealed partial class Lab
                         roots.AddRange(machines.Where(m => m.Disk!.Mounted).Select(m => Ext4.OpenRoot(m.Paths.Data)));
                         held.Signal(Signal.Stop);
                         Parallel.ForEach(roots, Ext4.ShutDown);
+                        machines.ForEach(machine => machine.Unplug());
                         held.Kill();
                     }
                     finally

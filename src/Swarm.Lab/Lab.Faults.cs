@@ -13,7 +13,7 @@ public sealed partial class Lab
 
     /// <summary>
     /// Cuts the power of the nodes at the same moment. Daemons, shims and containers die, but the disks keep their
-    /// data.
+    /// data. The nodes send nothing more, so connections to them hang.
     /// </summary>
     /// <param name="daemonOnly">Kills only the daemons. Their containers keep running.</param>
     public Task KillAsync(IReadOnlyList<string> nodes, bool daemonOnly, CancellationToken cancellation) =>
@@ -21,26 +21,23 @@ public sealed partial class Lab
             async record =>
             {
                 var machines = Machines(record, nodes);
-                using (
-                    var held = daemonOnly
-                        ? HeldProcesses.Of(machines.Select(m => m.Daemon).OfType<ProcessIdentity>())
-                        : HeldProcesses.Find([.. machines.Select(m => m.Processes)])
-                )
+                if (daemonOnly)
                 {
+                    using var daemons = HeldProcesses.Of(machines.Select(m => m.Daemon).OfType<ProcessIdentity>());
+                    daemons.Kill();
+                    await OnEachAsync(record, nodes, machine => machine.KillDaemon());
+                    return;
+                }
+
+                using (var held = HeldProcesses.Find([.. machines.Select(m => m.Processes)]))
+                {
+                    // The links go one by one, which no process of these nodes may notice.
+                    held.Signal(Signal.Stop);
+                    machines.ForEach(machine => machine.Unplug());
                     held.Kill();
                 }
 
-                await OnEachAsync(record, nodes, machine =>
-                {
-                    if (daemonOnly)
-                    {
-                        machine.KillDaemon();
-                    }
-                    else
-                    {
-                        machine.CutPower();
-                    }
-                });
+                await OnEachAsync(record, nodes, machine => machine.CutPower());
             },
             cancellation
         );

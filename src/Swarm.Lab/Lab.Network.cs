@@ -120,7 +120,7 @@ public sealed partial class Lab
                     () =>
                     {
                         machine.StopDaemon();
-                        machine.CutPower();
+                        machine.SwitchOff();
                     },
                     cancellation
                 );

@@ -104,18 +104,22 @@ internal sealed class Fabric(LabHost host, string lab)
         route.Put(wanted);
     }
 
-    /// <summary>Deletes the node's link and namespace. Idempotent.</summary>
-    public void Detach(string node)
+    /// <summary>Deletes the node's link, so that nothing more leaves it. Idempotent.</summary>
+    public void Unplug(string node)
     {
         if (Exists)
         {
-            // Delete the link explicitly. Otherwise it would exist until the namespace's last process exits, but its
-            // name must be free at once.
             using var fabricNetns = NetworkNamespace.Open(FabricFile);
             using var fabric = RouteSocket.In(fabricNetns);
             fabric.TryDeleteLink(node);
         }
+    }
 
+    /// <summary>Deletes the node's link and namespace. Idempotent.</summary>
+    public void Detach(string node)
+    {
+        // Otherwise the link would exist until the namespace's last process exits, but its name must be free at once.
+        Unplug(node);
         NetworkNamespace.Delete(NamespaceFile(host.Paths(lab, node).Namespace));
     }
 

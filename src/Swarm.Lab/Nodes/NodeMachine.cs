@@ -208,6 +208,16 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     /// </summary>
     public void CutPower()
     {
+        Unplug();
+        SwitchOff();
+    }
+
+    /// <summary>Must precede the kills of a power cut: the kernel outlives the node, and would close its connections.</summary>
+    public void Unplug() => _fabric.Unplug(node.Name);
+
+    /// <summary>Does what <see cref="CutPower"/> does, but closes the connections, as at the end of a shutdown.</summary>
+    public void SwitchOff()
+    {
         Disk?.Thaw();
         Processes.KillAll();
         MountTable.DetachBelow(Paths.Run);
@@ -222,7 +232,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     {
         StopDaemon();
         Processes.TerminateContainers(ContainerLimit);
-        CutPower();
+        SwitchOff();
     }
 
     /// <summary>Cuts the power and deletes the node's data, so that the node starts empty.</summary>
