@@ -99,7 +99,7 @@ internal static partial class NodeDaemon
             var failed = await WaitForStopAsync(stop, fatal.Task);
             supervisor.Stopping();
             var shutdown = new MachineShutdown(supervisor, time, logger);
-            if (await shutdown.HasBegunAsync())
+            if (await shutdown.HasBegunAsync(options.ExecRoot))
             {
                 await shutdown.StopContainersAsync(membership.Agent, engine.Engine);
             }

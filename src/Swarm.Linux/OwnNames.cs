@@ -8,6 +8,9 @@ namespace Swarm.Linux;
 /// </summary>
 internal static partial class OwnNames
 {
+    /// <summary>A file in the exec root, by which a lab says that the next SIGTERM is the shutdown of the machine.</summary>
+    public const string ShutdownNotice = "shutting-down";
+
     private const string Unique = "[0-9a-f]{32}",
         Hash = "[0-9a-f]{64}",
         ClusterId = "[0-9a-z]{25}";

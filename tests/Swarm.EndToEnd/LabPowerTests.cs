@@ -35,6 +35,20 @@ public sealed class LabPowerTests : IAsyncLifetime
         Assert.False(socket.Poll(TimeSpan.Zero, SelectMode.SelectRead));
     }
 
+    [Fact]
+    public async Task Service_that_restarts_only_on_failure_returns_after_a_stop()
+    {
+        var create = "service create -d --name web --mode global --restart-condition on-failure busybox sh -c".Split(' ');
+        await SwarmAsync("m1", [.. create, "trap 'exit 0' TERM; sleep 1d & wait"]);
+        await PrintsAsync("m1", "2/2", "service", "ls");
+
+        await SwarmAsync("m1", "lab", "stop", _test.Lab.Name);
+        await SwarmAsync("m1", "lab", "start", _test.Lab.Name);
+
+        await PrintsAsync("m1", "web.", "ps");
+        await PrintsAsync("w1", "web.", "ps");
+    }
+
     private Task<string> PrintsAsync(string node, string text, params string[] arguments)
     {
         var output = "";

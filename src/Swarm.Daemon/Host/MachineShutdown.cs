@@ -13,9 +13,14 @@ internal sealed partial class MachineShutdown(Supervisor supervisor, TimeProvide
     /// <summary>After 30 minutes, systemd cuts the power without unmounting anything.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(25);
 
-    /// <summary>Asks systemd whether the machine shuts down.</summary>
-    public async Task<bool> HasBegunAsync()
+    /// <summary>Asks systemd whether the machine shuts down, unless a lab has said so.</summary>
+    public async Task<bool> HasBegunAsync(string execRoot)
     {
+        if (File.Exists(Path.Combine(execRoot, OwnNames.ShutdownNotice)))
+        {
+            return true;
+        }
+
         var program = Array.Find(["/usr/bin/systemctl", "/bin/systemctl"], File.Exists);
         if (program is null || !Directory.Exists("/run/systemd/system"))
         {

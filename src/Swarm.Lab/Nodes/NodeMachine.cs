@@ -41,6 +41,8 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 
     private readonly Fabric _fabric = new(host, lab.Name);
 
+    private string ShutdownNotice => Path.Combine(Paths.Run, OwnNames.ShutdownNotice);
+
     public LabPaths Paths { get; } = host.Paths(lab.Name, node.Name);
 
     /// <summary>The node's virtual disk, or null if the lab uses plain directories.</summary>
@@ -83,6 +85,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         Disk?.Attach();
         Directory.CreateDirectory(Paths.Data);
         Directory.CreateDirectory(Paths.Run);
+        File.Delete(ShutdownNotice); // of a shutdown that was interrupted
         using var netns = NetworkNamespace.Open(Fabric.NamespaceFile(Paths.Namespace));
         string[] command =
         [
@@ -227,10 +230,19 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         Tree.Delete(Paths.Run);
     }
 
-    /// <summary>Stops the daemon and the containers, and then cuts the power.</summary>
+    /// <summary>Lets the daemon stop its containers as when a machine shuts down, and then switches the node off.</summary>
     public void ShutDown()
     {
-        StopDaemon();
+        using var daemon = node.Daemon is null ? null : PidFd.Open(node.Daemon);
+        if (daemon is not null)
+        {
+            File.WriteAllBytes(ShutdownNotice, []);
+            daemon.Signal(Signal.Terminate);
+            daemon.WaitExit(StopLimit);
+            KillDaemon();
+        }
+
+        // A daemon that was down, late or of an older version has left them running.
         Processes.TerminateContainers(ContainerLimit);
         SwitchOff();
     }
