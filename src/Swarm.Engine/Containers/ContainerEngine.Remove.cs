@@ -39,6 +39,11 @@ public sealed partial class ContainerEngine
         });
     }
 
+    /// <summary>Its task waits for its turn, and would fail without it. The agent removes it with the task.</summary>
+    private static bool IsPreparedTask(Container container) =>
+        container.State is { Status: ContainerStatus.Created, Error: null or "" }
+        && container.Record.Config.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
+
     /// <summary>Removes the selected containers that are not running. Returns their ids and the bytes freed.</summary>
     public async Task<(IReadOnlyList<string> Removed, long Freed)> PruneAsync(
         Func<Container, bool> isSelected,
@@ -50,6 +55,7 @@ public sealed partial class ContainerEngine
         foreach (
             var container in Containers
                 .Where(c => c.State.Status is ContainerStatus.Created or ContainerStatus.Exited or ContainerStatus.Dead)
+                .Where(container => !IsPreparedTask(container))
                 .Where(isSelected)
         )
         {
