@@ -23,7 +23,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         }
 
         var form = await context.Request.ReadFormAsync(context.RequestAborted);
-        var problem = await TryRunAsync(action, form);
+        var problem = await TryRunAsync(action, form, PageAudit.NameOf(visitor.Session));
         var details = $"{action.Target.Kind}={action.Target.Name}" + (ReplicasIn(form) is { } count ? $" replicas={count}" : "");
         audit.Add(
             context,
@@ -43,7 +43,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
     }
 
     /// <summary>Returns why the action failed, or <c>null</c>.</summary>
-    private static async Task<string?> TryRunAsync(PageAction action, IFormCollection form)
+    private static async Task<string?> TryRunAsync(PageAction action, IFormCollection form, string author)
     {
         if (form["state"] != action.Target.State)
         {
@@ -58,7 +58,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         try
         {
             // A browser that leaves must not keep a change from its audit record. The store limits the wait.
-            await action.Run(ReplicasIn(form) ?? 0, CancellationToken.None);
+            await action.Run(ReplicasIn(form) ?? 0, author, CancellationToken.None);
             return null;
         }
         catch (Exception e) when (e is ControlException or NoLeaderException)
@@ -75,7 +75,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         var input = action.Replicas is { } replicas
             ? Html.Of($"""<input name="replicas" type="number" min="0" value="{replicas}" aria-label="Replicas" required autofocus>""")
             : Html.Empty;
-        return new($"{action.Label} {action.Target.Name}?", action.Target.Kind + "s", _ => Html.Empty)
+        return new(action.Question, action.Target.Kind + "s", _ => Html.Empty)
         {
             Fixed = $"""
                 <p class="banner" role="alert">{problem}</p>

@@ -12,12 +12,14 @@ internal sealed class PageAudit(AuditTrail audit, TimeProvider time)
 
     private readonly FailedLogins _failures = new(Login, audit, time);
 
+    internal static string NameOf(UiToken session) => $"session {session.Id:x16}";
+
     internal void Add(HttpContext context, UiToken session, string action, string details = "", string result = AuditTrail.Ok) =>
         audit.Add(
             AuditTopic.Cluster,
             new AuditRecord
             {
-                Who = $"session {session.Id:x16}",
+                Who = NameOf(session),
                 From = ClientAddress.Text(context.Connection.RemoteIpAddress),
                 Action = action,
                 Details = details,

@@ -30,6 +30,20 @@ public sealed class ActionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task History_names_the_session_and_leads_back_to_any_revision()
+    {
+        await _page.SendAsync(_page.Tokens, $"actions/restart/{Web.Id}", $"state={Web.SpecVersion}");
+        var path = $"actions/returntorevision1/{Web.Id}";
+
+        Assert.Matches(
+            $"(?s)History.*3 \\(current\\).*session .*force.*env.*{path}",
+            (await _page.SendAsync(_page.Tokens, "services/web")).Text
+        );
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, path, $"state={Web.SpecVersion}")).Status);
+        Assert.Equal(("KEY=first-value", 1), (Web.Spec.Task.Container.Env.Single(), Web.History.Current));
+    }
+
+    [Fact]
     public async Task Scale_warns_of_losing_the_rollback_and_keeps_it_if_the_number_stays()
     {
         var (path, before) = ($"actions/scale/{Web.Id}", Web);

@@ -20,6 +20,7 @@ internal sealed class RequestDetails
         "path",
         "signal",
         "rollback",
+        "revision",
         "dryRun",
         "force",
         "rotateWorkerToken",

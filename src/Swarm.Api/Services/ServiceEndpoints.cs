@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Swarm.Api.Audit;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
@@ -27,6 +28,7 @@ public static class ServiceEndpoints
         routes.MapPost("/services/{id}/update", context => UpdateAsync(context, access, networks));
         routes.MapGet("/swarm/image", context => FindImageAsync(context, access));
         RebalanceEndpoint.Map(routes, access);
+        RevisionEndpoints.Map(routes, access);
         Volumes.ClusterVolumeEndpoints.Map(routes, access);
         CronEndpoints.Map(routes, access);
         AutoUpdateEndpoints.Map(routes, access);
@@ -69,7 +71,7 @@ public static class ServiceEndpoints
     private static async Task CreateAsync(HttpContext context, ManagerAccess access, INetworkCatalog networks)
     {
         var spec = await ReadAsync(context);
-        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
+        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).For(ApiClient.Describe(context).Who);
         var (complete, warnings) = await CompleteAsync(ServiceSpecReader.Read(spec, networks), before: null, context, access);
         var created = await control.CreateAsync(complete, context.RequestAborted);
         await context.WriteJsonAsync(
@@ -184,7 +186,7 @@ public static class ServiceEndpoints
             throw EngineException.BadRequest("unsupported registryAuthFrom value");
         }
 
-        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
+        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).For(ApiClient.Describe(context).Who);
         string[]? warnings = null;
         switch (context.QueryString("rollback"))
         {

@@ -74,6 +74,10 @@ internal sealed class Convergence(Session session)
                     status = 1;
                     await session.Error.WriteLineAsync(failure);
                 }
+                else if (verdict.Hold is { } hold)
+                {
+                    await session.Error.WriteLineAsync(hold);
+                }
                 else if (!quiet)
                 {
                     await session.Out.WriteLineAsync(waited.IsJob ? "job complete" : $"verify: Service {waited.Given} converged");

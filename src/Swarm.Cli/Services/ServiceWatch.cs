@@ -44,6 +44,8 @@ internal sealed class ServiceWatch(bool isRollback)
             case "rollback_completed" when !isRollback:
                 return ServiceVerdict.FailedUpdate($"service {name} was rolled back: {_rollback ?? CauseOf(update)}");
 
+            case "updating" when UpdateFacts.Of(update).Wait == Model.UpdateObstacle.Promotion:
+                return ServiceVerdict.Converged with { Hold = $"service {name}: {update.Message}" };
             case "completed" when HadFailures(update) && progress.HasGivenUp:
                 return ServiceVerdict.FailedUpdate($"service {name}: {update.Message}");
         }
@@ -110,6 +112,9 @@ internal sealed class ServiceWatch(bool isRollback)
 internal sealed record ServiceVerdict(string? Failure, bool IsUpdateFailure = false)
 {
     internal static readonly ServiceVerdict Converged = new(Failure: null);
+
+    /// <summary>Says that the update has only reached its canaries, as its user asked.</summary>
+    internal string? Hold { get; init; }
 
     internal static ServiceVerdict Failed(string sentence) => new(sentence);
 

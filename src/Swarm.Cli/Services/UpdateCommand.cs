@@ -2,7 +2,7 @@ using Swarm.Api.Wire;
 
 namespace Swarm.Cli.Services;
 
-/// <summary>Commands that change a service: update, scale and rollback.</summary>
+/// <summary>Commands that change a service: update and scale.</summary>
 internal static class UpdateCommand
 {
     public static Command Create()
@@ -24,7 +24,7 @@ internal static class UpdateCommand
                     throw new CommandException("other flags may not be combined with --rollback");
                 }
 
-                return await RollbackAsync(call, wait);
+                return await RevisionCommands.RollbackAsync(call, wait, revision: null);
             }
 
             var name = call.Arguments[0];
@@ -54,15 +54,6 @@ internal static class UpdateCommand
         });
     }
 
-    public static Command Rollback()
-    {
-        var flags = new FlagSet();
-        var wait = new WaitFlags(flags);
-        return new Command("SERVICE", "Return a service to its previous specification", flags, ArgumentCount.Exactly(1), call =>
-            RollbackAsync(call, wait)
-        );
-    }
-
     public static Command ScaleServices()
     {
         var flags = new FlagSet();
@@ -84,7 +75,7 @@ internal static class UpdateCommand
                 {
                     var (name, replicas) = Replicas(argument);
                     var found = await call.Session.Engine.ServiceAsync(name, call.Cancellation);
-                    if (found.UpdateStatus?.State == "paused" && found.Spec!.Mode?.Replicated?.Replicas == replicas)
+                    if (found.UpdateStatus?.State is "paused" or "rollback_paused" && found.Spec!.Mode?.Replicated?.Replicas == replicas)
                     {
                         // The engine takes an unchanged spec as the request to continue.
                         return $"{name} has {replicas} replicas already, and its update stays paused";
@@ -102,15 +93,6 @@ internal static class UpdateCommand
                 return status == 0 ? await wait.WaitAsync(call.Session, scaled, call.Cancellation) : status;
             }
         );
-    }
-
-    private static async Task<int> RollbackAsync(Invocation call, WaitFlags wait)
-    {
-        var session = call.Session;
-        var found = await session.Engine.ServiceAsync(call.Arguments[0], call.Cancellation);
-        await session.Engine.RollbackServiceAsync(found, call.Cancellation);
-        await session.Out.WriteLineAsync(call.Arguments[0]);
-        return await wait.WaitAsync(session, call.Arguments, call.Cancellation, isRollback: true);
     }
 
     private static (string Name, ulong Replicas) Replicas(string argument)

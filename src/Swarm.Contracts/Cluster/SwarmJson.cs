@@ -11,6 +11,7 @@ namespace Swarm.Api.Wire;
 [JsonSerializable(typeof(ServiceCreateResponse))]
 [JsonSerializable(typeof(ServiceUpdateResponse))]
 [JsonSerializable(typeof(ServiceRebalanceResponse))]
+[JsonSerializable(typeof(IReadOnlyList<ServiceRevision>))]
 [JsonSerializable(typeof(TaskInspect))]
 [JsonSerializable(typeof(IReadOnlyList<TaskInspect>))]
 [JsonSerializable(typeof(IReadOnlyList<NodePruneReport>))]

@@ -29,8 +29,11 @@ public sealed class ServiceControl(
     /// <summary>Maximum number of tasks moved by one rebalance, which is a single transaction.</summary>
     public const int MaxMoves = StoreTransaction.MaxChanges;
 
-    /// <summary>The caller, whom new revisions name.</summary>
-    internal string Author { get; init; } = "";
+    private string Author { get; init; } = "";
+
+    /// <summary>Returns a control whose new revisions name this caller.</summary>
+    internal ServiceControl For(string author) =>
+        new(store, ids, validation, time, localNetwork) { Author = TerminalText.Printable(author) };
 
     /// <summary>Creates the service and returns it. A service without a name gets one.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
@@ -105,35 +108,44 @@ public sealed class ServiceControl(
             cancellation
         );
 
-    /// <summary>Swaps the current spec with the one that the last update replaced.</summary>
+    /// <summary>Returns the service to its previous spec.</summary>
     /// <exception cref="ControlException">
     /// The request was rejected, for example because there is no previous spec.
     /// </exception>
     public Task RollbackAsync(string idOrName, long version, CancellationToken cancellation) =>
-        store.CommitAsync(
-            view =>
+        RollbackAsync(idOrName, version, revision: null, cancellation);
+
+    /// <param name="revision">The revision to return to, or <c>null</c> for the previous spec.</param>
+    internal Task RollbackAsync(string idOrName, long version, int? revision, CancellationToken cancellation) =>
+        ChangeAsync(
+            idOrName,
+            version,
+            (view, service) =>
             {
-                var service = OlderServices.Adopted(view.Service(idOrName));
-                if (service.Spec.Mode.IsJob())
+                var spec = RollbackTarget.Of(service, revision);
+                RollbackTarget.Check(view, service, spec);
+                return Revisions.Return(service, spec, new() { To = revision ?? service.History.Previous }, time.GetUtcNow());
+            },
+            cancellation
+        );
+
+    /// <summary>Lets an update go beyond its canaries.</summary>
+    internal Task PromoteAsync(string idOrName, long version, CancellationToken cancellation) =>
+        ChangeAsync(
+            idOrName,
+            version,
+            (_, service) =>
+            {
+                if (service.Update?.Phase != UpdatePhase.Holding)
                 {
+                    var state = RollingUpdate.Unfinished(service) ?? "no update is in progress";
                     throw ControlException.FailedPrecondition(
-                        $"service {service.Spec.Annotations.Name} is a job, which cannot be rolled back: "
-                            + "update it and run it again with --force"
+                        $"service {service.UniqueName} has no canary that is ready for promotion: {state}"
                     );
                 }
 
-                if (service.PreviousSpec is null)
-                {
-                    throw ControlException.FailedPrecondition($"service {service.Id} does not have a previous spec");
-                }
-
-                EnsureVersion(service, version);
-                References.Check(view, service.PreviousSpec, service.Id);
-                var spec = ScaleRule.WithReplicas(service.PreviousSpec, service.Spec);
-                var updated = Revisions.Return(service, spec, new() { To = service.History.Previous }, time.GetUtcNow());
-                return (new StoreTransaction().Update(updated), updated);
+                return service.With(Canary.Released(service.Update, time.GetUtcNow()) with { IsPromoted = true });
             },
-            nameTaken: null,
             cancellation
         );
 
@@ -231,6 +243,24 @@ public sealed class ServiceControl(
         volumes.Of(move.Task) is [var volume, ..]
             ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
             : new[] { move.Task with { IsRelocating = true, IsProvisional = false } };
+
+    private Task<Service> ChangeAsync(
+        string idOrName,
+        long version,
+        Func<StoreView, Service, Service> change,
+        CancellationToken cancellation
+    ) =>
+        store.CommitAsync(
+            view =>
+            {
+                var service = OlderServices.Adopted(view.Service(idOrName));
+                var changed = change(view, service);
+                EnsureVersion(service, version);
+                return (new StoreTransaction().Update(changed), changed);
+            },
+            nameTaken: null,
+            cancellation
+        );
 
     private static void EnsureVersion(Service service, long version)
     {

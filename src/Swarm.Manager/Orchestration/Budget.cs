@@ -1,5 +1,6 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
@@ -26,8 +27,8 @@ internal sealed class Budget
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
         if (!pass.Update.IsHalted && (!pass.Update.IsActive || DependencyGate.Reason(pass.View, pass.Service) is null))
         {
-            _updates =
-                limit - slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
+            var busy = slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
+            _updates = Math.Min(limit - busy, Canary.RoomOf(pass, slots));
         }
 
         // A successor without a node may need the room that the others leave, so the group does not wait for it.
@@ -86,8 +87,7 @@ internal sealed class Budget
             .OfType<SwarmTask>()
             .Where(task => task.Meta.CreatedAt >= since && (task.PredecessorId.Length > 0 || task.Restarts > 0))
             .ToList();
-        var trial = new[] { pass.Update.Config.Monitor, UpdateTerms.DefaultMonitor }.Min();
-        return moved.Exists(task => pass.HasServedFor(task, trial)) ? 0 : moved.Count;
+        return moved.Exists(task => pass.HasServedFor(task, pass.Update.ShortWatch)) ? 0 : moved.Count;
     }
 
     /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>

@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -15,7 +16,8 @@ internal static class SlotRevision
     internal static SwarmTask? OfNew(ServicePass pass)
     {
         var (update, history) = (pass.Service.Update, pass.Service.History);
-        var isStopped = pass.Update.IsUnfinished && (pass.Update.IsHalted || update!.Wait == UpdateObstacle.Placement);
+        var isStopped =
+            pass.Update.IsUnfinished && (pass.Update.IsHalted || update!.Wait == UpdateObstacle.Placement || Canary.Limits(pass.Service));
         if (!isStopped || history.StateOf(history.Previous) is null or RevisionState.Failed)
         {
             return null;

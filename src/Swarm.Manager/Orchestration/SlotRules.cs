@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -55,7 +56,7 @@ internal static class SlotRules
             case SlotCondition.Leaving when budget.TryMove():
                 Handover.Begin(pass, state, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Excluded when !pass.Update.IsOnTrial:
+            case SlotCondition.Excluded when !pass.Update.IsOnTrial && !Canary.Limits(pass.Service):
                 pass.Stop(holder, state.Reason);
                 break;
             case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):

@@ -1,5 +1,6 @@
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Model;
 using Swarm.Store;
@@ -12,10 +13,14 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     private const string Scale = "Scale",
         Restart = "Restart",
         RollBack = "Roll back",
+        Promote = "Promote",
         Drain = "Drain",
         Activate = "Activate";
 
     internal static Html LinksOf(Service service) => $"{LabelsOf(service).Select(label => Link(label, service.Id))}";
+
+    internal static Html LinkOf(Service service, int revision) =>
+        MayReturn(service, revision) ? Link(ReturnTo(revision), service.Id) : Html.Empty;
 
     internal static Html LinkOf(Node node) => Link(node.Spec.Availability == NodeAvailability.Drain ? Activate : Drain, node.Id);
 
@@ -27,7 +32,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     {
         if (view.Services.Find(id) is { PendingDelete: false } service)
         {
-            return LabelsOf(service).Select(label => Of(view, service, label));
+            return LabelsOf(service).Select(label => Of(view, service, label)).Concat(ReturnsOf(view, service));
         }
 
         return view.Nodes.Find(id) is { } node ? Of(view, node) : [];
@@ -37,6 +42,11 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
 
     private static IEnumerable<string> LabelsOf(Service service)
     {
+        if (service.Update?.Phase == UpdatePhase.Holding)
+        {
+            yield return Promote;
+        }
+
         if (service.Spec.Mode == ServiceMode.Replicated)
         {
             yield return Scale;
@@ -53,7 +63,8 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     {
         var text = (label, service.UpdateStatus?.State) switch
         {
-            (RollBack, >= UpdateState.RollbackStarted) => "The service was rolled back already. This undoes that rollback.",
+            (RollBack, >= UpdateState.RollbackStarted) when service.History.Previous == service.Update?.From =>
+                "The service was rolled back already. This undoes that rollback.",
             (Restart, UpdateState.Paused) => "This tries the update that has failed again.",
             (RollBack, _) or (_, UpdateState.Updating or UpdateState.Paused) => null,
             _ when LabelsOf(service).Contains(RollBack) => "Afterwards, a rollback undoes only this action, and no earlier update.",
@@ -62,30 +73,58 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         return text is null ? Html.Empty : Html.Of($"""<p class="banner">{text}</p>""");
     }
 
+    private static string ReturnTo(int revision) => $"Return to revision {revision}";
+
+    private static bool MayReturn(Service service, int revision) =>
+        service.Job is null && revision != service.History.Current && RevisionArchive.SpecOf(service, revision) is not null;
+
+    private static ActionTarget TargetOf(Service service) =>
+        new("service", service.Spec.Annotations.Name, $"{service.SpecVersion}", $"services/{service.Spec.Annotations.Name}");
+
+    private static Html ChangesOf(StoreView view, Service service, int revision, ServiceSpec target) =>
+        $"<p>The service returns to these settings of revision {revision}.</p>{ServiceSettings.Changes(view, service.Spec, target)}";
+
+    private IEnumerable<PageAction> ReturnsOf(StoreView view, Service service) =>
+        from number in service.History.Revisions.Select(revision => revision.Number)
+        where MayReturn(service, number)
+        let effect = ChangesOf(view, service, number, RollbackTarget.Of(service, number))
+        select new PageAction(ReturnTo(number), TargetOf(service), effect, (_, _, end) =>
+            services.RollbackAsync(service.Id, service.Meta.Version, number, end)
+        )
+        {
+            Question = $"Return {service.UniqueName} to revision {number}?",
+        };
+
     private PageAction Of(StoreView view, Service service, string label)
     {
-        var (spec, name) = (service.Spec, service.Spec.Annotations.Name);
-        var target = new ActionTarget("service", name, $"{service.SpecVersion}", $"services/{name}");
+        var (spec, target) = (service.Spec, TargetOf(service));
         if (label == Scale)
         {
             Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>{WarningOf(service, label)}";
-            return new(label, target, effect, (count, end) => UpdateAsync(service, spec with { Replicas = count }, end))
+            return new(label, target, effect, (count, author, end) => UpdateAsync(service, spec with { Replicas = count }, author, end))
             {
                 Replicas = spec.Replicas,
             };
+        }
+
+        if (label == Promote)
+        {
+            return new(label, target, $"<p>All other tasks follow the canaries to revision {service.History.Current}.</p>", (_, _, end) =>
+                services.PromoteAsync(service.Id, service.Meta.Version, end)
+            );
         }
 
         if (label == Restart)
         {
             var forced = spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + 1 } };
             var effect = spec.Mode.IsJob() ? "The job runs again." : "New tasks replace the present ones, as in an update.";
-            return new(label, target, $"<p>{effect} The image and the settings stay.</p>{WarningOf(service, label)}", (_, end) =>
-                UpdateAsync(service, forced, end)
+            return new(label, target, $"<p>{effect} The image and the settings stay.</p>{WarningOf(service, label)}", (_, author, end) =>
+                UpdateAsync(service, forced, author, end)
             );
         }
 
-        Html changes = $"<p>The service returns to its previous settings.</p>{ServiceSettings.Changes(view, spec, service.PreviousSpec!)}";
-        return new(label, target, $"{WarningOf(service, label)}{changes}", (_, end) =>
+        var changes = ChangesOf(view, service, service.History.Previous, service.PreviousSpec!);
+        return new(label, target, $"{WarningOf(service, label)}{changes}", (_, _, end) =>
             services.RollbackAsync(service.Id, service.Meta.Version, end)
         );
     }
@@ -100,16 +139,16 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         ];
 
         PageAction Set(string label, NodeAvailability availability, Html effect) =>
-            new(label, target, effect, (_, end) =>
+            new(label, target, effect, (_, _, end) =>
                 nodes.UpdateAsync(node.Id, node.Meta.Version, node.Spec with { Availability = availability }, end)
             );
     }
 
-    private Task UpdateAsync(Service service, ServiceSpec spec, CancellationToken cancellation)
+    private Task UpdateAsync(Service service, ServiceSpec spec, string author, CancellationToken cancellation)
     {
         if (spec == service.Spec)
         {
-            // An unchanged spec would continue a paused update, and replace the spec for a rollback.
+            // An unchanged spec would continue a paused update.
             return Task.CompletedTask;
         }
 
@@ -118,6 +157,6 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
             throw ControlException.Invalid(ignored);
         }
 
-        return services.UpdateAsync(service.Id, service.Meta.Version, spec, cancellation);
+        return services.For(author).UpdateAsync(service.Id, service.Meta.Version, spec, cancellation);
     }
 }

@@ -3,11 +3,13 @@ namespace Swarm.Ui.Pages;
 /// <summary>A change that a user can make on the page, as it would be made now.</summary>
 /// <param name="Label">The text of its button.</param>
 /// <param name="Effect">Tells the user what will happen.</param>
-/// <param name="Run">Makes the change. Its argument is the number that the user has entered, if the action asks for one.</param>
-internal sealed record PageAction(string Label, ActionTarget Target, Html Effect, Func<ulong, CancellationToken, Task> Run)
+/// <param name="Run">Makes the change. It gets the number that the user has entered, if the action asks for one, and the author.</param>
+internal sealed record PageAction(string Label, ActionTarget Target, Html Effect, Func<ulong, string, CancellationToken, Task> Run)
 {
     /// <summary>The present number of replicas, if the user chooses a new one.</summary>
     internal ulong? Replicas { get; init; }
+
+    internal string Question { get; init; } = $"{Label} {Target.Name}?";
 }
 
 /// <param name="Kind">"service" or "node".</param>

@@ -49,7 +49,7 @@ internal static class Parts
     internal static string ToneOf(string state) =>
         state switch
         {
-            "running" or "ready" or "complete" or "current" => "good",
+            "running" or "ready" or "complete" or "current" or "stable" => "good",
             "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" => "bad",
             "shutdown" or "aside" => "muted",
             _ => "busy",

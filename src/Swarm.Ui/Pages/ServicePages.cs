@@ -103,12 +103,25 @@ internal static class ServicePages
             {facts}
             <p class="actions">{(isReadOnly ? Html.Empty : ClusterActions.LinksOf(service))}</p>
             <h2>Tasks</h2>{TasksOf(snapshot, service, isReadOnly)}
+            <h2>History</h2>{HistoryOf(service, isReadOnly)}
             <div class="halves">
             <section><h2>Timeline</h2>{Timeline.Of(snapshot.View, service)}</section>
             <section><h2>Settings</h2>{ServiceSettings.Of(snapshot.View, service.Spec, isReadOnly)}</section>
             </div>
             """;
     }
+
+    private static Html HistoryOf(Service service, bool isReadOnly) =>
+        Table<Api.Wire.ServiceRevision>(
+            [.. Api.Services.RevisionEndpoints.HistoryOf(service).Reverse()],
+            Html.Empty,
+            ("Revision", revision => Text(revision.Current ? $"{revision.Revision} (current)" : $"{revision.Revision}")),
+            ("Created", revision => Time(revision.CreatedAt)),
+            ("Author", revision => Text(revision.Author)),
+            ("Changes", revision => Text(string.Join(", ", revision.Changes))),
+            ("Outcome", revision => State(revision.Outcome)),
+            ("", revision => isReadOnly ? Html.Empty : ClusterActions.LinkOf(service, revision.Revision))
+        );
 
     /// <summary>Lists the tasks by slot, newest first. Those that have ended and were replaced are left to the timeline.</summary>
     private static Html TasksOf(Snapshot snapshot, Service service, bool isReadOnly)

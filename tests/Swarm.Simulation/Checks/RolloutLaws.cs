@@ -26,6 +26,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
                 && old is not null
                 && old.UpdateStatus?.State != UpdateState.RollbackStarted
                 && old.SpecVersion != now.SpecVersion
+                && (now.Update!.Cause != UpdateCause.None || now.Update.To == old.History.Previous)
                 && (old.PreviousSpec is null || !Codec.AreEqual(now.Spec, old.PreviousSpec))
             )
             {

@@ -53,13 +53,16 @@ internal sealed class Operator(SimulatedCluster world)
 
     internal void Create(ServiceSpec spec) => Request(() => _services.CreateAsync(spec, default));
 
-    internal void Update(string name, Func<ServiceSpec, ServiceSpec> change)
+    internal void Update(string name, Func<ServiceSpec, ServiceSpec> change, long? version = null)
     {
         var spec = change(Service(name).Spec);
-        Request(() => _services.UpdateAsync(name, Service(name).Meta.Version, spec, default));
+        Request(() => _services.UpdateAsync(name, version ?? Service(name).Meta.Version, spec, default));
     }
 
-    internal void RollBack(string name) => Request(() => _services.RollbackAsync(name, Service(name).Meta.Version, default));
+    internal void RollBack(string name, int? revision = null) =>
+        Request(() => _services.RollbackAsync(name, Service(name).Meta.Version, revision, default));
+
+    internal void Promote(string name) => Request(() => _services.PromoteAsync(name, Service(name).Meta.Version, default));
 
     internal void RemoveSecret(string name) => Request(() => _secrets.RemoveAsync(name, default));
 

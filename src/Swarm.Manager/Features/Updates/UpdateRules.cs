@@ -93,6 +93,12 @@ internal static class UpdateRules
             Task = spec.Task with { Container = spec.Task.Container with { RegistryAuth = auth } },
         };
 
+    /// <summary>Gives an earlier spec the present credentials, if there are any for its repository.</summary>
+    internal static ServiceSpec WithCredentialsOf(ServiceSpec present, ServiceSpec earlier) =>
+        present.Task.Container.RegistryAuth is [_, ..] auth && RepositoryOf(present) == RepositoryOf(earlier)
+            ? WithCredentials(earlier, auth)
+            : earlier;
+
     private static string RepositoryOf(ServiceSpec spec)
     {
         var tag = UpdateSettings.TagOf(spec.Task.Container.Image);

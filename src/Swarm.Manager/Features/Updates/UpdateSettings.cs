@@ -19,7 +19,7 @@ public sealed class UpdateSettings
 
     private UpdateSettings(ServiceSpec spec, LabelGroup labels)
     {
-        labels.EnsureOnly("interval", "window", "timezone", "timeout", "credentials");
+        labels.EnsureOnly("interval", "window", "timezone", "timeout", "credentials", "canary");
         Follows = spec.Annotations.Labels.GetValueOrDefault(Label) switch
         {
             null or "" or "off" => false,

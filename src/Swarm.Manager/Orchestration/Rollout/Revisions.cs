@@ -15,7 +15,7 @@ internal static class Revisions
         }
 
         var changed = Enter(service, spec, service.History.Find(service.History.Current)!);
-        var again = new ServiceUpdate { From = changed.History.Previous, ExpectsExit = service.Update?.ExpectsExit == true };
+        var again = new ServiceUpdate { ExpectsExit = service.Update?.ExpectsExit == true };
         return service.Update switch
         {
             null or { Phase: UpdatePhase.Completed } => changed with { UpdateStatus = null },
@@ -27,8 +27,19 @@ internal static class Revisions
             { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
 
             // Clients take a rollback for the failure of their own request, so it goes on as an update without a way back.
-            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, again with { From = update.To }, now),
-            { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(changed, again with { From = update.From }, now),
+            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, again with { From = update.To, IsPromoted = true }, now),
+            { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(
+                changed,
+                again with
+                {
+                    From = update.From,
+                    IsPromoted = update.IsPromoted,
+                },
+                now
+            ),
+            { Phase: UpdatePhase.Holding } update when Canary.CountIn(spec) != Canary.CountIn(service.Spec) => changed.With(
+                Canary.Released(update, now)
+            ),
             _ => changed,
         };
     }

@@ -58,6 +58,11 @@ internal static class RollingUpdate
     internal static Service? Review(ServicePass pass, List<SlotState> slots)
     {
         var (update, history) = (pass.Service.Update, pass.Service.History);
+        if (update?.Phase == UpdatePhase.Holding)
+        {
+            return null;
+        }
+
         if (pass.Update.IsActive)
         {
             return Continue(pass, slots, update!);
@@ -76,6 +81,11 @@ internal static class RollingUpdate
     private static Service? Continue(ServicePass pass, List<SlotState> slots, ServiceUpdate update)
     {
         var (wait, since) = (UpdateWait.Of(pass, slots), UpdateWait.Since(pass, slots));
+        if (Canary.Limits(pass.Service) && Canary.AreRunning(pass, slots))
+        {
+            return pass.HasPassed(since, pass.Update.Watch) ? pass.Service.With(Canary.Held(pass.Service)) : null;
+        }
+
         if (wait == UpdateWait.None && IsOver(pass, slots) && pass.HasPassed(since, pass.Update.Watch))
         {
             return Complete(pass, slots, update);

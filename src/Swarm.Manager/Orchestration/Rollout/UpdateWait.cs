@@ -14,8 +14,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
     internal static readonly UpdateWait None = new(UpdateObstacle.None, "");
 
     /// <summary>These waits say nothing about the new revision, so they have no deadline. A copy fails by its own limits.</summary>
-    internal static bool IsOpenEnded(UpdateObstacle reason) =>
-        reason is UpdateObstacle.VolumeMove or UpdateObstacle.Node or UpdateObstacle.Promotion;
+    internal static bool IsOpenEnded(UpdateObstacle reason) => reason is UpdateObstacle.VolumeMove or UpdateObstacle.Node;
 
     internal static UpdateWait Of(ServicePass pass, List<SlotState> slots)
     {

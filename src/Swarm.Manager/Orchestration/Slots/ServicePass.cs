@@ -66,7 +66,7 @@ internal sealed class ServicePass(
 
     /// <summary>A new leader has not heard from the nodes yet, so it first gives them the time to report.</summary>
     internal bool HasServedFor(SwarmTask task, TimeSpan time) =>
-        Serves(task) && HasPassed(task.Meta.UpdatedAt, time) && HasPassed(termStart, UpdateTerms.DefaultMonitor);
+        Serves(task) && HasPassed(task.Meta.UpdatedAt, time) && HasPassed(termStart, Update.ShortWatch);
 
     /// <summary>Returns whether the current revision has worked in the slot for this long, or has done its work there.</summary>
     internal bool IsSteady(Slot slot, TimeSpan time) =>

@@ -6,7 +6,7 @@ namespace Swarm.Manager.Slots;
 internal sealed class UpdateTerms(Service service)
 {
     /// <summary>SwarmKit's default monitor period.</summary>
-    internal static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
 
     internal static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
@@ -31,6 +31,9 @@ internal sealed class UpdateTerms(Service service)
 
     /// <summary>How long a new task is watched. As in SwarmKit, that covers the delay.</summary>
     internal TimeSpan Watch => Config.Monitor > Config.Delay ? Config.Monitor : Config.Delay;
+
+    /// <summary>How long a task is watched whose revision is known, after a move or a change of the leader.</summary>
+    internal TimeSpan ShortWatch => Config.Monitor < DefaultMonitor ? Config.Monitor : DefaultMonitor;
 
     /// <summary>A new task that ends within this time has failed. As in SwarmKit, zero means the default.</summary>
     internal TimeSpan FailureTime => Watch > TimeSpan.Zero ? Watch : DefaultMonitor;

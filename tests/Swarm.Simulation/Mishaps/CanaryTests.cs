@@ -1,0 +1,103 @@
+using Swarm.Manager.Requests;
+using Swarm.Model;
+using Swarm.Simulation.World;
+
+namespace Swarm.Simulation.Mishaps;
+
+/// <summary>An update holds after its canaries, whatever happens, until a user decides.</summary>
+public sealed class CanaryTests : MishapTest
+{
+    private const string Label = "swarm.update.canary";
+
+    private static readonly ServiceSpec Three = Operator.WithLabel(Web, Label, "1") with { Replicas = 3 };
+
+    [Theory]
+    [InlineData(ServiceMode.Replicated, 0)]
+    [InlineData(ServiceMode.Replicated, 1)]
+    [InlineData(ServiceMode.Global, 1)]
+    public void An_update_holds_beyond_its_deadline_until_it_is_promoted(ServiceMode mode, ulong parallelism)
+    {
+        Hold(
+            Operator.WithLabel(Three, "swarm.update.timeout", "30s") with
+            {
+                Mode = mode,
+                Update = new() { Parallelism = parallelism },
+            }
+        );
+        World.Lead(1);
+        Update(spec => spec);
+        Run(120);
+        AssertHolds(canaries: 1, others: 2);
+        User.Promote(Name);
+        Run(60);
+        AssertServing(3, Next);
+        Assert.Equal("update completed", Status.Message);
+    }
+
+    [Fact]
+    public void Scaling_crashes_and_lost_nodes_change_the_revision_of_no_slot()
+    {
+        Hold(Three);
+        Scale(5);
+        Serving.FindAll(task => task.Revision == 1).ForEach(Crash);
+        Begin(Outage.Power, Workers.Single(machine => machine.Executor.Serving.Any(task => task.Revision == 2)));
+        Run(60);
+        AssertHolds(canaries: 1, others: 4);
+        RollBack();
+        Run(40);
+        AssertServing(5, Images.Slow);
+    }
+
+    [Theory]
+    [InlineData(FailureAction.Continue, UpdateState.Paused)]
+    [InlineData(FailureAction.Rollback, UpdateState.RollbackCompleted)]
+    public void A_canary_that_crashes_at_any_time_fails_the_update(FailureAction action, UpdateState outcome)
+    {
+        Hold(Three with { Update = OneByOne with { FailureAction = action, MaxFailureRatio = 0.5 } });
+        Crash(Serving.Single(task => task.Revision == 2));
+        Run(60);
+        Assert.Equal(outcome, Status.State);
+        Assert.Throws<ControlException>(() => User.Promote(Name));
+    }
+
+    [Fact]
+    public void A_larger_number_widens_the_trial()
+    {
+        Hold(Three);
+        Update(spec => Operator.WithLabel(spec, Label, "2"));
+        Run(40);
+        AssertHolds(canaries: 2, others: 1);
+    }
+
+    [Fact]
+    public void The_next_release_replaces_the_canary_and_its_new_replicas_get_the_stable_revision()
+    {
+        Hold(Three);
+        Update(spec => Operator.WithImage(spec, Third) with { Replicas = 4 });
+        Run(60);
+        Assert.Equal((3, 0, 1), (CountOf(Images.Slow), CountOf(Next), CountOf(Third)));
+    }
+
+    [Theory]
+    [InlineData("10%", ServiceMode.Replicated)]
+    [InlineData("-1", ServiceMode.Replicated)]
+    [InlineData("1", ServiceMode.GlobalJob)]
+    public void An_unusable_label_is_refused(string value, ServiceMode mode)
+    {
+        Assert.Contains(
+            Label,
+            Assert.Throws<ControlException>(() => User.Create(Operator.WithLabel(Web, Label, value) with { Mode = mode })).Message
+        );
+    }
+
+    private void Hold(ServiceSpec spec)
+    {
+        Deploy(spec);
+        UpdateTo(Next);
+        Run(40);
+        AssertHolds(canaries: 1, others: 2);
+    }
+
+    private void AssertHolds(int canaries, int others) =>
+        Assert.Equal((UpdatePhase.Holding, canaries, others), (Service.Update!.Phase, CountOf(Next), CountOf(Images.Slow)));
+}
