@@ -42,6 +42,34 @@ internal static class MemoryBenchmark
             Add(results, lab, $"with {tasks} tasks, after a restart");
         });
 
+    /// <summary>Changes 3,000 services without tasks nine times: in one lab a label, and in another a variable, which makes revisions.</summary>
+    public static async Task MeasureRevisionsAsync(string binary, Results results)
+    {
+        foreach (var revisions in new[] { 1, 10 })
+        {
+            await Bench.InLabAsync("bench-mem", 1, 0, binary, async lab =>
+            {
+                using var client = lab.Connect("m1");
+                await Parallel.ForAsync(0, 3000, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (index, end) =>
+                {
+                    var created = await client.CreateServiceAsync(Release(index, 0, 0), end);
+                    for (var change = 1; change < 10; change++)
+                    {
+                        var service = await client.ServiceAsync(created.ID, end);
+                        await client.UpdateServiceAsync(
+                            service.ID,
+                            service.Version!.Index,
+                            Release(index, change, change % revisions),
+                            end
+                        );
+                    }
+                });
+                await Task.Delay(3 * Settling);
+                Add(results, lab, $"with 3,000 services of {revisions} revisions");
+            });
+        }
+    }
+
     /// <summary>Creates services with a thousand tasks each that never run.</summary>
     public static async Task FillAsync(EngineClient client, int services)
     {
@@ -51,6 +79,20 @@ internal static class MemoryBenchmark
         }
 
         await WaitForTasksAsync(client, services);
+    }
+
+    private static ServiceSpec Release(int service, int label, int version)
+    {
+        var spec = Bench.Sleepers($"app-{service}", 0);
+        var container = spec.TaskTemplate!.ContainerSpec! with
+        {
+            Env = [$"VERSION={version}", $"DATABASE_URL=postgres://db/app-{service}"],
+        };
+        return spec with
+        {
+            Labels = new Dictionary<string, string> { ["change"] = $"{label}" },
+            TaskTemplate = spec.TaskTemplate with { ContainerSpec = container },
+        };
     }
 
     private static ServiceSpec Waiting(string name)
