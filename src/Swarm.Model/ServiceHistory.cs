@@ -66,6 +66,10 @@ public sealed record Revision : VersionedRecord
     /// </summary>
     [Key(5)]
     public byte[] Spec { get; init; } = [];
+
+    /// <summary>Whether it is stable, and short tasks have run to completion in all slots. The next revision may then do so too.</summary>
+    [Key(6)]
+    public bool Exits { get; init; }
 }
 
 /// <summary>Ordered from worst to best.</summary>

@@ -37,35 +37,31 @@ public sealed record ServiceUpdate : VersionedRecord
     [Key(8)]
     public bool IsPromoted { get; init; }
 
-    /// <summary>Whether the earlier tasks ran to completion in all slots. An exit status of 0 is then no failure.</summary>
-    [Key(9)]
-    public bool ExpectsExit { get; init; }
-
     /// <summary>The slots in which a new task has failed: their numbers, or the ids of a global service's nodes.</summary>
-    [Key(10)]
+    [Key(9)]
     public ImmutableArray<string> FailedSlots { get; init; } = [];
 
-    [Key(11)]
+    [Key(10)]
     public UpdateObstacle Wait { get; init; }
 
     /// <summary>Describes <see cref="Wait"/>, and begins with "waiting".</summary>
-    [Key(12)]
+    [Key(11)]
     public string WaitText { get; init; } = "";
 
     /// <summary>Why it is paused, or else why the update failed that it rolls back.</summary>
-    [Key(13)]
+    [Key(12)]
     public UpdateCause Cause { get; init; }
 
     /// <summary>Describes <see cref="Cause"/>.</summary>
-    [Key(14)]
+    [Key(13)]
     public string CauseText { get; init; } = "";
 
     /// <summary>The number of slots at its completion.</summary>
-    [Key(15)]
+    [Key(14)]
     public int Slots { get; init; }
 
     /// <summary>How many of them had no available node.</summary>
-    [Key(16)]
+    [Key(15)]
     public int UnavailableSlots { get; init; }
 }
 

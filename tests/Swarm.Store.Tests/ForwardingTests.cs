@@ -11,6 +11,18 @@ public sealed class ForwardingTests
     private const byte Commit = 0x40;
 
     [Fact]
+    public async Task A_decision_of_an_earlier_term_is_not_forwarded()
+    {
+        await using var cluster = await RaftTestCluster.FoundAsync("a");
+        await cluster.LeaderAsync();
+        await cluster.GrowAsync("b");
+        var deposed = cluster[await FollowerAsync(cluster)];
+        var decision = new StoreTransaction { Term = deposed.Leadership.Term - 1 }.Create(new Node { Id = "n" });
+
+        Assert.Equal(CommitStatus.NoLeader, (await cluster.Run(deposed.CommitAsync(decision, CancellationToken.None))).Status);
+    }
+
+    [Fact]
     public async Task Writes_through_a_follower_are_forwarded_in_batches_with_individual_results()
     {
         await using var cluster = await RaftTestCluster.FoundAsync("a");

@@ -70,6 +70,10 @@ public sealed class OldFormatTests
     }
 
     [Fact]
+    public void Records_of_the_first_revisions_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("revisions.snapshot"))), GoldenRevisions.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -41,8 +41,9 @@ internal sealed class ServiceWatch(bool isRollback)
                 (_highestDone, _progressedAt) = _rollback is null ? (0, now) : (_highestDone, _progressedAt);
                 _rollback = update.Message;
                 break;
+            case var _ when _rollback is not null:
             case "rollback_completed" when !isRollback:
-                return ServiceVerdict.FailedUpdate($"service {name} was rolled back: {_rollback ?? CauseOf(update)}");
+                return ServiceVerdict.FailedUpdate($"service {name} was rolled back: {_rollback ?? CauseOf(update!)}");
 
             case "updating" when UpdateFacts.Of(update).Wait == Model.UpdateObstacle.Promotion:
                 return ServiceVerdict.Converged with { Hold = $"service {name}: {update.Message}" };

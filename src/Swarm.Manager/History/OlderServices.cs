@@ -35,7 +35,7 @@ internal static class OlderServices
             var isRecorded =
                 status is null
                 || (status.StartedAt.GetValueOrDefault(), PhaseOf(status)) == (service.Update?.StartedAt, Shown(service.Update?.Phase));
-            return isRecorded ? service : service with { Update = UpdateOf(status!, history) };
+            return isRecorded ? service : WithUpdate(service);
         }
 
         var previous = 0;
@@ -57,7 +57,7 @@ internal static class OlderServices
             service.Spec,
             RevisionState.OnTrial
         );
-        return service with { History = history, Update = status is null ? null : UpdateOf(status, history) };
+        return WithUpdate(service with { History = history });
     }
 
     /// <summary>Makes the revision with this spec the current one, and adds it if it is unknown.</summary>
@@ -86,6 +86,27 @@ internal static class OlderServices
         return isPrevious ? task with { Revision = service.History.Previous } : task;
     }
 
+    private static Service WithUpdate(Service service)
+    {
+        var update = service.UpdateStatus is { } status ? UpdateOf(status, service.History) : null;
+        if (update is not { Phase: UpdatePhase.Completed, FailedSlots.IsEmpty: false, Kind: not UpdateKind.Rebalance })
+        {
+            return service with { Update = update };
+        }
+
+        // Older managers left these slots alone until the next update, as a pause does.
+        var cause = $"failed tasks in {update.FailedSlots.Length} of its slots";
+        return service.With(
+            update with
+            {
+                Phase = UpdatePhase.Paused,
+                CompletedAt = null,
+                Cause = UpdateCause.TaskFailure,
+                CauseText = cause,
+            }
+        );
+    }
+
     private static ServiceUpdate UpdateOf(UpdateStatus status, ServiceHistory history)
     {
         var (cause, text) = OlderTexts.CauseOf(status.Message);
@@ -104,6 +125,7 @@ internal static class OlderServices
             ProgressAt = status.FailedAt ?? status.StartedAt.GetValueOrDefault(),
             CompletedAt = status.CompletedAt,
             FailedSlots = status.FailedSlots,
+            HasPassedTrial = PhaseOf(status) == UpdatePhase.Completed && status.FailedSlots.IsEmpty,
             Wait = OlderTexts.WaitOf(status.Message),
             Cause = cause,
             CauseText = text,

@@ -25,10 +25,10 @@ internal sealed class Budget
             - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next))
             - MovedOnTrial(pass, slots);
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
-        if (!pass.Update.IsHalted && (!pass.Update.IsActive || DependencyGate.Reason(pass.View, pass.Service) is null))
+        if (!pass.Update.IsActive || DependencyGate.Reason(pass.View, pass.Service) is null)
         {
             var busy = slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
-            _updates = Math.Min(limit - busy, Canary.RoomOf(pass, slots));
+            _updates = Math.Min(limit - busy, Canary.RoomOf(pass));
         }
 
         // A successor without a node may need the room that the others leave, so the group does not wait for it.
@@ -38,7 +38,21 @@ internal sealed class Budget
         StopsAll = pass.Update.IsAllAtOnce && placed.Exists(next => next.Status.State == TaskState.Ready);
         IsStopping =
             pass.Update.IsAllAtOnce
-            && slots.SelectMany(slot => slot.Slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task));
+            && (
+                placed.Count > 0
+                || pass.Kept.SelectMany(slot => slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task))
+            );
+        IsBlocked =
+            _stops <= 0
+            && _updates == 0
+            && slots.Exists(slot =>
+                slot
+                    is {
+                        Condition: SlotCondition.Outdated,
+                        Progress: SlotProgress.Outdated,
+                        Slot.Holder: { Restarts: > 0, Status.State: < TaskState.Running }
+                    }
+            );
     }
 
     /// <summary>Whether the successors of the update's present group could start, so that their predecessors stop together.</summary>
@@ -49,6 +63,9 @@ internal sealed class Budget
 
     /// <summary>Whether no new task may start yet, because it would meet an old one.</summary>
     internal bool IsStopping { get; }
+
+    /// <summary>Whether an old task that has crashed keeps the others from being stopped, so that its slot must go first.</summary>
+    internal bool IsBlocked { get; }
 
     internal bool TryUpdate() => _updates-- > 0;
 

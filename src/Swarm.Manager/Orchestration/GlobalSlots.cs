@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Model;
@@ -28,11 +29,15 @@ internal static class GlobalSlots
 
         var model = SlotRevision.OfNew(pass);
         var taken = pass.Kept.Select(slot => slot.Key.NodeId).ToHashSet();
-        foreach (var node in pass.View.Nodes.Where(model is null ? isEligible : NodesOf(model.Spec)))
+        var hasEarlier = model is null ? _ => false : NodesOf(model.Spec);
+
+        // A node that only the current revision accepts gets that one, as far as the update may still take slots.
+        var room = model is null ? long.MaxValue : Canary.RoomOf(pass);
+        foreach (var node in pass.View.Nodes.Where(node => !taken.Contains(node.Id) && (hasEarlier(node) || isEligible(node))))
         {
-            if (!taken.Contains(node.Id) && MayStart(pass, node))
+            if (MayStart(pass, node) && (hasEarlier(node) || room-- > 0))
             {
-                pass.Start(new SlotKey(0, node.Id), TaskState.Running, model);
+                pass.Add(new SlotKey(0, node.Id), hasEarlier(node) ? model : null);
             }
         }
     }

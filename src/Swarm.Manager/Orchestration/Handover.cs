@@ -52,6 +52,10 @@ internal static class Handover
         {
             pass.Stop(holder, state.Reason);
         }
+        else if (budget.IsBlocked && state.Progress == SlotProgress.Preparing && !StartsFirst(pass, state) && pass.Serves(holder))
+        {
+            pass.Withdraw(next, StopReasons.NotNeeded);
+        }
     }
 
     internal static bool IsPrepared(ServicePass pass, SwarmTask next) =>

@@ -74,7 +74,7 @@ internal static class ReplicatedSlots
         var model = SlotRevision.OfNew(pass);
         foreach (var number in free.TakeWhile(_ => pass.Batch.HasRoom(1)))
         {
-            pass.Start(new SlotKey(number, ""), TaskState.Running, model);
+            pass.Add(new SlotKey(number, ""), model);
         }
     }
 

@@ -200,5 +200,10 @@ internal static class SlotClassifier
     /// <summary>Without the wait for a proof, a version that crashes after a second could replace all tasks before it does.</summary>
     private static bool IsMonitored(ServicePass pass, SwarmTask running) =>
         pass.Update.IsOnTrial
-        || (pass.Update.IsActive && pass.Update.Includes(running) && !pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay));
+        || (
+            pass.Update.IsActive
+            && pass.Update.Includes(running)
+            && running.Restarts <= 1
+            && !pass.HasPassed(running.Meta.UpdatedAt, pass.Update.Config.Delay)
+        );
 }

@@ -56,6 +56,6 @@ internal static class SlotRevision
         }
 
         var isOfUpdate = state.Condition is SlotCondition.Outdated or SlotCondition.Ended || next.IsFallback || !pass.Update.IsOnTrial;
-        return Of(pass, state.Slot) is null || (isOfUpdate && !pass.Update.IsHalted);
+        return Of(pass, state.Slot) is not { } model || pass.HasSpecOf(next, model) || (isOfUpdate && !pass.Update.IsHalted);
     }
 }

@@ -120,7 +120,7 @@ internal static class SlotRules
             holder is { DesiredState: TaskState.Ready, Status.State: <= TaskState.Ready }
             && slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped)
             && HasWaited(pass, slot, holder)
-            && !budget.IsStopping
+            && (!budget.IsStopping || pass.HasDrifted(holder))
         )
         {
             pass.Release(holder);

@@ -90,6 +90,30 @@ public sealed class CanaryTests : MishapTest
         );
     }
 
+    [Fact]
+    public void Deploying_the_earlier_file_removes_the_canary()
+    {
+        Hold(Three);
+        UpdateTo(Images.Slow);
+        Run(40);
+        AssertServing(3, Images.Slow);
+        Assert.Equal(UpdateState.Completed, Status.State);
+    }
+
+    [Fact]
+    public void A_canary_that_crashes_again_fails_the_continued_update()
+    {
+        Hold(Three);
+        Crash(Serving.Single(task => task.Revision == 2));
+        Run(30);
+        Update(spec => spec);
+        Run(30);
+        AssertHolds(canaries: 1, others: 2);
+        Crash(Serving.Single(task => task.Revision == 2));
+        Run(5);
+        Assert.Equal(UpdateState.Paused, Status.State);
+    }
+
     private void Hold(ServiceSpec spec)
     {
         Deploy(spec);

@@ -162,4 +162,22 @@ public sealed class HistoryTests : MishapTest
         Run(20);
         Assert.Equal([1, 1, 1], Tasks.Where(task => task.DesiredState == TaskState.Running).Select(task => task.Revision));
     }
+
+    [Fact]
+    public void An_update_that_an_older_manager_completed_without_its_slots_replaces_no_task()
+    {
+        Deploy(Web with { Replicas = 1 });
+        var status = new UpdateStatus { State = UpdateState.Completed, FailedSlots = ["1"] };
+        var older = Service with
+        {
+            Spec = Operator.WithImage(Service.Spec, Next),
+            PreviousSpec = Service.Spec,
+            SpecVersion = Service.Meta.Version,
+            UpdateStatus = status,
+        };
+        World.Call(() => World.Write(new StoreTransaction().Update(older)));
+        Run(60);
+        AssertUntouched();
+        Assert.Equal((UpdateState.Paused, 2), (Status.State, Service.History.Current));
+    }
 }

@@ -158,4 +158,58 @@ public sealed class SlotRevisionTests : MishapTest
         Run(30);
         Assert.Equal([1UL, 2, 3], Serving.Select(task => task.Slot).Order().ToList());
     }
+
+    [Fact]
+    public void A_short_outage_of_the_old_tasks_does_not_end_a_pause()
+    {
+        Deploy(Web with { Mode = ServiceMode.Global });
+        BreakStarts(Next);
+        UpdateTo(Next);
+        Run(10);
+        BreakStarts();
+        Run(60);
+        Interrupt(Outage.Cut, 6, Workers[1..]);
+        Assert.Equal((UpdateState.Paused, 2), (Status.State, CountOf(Images.Slow)));
+    }
+
+    [Fact]
+    public void An_old_task_that_breaks_during_the_first_pull_is_updated_first()
+    {
+        Deploy(Web with { Replicas = 3 });
+        Workers.ForEach(machine => machine.Executor.PullSeconds = 5);
+        UpdateTo(Next);
+        Run(2);
+        BreakStarts(Images.Slow);
+        Crash(Serving.Single(task => task.Slot == 3));
+        Run(90);
+        AssertServing(3, Next);
+        Assert.Equal(2, FewestServing);
+    }
+
+    [Fact]
+    public void A_global_service_moves_to_a_node_that_meets_its_new_constraint_only_later()
+    {
+        Deploy(Web with { Mode = ServiceMode.Global });
+        User.Set(World.Machines[0], NodeAvailability.Pause);
+        Update(spec => Operator.WithConstraint(spec, "node.id==node0"));
+        Run(20);
+        User.Set(World.Machines[0], NodeAvailability.Active);
+        Run(40);
+        Assert.Equal("node0", Assert.Single(Serving).NodeId);
+    }
+
+    [Fact]
+    public void A_rollback_that_never_ran_is_not_the_target_of_the_next()
+    {
+        Deploy(Web with { Replicas = 1, Update = RollsBack });
+        UpdateTo(Next);
+        Run(30);
+        BreakPulls(Images.Slow);
+        RollBack();
+        Run(20);
+        BreakPulls();
+        UpdateTo(Images.Broken);
+        Run(40);
+        AssertServing(1, Next);
+    }
 }

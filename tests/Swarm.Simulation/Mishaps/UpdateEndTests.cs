@@ -76,11 +76,11 @@ public sealed class UpdateEndTests : MishapTest
     {
         Deploy(Web with { Update = new() });
         (Workers[0].Executor.PullSeconds, Workers[0].Executor.StopTime) = (pull, TimeSpan.FromSeconds(stop));
-        UpdateTo(Next);
+        Update(spec => Operator.WithImage(spec, Next) with { Replicas = 9 });
         Run(20);
         Assert.Equal(pull > 0 ? 6 : 2, CountOf(Images.Slow));
         Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(Next) > 0 && CountOf(Images.Slow) > 0));
-        AssertServing(6, Next);
+        AssertServing(9, Next);
     }
 
     [Theory]
@@ -109,5 +109,30 @@ public sealed class UpdateEndTests : MishapTest
         Heal(Workers[0]);
         Run(30);
         AssertServing(1, Next);
+    }
+
+    [Fact]
+    public void A_program_that_always_ends_is_updated_after_a_bad_version_and_with_a_long_delay()
+    {
+        User.Create(
+            Operator.WithImage(Web with { Replicas = 2, Update = OneByOne with { Delay = TimeSpan.FromSeconds(20) } }, Images.Brief)
+        );
+        Run(30);
+        UpdateTo(Images.Broken);
+        Run(30);
+        UpdateTo(Images.Brief + ":2");
+        Run(120);
+        Assert.Equal("update completed", Status.Message);
+    }
+
+    [Fact]
+    public void An_update_whose_way_back_has_lost_its_secret_is_paused()
+    {
+        Deploy(User.WithSecret(Web with { Replicas = 1, Update = RollsBack }, "old"));
+        Update(spec => Operator.WithImage(User.WithSecret(spec, "new"), Images.Unhealthy));
+        Run(3);
+        World.Call(() => World.Write(new Store.StoreTransaction().Delete(World.Store.View.Secrets.Find("old")!)));
+        Run(30);
+        Assert.EndsWith("so it cannot be rolled back", Status.Message);
     }
 }

@@ -60,7 +60,7 @@ internal static class UpdateRules
             Container = task.Container with { Image = found.Image },
             Placement = task.Placement with { ImagePlatforms = found.Platforms ?? [] },
         };
-        var updated = Revisions.Change(OlderServices.Adopted(service), service.Spec with { Task = next }, "automatic update", now);
+        var updated = Revisions.Change(OlderServices.Adopted(service), service.Spec with { Task = next }, ImageHistory.Author, now);
         return ImageHistory.Add(
             isJob ? updated : RollingUpdate.Start(updated, new() { From = updated.History.Previous }, now),
             new ImageUpdate

@@ -173,7 +173,11 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                 yield return $"service {name} has a constraint on node.id, and all nodes have new ids";
             }
 
-            if (service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused)
+            if (Rollout.Canary.Limits(service))
+            {
+                yield return $"service {name} had canaries that were not promoted, so their update begins again";
+            }
+            else if (service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused)
             {
                 yield return $"service {name} had a paused update, and all its tasks now start with the spec of that update";
             }

@@ -62,7 +62,9 @@ internal static class RestoredRecords
             Job = saved.Job is { } job ? job with { IsHeld = true } : null,
             Cron = saved.Cron is { } cron ? cron with { Schedule = "", Runs = [.. cron.Runs.Select(Ended)] } : null,
         };
-        return ImageHistory.Current(saved) is null ? restored : RollingUpdate.Start(restored, new() { From = saved.History.Previous }, now);
+        return ImageHistory.Current(saved) is null && !Canary.Limits(saved)
+            ? restored
+            : RollingUpdate.Start(restored, new() { From = saved.History.Previous }, now);
     }
 
     /// <summary>The data is missing until a node shows it, or an operator restores it.</summary>

@@ -27,21 +27,24 @@ internal static class Canary
     internal static bool Limits(Service service) =>
         service.Update is { Kind: UpdateKind.Update, Phase: not UpdatePhase.Completed, IsPromoted: false } && CountIn(service.Spec) > 0;
 
-    /// <summary>Returns how many more slots the update may take. A canary whose node is away shows nothing, and does not count.</summary>
-    internal static long RoomOf(ServicePass pass, List<SlotState> slots) =>
-        Limits(pass.Service)
-            ? CountIn(pass.Service.Spec)!.Value
-                - slots.Count(slot => slot.Progress != SlotProgress.Unavailable && !slot.Slot.Live.All(pass.HasDrifted))
+    /// <summary>Returns how many more slots the update may take. </summary>
+    internal static long RoomOf(ServicePass pass)
+    {
+        if (pass.Update.IsHalted)
+        {
+            return 0;
+        }
+
+        return Limits(pass.Service)
+            ? CountIn(pass.Service.Spec)!.Value - pass.Kept.Count(slot => !slot.Live.All(pass.HasDrifted))
             : long.MaxValue;
+    }
 
     /// <summary>Returns whether the update has taken all the slots that it may, and their new tasks run.</summary>
     internal static bool AreRunning(ServicePass pass, List<SlotState> slots) =>
         !pass.Update.IsOnTrial
         && !slots.Exists(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting)
-        && (
-            RoomOf(pass, slots) <= 0
-            || !slots.Exists(slot => slot is { Progress: SlotProgress.Outdated, Condition: not SlotCondition.Excluded })
-        );
+        && (RoomOf(pass) <= 0 || !slots.Exists(slot => slot is { Progress: SlotProgress.Outdated, Condition: not SlotCondition.Excluded }));
 
     internal static ServiceUpdate Held(Service service) =>
         service.Update! with

@@ -10,6 +10,7 @@ namespace Swarm.Manager.Rollout;
 internal static class ImageHistory
 {
     internal const int MaxEntries = 10;
+    internal const string Author = "automatic update";
 
     /// <summary>Maximum number of rolled back images that are remembered.</summary>
     private const int MaxRejected = 20;
@@ -61,9 +62,7 @@ internal static class ImageHistory
         var image = service.Spec.Task.Container.Image;
         if (service.ImageUpdates is not { } updates || image == before)
         {
-            return Current(service) is not null && service.Update is null
-                ? RollingUpdate.Start(service, new() { From = service.History.Previous }, now)
-                : service;
+            return service;
         }
 
         updates = updates with { Available = "", Problem = "", ManagerTag = "", Rejected = updates.Rejected.Remove(image) };

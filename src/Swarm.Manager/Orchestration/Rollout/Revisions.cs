@@ -15,7 +15,6 @@ internal static class Revisions
         }
 
         var changed = Enter(service, spec, service.History.Find(service.History.Current)!);
-        var again = new ServiceUpdate { ExpectsExit = service.Update?.ExpectsExit == true };
         return service.Update switch
         {
             null or { Phase: UpdatePhase.Completed } => changed with { UpdateStatus = null },
@@ -27,14 +26,10 @@ internal static class Revisions
             { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
 
             // Clients take a rollback for the failure of their own request, so it goes on as an update without a way back.
-            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, again with { From = update.To, IsPromoted = true }, now),
+            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, new() { From = update.To, IsPromoted = true }, now),
             { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(
                 changed,
-                again with
-                {
-                    From = update.From,
-                    IsPromoted = update.IsPromoted,
-                },
+                new() { From = update.From, IsPromoted = update.IsPromoted },
                 now
             ),
             { Phase: UpdatePhase.Holding } update when Canary.CountIn(spec) != Canary.CountIn(service.Spec) => changed.With(
@@ -45,16 +40,12 @@ internal static class Revisions
     }
 
     /// <summary>Returns the service on its way back to an earlier revision.</summary>
-    /// <param name="rollback">Names that revision, and the cause.</param>
+    /// <param name="rollback">Names the cause and that revision, or 0 if the spec is a new one.</param>
     internal static Service Return(Service service, ServiceSpec spec, ServiceUpdate rollback, DateTimeOffset now)
     {
-        rollback = rollback with
-        {
-            Kind = UpdateKind.Rollback,
-            From = service.History.Current,
-            ExpectsExit = service.Update?.ExpectsExit == true,
-        };
-        var returned = RollingUpdate.Start(Enter(service, spec, service.History.Find(rollback.To)!), rollback, now);
+        var revision = service.History.Find(rollback.To) ?? RevisionArchive.Next(service, spec, ImageHistory.Author, now);
+        rollback = rollback with { Kind = UpdateKind.Rollback, From = service.History.Current };
+        var returned = RollingUpdate.Start(Enter(service, spec, revision), rollback, now);
         return ImageHistory.RolledBack(returned, service.Spec.Task.Container.Image, returned.UpdateStatus!.Message, now);
     }
 
@@ -62,7 +53,10 @@ internal static class Revisions
     internal static bool Renumber(ServicePass pass)
     {
         var (service, constraints) = (pass.Service, pass.Service.Spec.Task.Placement.Constraints);
-        var placed = pass.Slots.Values.SelectMany(slot => slot.Live).Where(task => task.Status.State >= TaskState.Assigned);
+        var placed = pass
+            .Slots.Values.Select(slot => slot.Holder)
+            .OfType<SwarmTask>()
+            .Where(task => task.Status.State >= TaskState.Assigned);
         foreach (var task in placed.Where(task => task.Revision != service.History.Current && !pass.HasDrifted(task)))
         {
             var spec = task.Spec with { Placement = task.Spec.Placement with { Constraints = constraints } };
@@ -85,11 +79,10 @@ internal static class Revisions
     private static Service Enter(Service service, ServiceSpec spec, Revision revision)
     {
         var (history, previous) = (service.History, service.PreviousSpec);
-        var isSame = revision.Number == history.Current;
+        var (isSame, update, target) = (revision.Number == history.Current, new UpdateTerms(service), history.StateOf(history.Previous));
+        var hasDoneBetter = target > history.StateOf(history.Current) || (target == RevisionState.Stable && update.IsOnTrial);
         var keepsTarget =
-            history.Current == 0
-            || history.StateOf(history.Previous) > history.StateOf(history.Current)
-            || (isSame && (new UpdateTerms(service).IsUnfinished || !SpecChanges.Of(service.Spec, spec).Any()));
+            history.Current == 0 || hasDoneBetter || (isSame && (update.IsUnfinished || !SpecChanges.Of(service.Spec, spec).Any()));
         if (!keepsTarget)
         {
             (history, previous) = (history with { Previous = history.Current }, service.Spec);

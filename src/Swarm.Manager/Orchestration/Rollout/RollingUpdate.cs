@@ -29,10 +29,11 @@ internal static class RollingUpdate
     internal static Service? Begin(ServicePass pass)
     {
         var (service, held) = (pass.Service, pass.Slots.Values.Where(slot => slot.Holder is not null));
-        if (service.Update is null && held.Any(slot => pass.HasDrifted(slot.Holder!)))
+        if (service.Update is null && (held.Any(slot => pass.HasDrifted(slot.Holder!)) || ImageHistory.Current(service) is not null))
         {
-            var exits = held.All(slot => slot.HasCompleted && !pass.HasServedFor(slot.Holder!, RevisionVerdict.RecoveryTime));
-            return Start(service, new() { From = service.History.Previous, ExpectsExit = exits }, pass.Now);
+            // Deploying the earlier file again is a way back, which needs no canary.
+            var returns = service.PreviousSpec is { } previous && !SpecChanges.AffectTasks(previous, service.Spec);
+            return Start(service, new() { From = service.History.Previous, IsPromoted = returns }, pass.Now);
         }
 
         var isMoving =
@@ -73,9 +74,7 @@ internal static class RollingUpdate
             return Complete(pass, slots, update! with { HasPassedTrial = true, Cause = UpdateCause.None, CauseText = "" });
         }
 
-        return RevisionVerdict.Of(pass, slots, update) == history.StateOf(history.Current)
-            ? null
-            : RevisionVerdict.With(pass, slots, update);
+        return RevisionVerdict.Of(pass, slots, update) == history.Find(history.Current) ? null : RevisionVerdict.With(pass, slots, update);
     }
 
     private static Service? Continue(ServicePass pass, List<SlotState> slots, ServiceUpdate update)

@@ -83,7 +83,7 @@ internal static class UpdateFailure
     private static bool HasCrashed(ServicePass pass, SwarmTask task) =>
         NodeHealth.EndedByItself(task)
         && !task.Status.IsExitUnknown
-        && !(task.Status.State == TaskState.Complete && pass.Service.Update!.ExpectsExit);
+        && !(task.Status.State == TaskState.Complete && pass.Update.ExpectsExit);
 
     /// <summary>A full disk says nothing about the new spec. The node may not have reported it yet.</summary>
     private static bool IsFaultOfNode(ServicePass pass, Slot slot, SwarmTask task)
@@ -119,8 +119,10 @@ internal static class UpdateFailure
         };
         if (automatic is not null)
         {
-            // Only the tasks return, because a user may have changed other settings since.
-            target = paused.Spec with { Task = target.Task };
+            // Only the image returns, because a user may have changed other settings since.
+            var task = paused.Spec.Task with { Container = paused.Spec.Task.Container with { Image = automatic.From } };
+            target = paused.Spec with { Task = task with { Placement = task.Placement with { ImagePlatforms = automatic.FromPlatforms } } };
+            rollback = SpecChanges.AffectTasks(paused.PreviousSpec, target) ? rollback with { To = 0 } : rollback;
         }
 
         if (!RollbackNeeds.AreMet(pass.View, target))
@@ -131,7 +133,7 @@ internal static class UpdateFailure
 
         // As in Docker, no further rollback leads to the spec that has failed.
         var returned = Revisions.Return(paused, target, rollback, pass.Now);
-        return returned with { PreviousSpec = null, History = returned.History with { Previous = 0 } };
+        return rollback.To == 0 ? returned : returned with { PreviousSpec = null, History = returned.History with { Previous = 0 } };
     }
 
     private static string Detail(string error) => error.Length > 0 ? $": {error[..Math.Min(error.Length, MaxErrorLength)]}" : "";

@@ -19,7 +19,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
     internal static UpdateWait Of(ServicePass pass, List<SlotState> slots)
     {
         var with = slots.ToLookup(slot => slot.Progress);
-        var (outdated, failed) = (with[SlotProgress.Outdated], with[SlotProgress.Failed].Count());
+        var (outdated, failed) = (Canary.RoomOf(pass) > 0 ? with[SlotProgress.Outdated] : [], with[SlotProgress.Failed].Count());
         if (outdated.Any() && DependencyGate.Reason(pass.View, pass.Service) is { } dependency)
         {
             return new(UpdateObstacle.Dependency, dependency);

@@ -70,9 +70,9 @@ internal sealed class ServicePass(
 
     /// <summary>Returns whether the current revision has worked in the slot for this long, or has done its work there.</summary>
     internal bool IsSteady(Slot slot, TimeSpan time) =>
-        slot.LastHolder is { } last
-        && !HasDrifted(last)
-        && (HasServedFor(last, time) || (Service.Update?.ExpectsExit != false && slot.HasCompleted));
+        slot.LastHolder is { } last && !HasDrifted(last) && (HasServedFor(last, time) || (Update.ExpectsExit && HasCompleted(slot)));
+
+    internal bool HasCompleted(Slot slot) => slot.LastEnded is { Status.State: TaskState.Complete } last && !HasDrifted(last);
 
     internal bool IsStable(SwarmTask task) => Service.History.StateOf(task.Revision) == RevisionState.Stable;
 
@@ -145,6 +145,8 @@ internal sealed class ServicePass(
     internal bool AreOthersStopped(Slot slot, SwarmTask except) => slot.Tasks.All(task => task.Id == except.Id || IsStopped(task));
 
     internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null) => Batch.Create(NewTask(slot, desired, model));
+
+    internal void Add(SlotKey slot, SwarmTask? model) => Start(slot, Update.IsAllAtOnce ? TaskState.Ready : TaskState.Running, model);
 
     internal SwarmTask NewSuccessor(Slot slot, TaskState desired, SwarmTask? model) =>
         NewTask(slot.Key, desired, model) with

@@ -50,10 +50,8 @@ internal sealed class Slot
 
     internal SwarmTask? LastHolder => Holder ?? Holders.LastOrDefault();
 
-    /// <summary>Whether the last task that ended had the slot's revision, and ran to completion.</summary>
-    internal bool HasCompleted =>
-        Holders.LastOrDefault(NodeHealth.EndedByItself) is { Status.State: TaskState.Complete } last
-        && last.Revision == LastHolder!.Revision;
+    /// <summary>The last task that has ended by itself.</summary>
+    internal SwarmTask? LastEnded => Holders.LastOrDefault(NodeHealth.EndedByItself);
 
     internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service) =>
         new(

@@ -27,7 +27,7 @@ internal sealed class UpdateTerms(Service service)
     internal UpdateConfig Config => (IsRollingBack ? service.Spec.Rollback : service.Spec.Update) ?? Default;
 
     /// <summary>Whether all tasks are replaced together, which is how users keep two versions from meeting.</summary>
-    internal bool IsAllAtOnce => IsActive && Config is { Parallelism: 0, Order: UpdateOrder.StopFirst };
+    internal bool IsAllAtOnce => IsActive && IsUnfinished && Config is { Parallelism: 0, Order: UpdateOrder.StopFirst };
 
     /// <summary>How long a new task is watched. As in SwarmKit, that covers the delay.</summary>
     internal TimeSpan Watch => Config.Monitor > Config.Delay ? Config.Monitor : Config.Delay;
@@ -38,11 +38,16 @@ internal sealed class UpdateTerms(Service service)
     /// <summary>A new task that ends within this time has failed. As in SwarmKit, zero means the default.</summary>
     internal TimeSpan FailureTime => Watch > TimeSpan.Zero ? Watch : DefaultMonitor;
 
+    /// <summary>Whether an exit status of 0 is a success. For a server, it is a failure.</summary>
+    internal bool ExpectsExit =>
+        service.Update is not { } update
+        || service.History.Revisions.Any(one => one.Exits && (one.Number == update.From || one.Number == update.To));
+
     internal bool HasFailedIn(SlotKey slot) => _failed.Count > 0 && _failed.Contains(slot.ToString());
 
     /// <summary>Returns whether a slot keeps its revision, even if that does not run.</summary>
     internal bool Spares(SlotKey slot) => (IsUnfinished && IsHalted) || HasFailedIn(slot);
 
-    /// <summary>Returns whether the task was created since the update began.</summary>
-    internal bool Includes(SwarmTask task) => task.Meta.CreatedAt >= service.Update?.StartedAt;
+    /// <summary>Returns whether the task was created or has changed its state since the update began.</summary>
+    internal bool Includes(SwarmTask task) => task.Meta.UpdatedAt >= service.Update?.StartedAt;
 }

@@ -114,6 +114,21 @@ public sealed class ImageUpdateTests : IOutsideRegistries
     }
 
     [Fact]
+    public async Task Rollback_of_an_image_keeps_what_a_user_has_changed_meanwhile()
+    {
+        await CreateAsync();
+        _version = 2;
+        await PassAsync(6);
+        await _cluster.UpdateAsync(spec => spec with { Task = spec.Task with { PidsLimit = 9 } });
+        _cluster.End(TaskState.Failed, task => task.Spec.PidsLimit == 9);
+        await PassAsync(6, 6, 6);
+        Assert.Equal(
+            [(Image(1), 9, 4), (Image(1), 9, 4)],
+            _cluster.Running.Select(task => (task.Spec.Container.Image, task.Spec.PidsLimit, task.Revision))
+        );
+    }
+
+    [Fact]
     public async Task Manual_rollback_is_not_undone_unless_a_user_forces_it()
     {
         await CreateAsync();
