@@ -90,7 +90,7 @@ internal static class MemoryBenchmark
         };
         return spec with
         {
-            Labels = new Dictionary<string, string> { ["change"] = $"{label}" },
+            Labels = new Dictionary<string, string?> { ["change"] = $"{label}" },
             TaskTemplate = spec.TaskTemplate with { ContainerSpec = container },
         };
     }

@@ -171,7 +171,7 @@ internal static class SlotClassifier
             _ when HasUnusableNode(pass, slot.Key) && (pass.IsStale(holder) || !pass.Serves(holder)) => SlotProgress.Unavailable,
             _ when pass.IsStale(holder) => SlotProgress.Outdated,
             _ when pass.IsUnplaceable(holder) => SlotProgress.Unavailable,
-            _ when holder.Status.State != TaskState.Running && !pass.IsSteady(slot, TimeSpan.Zero) => SlotProgress.Starting,
+            _ when !holder.Status.IsUp && !pass.IsSteady(slot, TimeSpan.Zero) => SlotProgress.Starting,
             _ => IsMonitored(pass, holder) ? SlotProgress.Monitored : SlotProgress.Updated,
         };
     }

@@ -57,7 +57,7 @@ internal static class DependencyGate
                 ? null
                 : $"waiting for service {dependency.Service} to start",
             DependencyCondition.Healthy => present.Exists(task =>
-                task is { Status.State: TaskState.Running, DesiredState: TaskState.Running } && !NodeHealth.IsStopped(view, task)
+                task is { Status.IsUp: true, DesiredState: TaskState.Running } && !NodeHealth.IsStopped(view, task)
             )
                 ? null
                 : $"waiting for service {dependency.Service} to be healthy",

@@ -60,9 +60,7 @@ internal sealed class ServicePass(
 
     /// <summary>Returns whether the task runs and is healthy, on a node that is known to be alive.</summary>
     internal bool Serves(SwarmTask task) =>
-        task.Status is { State: TaskState.Running, Obstacle: not TaskObstacle.Unhealthy }
-        && View.Nodes.Find(task.NodeId) is { Status.State: NodeState.Ready } node
-        && !NodeHealth.HasLost(node, task);
+        task.Status.IsUp && View.Nodes.Find(task.NodeId) is { Status.State: NodeState.Ready } node && !NodeHealth.HasLost(node, task);
 
     /// <summary>A new leader has not heard from the nodes yet, so it first gives them the time to report.</summary>
     internal bool HasServedFor(SwarmTask task, TimeSpan time) =>
