@@ -18,6 +18,7 @@ internal static class OlderTexts
             TaskState.Preparing when message.StartsWith("waiting for network ", StringComparison.Ordinal) => TaskObstacle.Network,
             TaskState.Preparing when message == "waiting for its volume" => TaskObstacle.VolumeData,
             TaskState.Rejected when error.Contains("no space left", StringComparison.Ordinal) => TaskObstacle.DiskFull,
+            TaskState.Rejected when error.Contains(" is offline: use 'swarm lab load'", StringComparison.Ordinal) => TaskObstacle.Offline,
             TaskState.Rejected when message == "pulling" => TaskObstacle.NoImage,
             TaskState.Rejected or TaskState.Failed => OfFailed(error),
             _ => TaskObstacle.None,
@@ -71,4 +72,7 @@ internal static class OlderTexts
     /// <summary>Returns how many failures a completed update has tolerated, by the message of its status.</summary>
     internal static int FailuresOf(string message) =>
         message.Split(' ') is [.., var count, "of", _, "new", "tasks", "failed"] && int.TryParse(count, out var failures) ? failures : 0;
+
+    internal static bool HasFailedEverywhere(string message) =>
+        message.Split(' ') is [.., var count, "of", var all, "new", "tasks", "failed"] && count == all;
 }

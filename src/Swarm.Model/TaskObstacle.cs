@@ -53,4 +53,7 @@ public enum TaskObstacle : byte
 
     /// <summary>It waits for a host port that another task of its node holds.</summary>
     HostPort = 16,
+
+    /// <summary>Its node lacks the image, and is part of a lab that is offline.</summary>
+    Offline = 17,
 }

@@ -10,7 +10,7 @@ namespace Swarm.Cli.Services;
 /// <param name="Done">Running tasks of the current spec, or completions of a job.</param>
 /// <param name="Unit">Text after "tasks" in a progress line.</param>
 /// <param name="Problem">What keeps the service from converging. `null` if nothing is known or a task is still being tried.</param>
-/// <param name="IsFinal">No incomplete slot has a task that is meant to run, so nothing is being retried.</param>
+/// <param name="IsFinal">Nothing is being retried, or that cannot help.</param>
 internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, string? Problem, bool IsFinal)
 {
     private const string Exited = "container exited";
@@ -59,7 +59,8 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var isJudged = service.UpdateStatus?.State is "updating" or "rollback_started";
         var dependencies = Model.DependencyLabel.TryParse(service.Spec?.Labels?.GetValueOrDefault(Model.DependencyLabel.Name)) ?? [];
         var expectsDependency = dependencies.Any(other => isExpected(other.Service));
-        var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, expectsDependency)).ToList();
+        var exited = isOfStack ? $"{Exited} with status 0, and is restarted: if it should run once, write restart: \"no\"" : Exited;
+        var problems = open.Select(slot => ProblemOf(slot, isJob, isJudged, expectsDependency, exited)).ToList();
         var wait = UpdateFacts.Of(service.UpdateStatus).Wait;
         var isStuck = wait switch
         {
@@ -69,12 +70,10 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         };
         var ofUpdate = isStuck ? service.UpdateStatus!.Message : null;
         var problem = ofUpdate ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
-        if (isOfStack && problem?.EndsWith(Exited, StringComparison.Ordinal) == true)
-        {
-            problem += " with status 0, and is restarted: if it should run once, write restart: \"no\"";
-        }
-
-        return new ServiceProgress(done, wanted, unit, problem, !open.Exists(slot => slot.Exists(IsMeantToRun)))
+        var isFinal =
+            !open.Exists(slot => slot.Exists(IsMeantToRun))
+            || open.Exists(slot => slot.Exists(task => TaskErrors.ObstacleOf(task) == TaskObstacle.Offline));
+        return new ServiceProgress(done, wanted, unit, problem, isFinal)
         {
             HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
@@ -85,7 +84,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     }
 
     /// <summary>Returns `null` if the slot may still succeed.</summary>
-    private static string? ProblemOf(List<WireTask> slot, bool isJob, bool isJudged, bool expectsDependency)
+    private static string? ProblemOf(List<WireTask> slot, bool isJob, bool isJudged, bool expectsDependency, string exited)
     {
         var newest = slot[0];
         var state = newest.Status?.State ?? "";
@@ -104,7 +103,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         // A task that waits for its turn or has just started says nothing about the earlier ones.
         var isTried = !Ended.Contains(state) && (newest.DesiredState != "ready") && (isJob || state != "running");
         return !isTried && !isJudged && slot.Find(task => Ended.Contains(task.Status?.State)) is { } ended
-            ? WithTaskId(ended, TaskErrors.Of(ended) ?? Exited)
+            ? WithTaskId(ended, TaskErrors.Of(ended) ?? exited)
             : null;
     }
 

@@ -1,5 +1,4 @@
 using Swarm.Api.Wire;
-using Swarm.Registry;
 
 namespace Swarm.Cli.Services;
 
@@ -74,7 +73,8 @@ internal sealed class ServiceWatch(bool isRollback)
 
         if (progress.Problem is null)
         {
-            _progressedAt = progress.IsBusy ? now : _progressedAt;
+            // The managers have the deadline of an update, and know what counts as progress.
+            _progressedAt = progress.IsBusy || update is { ToRevision: not null, CompletedAt: null } ? now : _progressedAt;
             return IsJob(service) || now - _progressedAt < SilentTimeout + PausesOf(service)
                 ? null
                 : ServiceVerdict.Failed(
@@ -83,7 +83,7 @@ internal sealed class ServiceWatch(bool isRollback)
         }
 
         _stuckSince ??= now;
-        return now - _stuckSince >= (progress.IsFinal || LabRoute.SaysOffline(progress.Problem) ? FinalTimeout : Timeout)
+        return now - _stuckSince >= (progress.IsFinal ? FinalTimeout : Timeout)
             ? ServiceVerdict.Failed($"service {name} did not converge ({reached}): {progress.Problem}")
             : null;
     }
@@ -91,7 +91,7 @@ internal sealed class ServiceWatch(bool isRollback)
     private static bool HadFailures(UpdateStatus update) => UpdateFacts.Of(update).FailedSlots > 0;
 
     private static string CauseOf(UpdateStatus completed) =>
-        completed.Message?.Split(": ", 2) is [_, var cause] ? cause : "the update failed";
+        UpdateFacts.Of(completed).HasCause ? completed.Message!.Split(": ", 2)[^1] : "the update failed";
 
     /// <summary>Returns how long the managers may wait on purpose during an update or a rollback.</summary>
     private static TimeSpan PausesOf(Service service) =>

@@ -91,7 +91,10 @@ internal sealed class ContainerExecutor(
         }
         catch (EngineException e)
         {
-            throw new TaskRejectedException(e.Message) { Obstacle = TaskObstacle.NoImage };
+            throw new TaskRejectedException(e.Message)
+            {
+                Obstacle = Swarm.Registry.LabRoute.SaysOffline(e.Message) ? TaskObstacle.Offline : TaskObstacle.NoImage,
+            };
         }
     }
 

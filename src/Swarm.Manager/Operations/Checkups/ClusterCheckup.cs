@@ -235,7 +235,6 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         public TimeSpan Offset { get; init; }
         public TimeSpan Uncertainty { get; init; }
 
-        /// <summary>A node that does not know the call answers with gRPC's "Method is unimplemented".</summary>
-        public bool IsTooOld => Fault?.Message.Contains("unimplemented", StringComparison.OrdinalIgnoreCase) == true;
+        public bool IsTooOld => Fault is RpcFault { IsUnknownCall: true };
     }
 }

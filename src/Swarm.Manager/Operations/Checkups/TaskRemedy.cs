@@ -15,7 +15,10 @@ internal static class TaskRemedy
             TaskObstacle.NoGroup => Update("name a group that the image has, or a number", "--user USER:GROUP"),
             TaskObstacle.NoProgram => Update("name a program that the image has", "--args COMMAND"),
             TaskObstacle.Unhealthy => Update("repair what the health check tests, or correct the check", "--health-cmd COMMAND"),
-            TaskObstacle.NoImage => Update("check the registry and its login, or correct the name", "--image IMAGE"),
+            TaskObstacle.NoImage or TaskObstacle.Offline => Update(
+                "check the registry and its login, or correct the name",
+                "--image IMAGE"
+            ),
             _ when ended.Status.State == TaskState.Rejected => $"remove that cause, or correct service {name}",
             _ when ended.Status.IsExitUnknown => "wait for its replacement",
             _ => $"read its log: swarm service logs {name}",
@@ -24,5 +27,5 @@ internal static class TaskRemedy
         string Update(string remedy, string flag) => $"{remedy}: swarm service update {flag} {name}";
     }
 
-    internal static bool LacksImage(SwarmTask ended) => OlderTexts.ObstacleOf(ended.Status) == TaskObstacle.NoImage;
+    internal static bool LacksImage(SwarmTask ended) => OlderTexts.ObstacleOf(ended.Status) is TaskObstacle.NoImage or TaskObstacle.Offline;
 }

@@ -44,7 +44,7 @@ public sealed class ClusterCheckupTests
     {
         _nodes.Checkup = (node, _) =>
             node == "old"
-                ? throw new RpcFault(RpcStatus.Unavailable, "old did not respond: Method is unimplemented.")
+                ? throw new RpcFault(RpcStatus.Unavailable, "old lacks this call") { IsUnknownCall = true }
                 : Answer() with
                 {
                     Version = node == "a" ? "1.1.0" : "1.0.0",

@@ -127,7 +127,7 @@ internal sealed class AcmeClient : IDisposable
             {
                 return await SendAsync(HttpMethod.Post, url, Sign(url, payload), cancellation);
             }
-            catch (AcmeException e) when (attempt < MaxNonceAttempts && e.Is("badNonce"))
+            catch (AcmeException e) when (attempt < MaxNonceAttempts && e.Problem == ErrorPrefix + "badNonce")
             {
                 // The next attempt uses the nonce of this response.
             }
@@ -198,6 +198,7 @@ internal sealed class AcmeClient : IDisposable
             var isProblem = response.Content.Headers.ContentType?.MediaType == "application/problem+json" && answer.Body.Length > 0;
             throw new AcmeException(isProblem ? Describe(answer.Json) : $"{uri.Host} answered with status {(int)response.StatusCode}")
             {
+                Problem = isProblem ? (string?)answer.Json["type"] : null,
                 RetryAfter = answer.RetryAfter,
                 IsTemporary = response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError,
             };

@@ -9,6 +9,6 @@ internal sealed class AcmeException(string message, Exception? inner = null) : E
     /// <summary>Whether the CA was unreachable, out of order or slow, so that the same request may succeed later.</summary>
     internal bool IsTemporary { get; init; }
 
-    /// <summary>Returns whether the CA named this type of problem (RFC 8555, section 6.7).</summary>
-    internal bool Is(string type) => Message.EndsWith($"({type})", StringComparison.Ordinal);
+    /// <summary>The type of problem that the CA named (RFC 8555, section 6.7), or <c>null</c>.</summary>
+    internal string? Problem { get; init; }
 }
