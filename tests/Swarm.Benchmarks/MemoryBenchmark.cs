@@ -42,7 +42,7 @@ internal static class MemoryBenchmark
             Add(results, lab, $"with {tasks} tasks, after a restart");
         });
 
-    /// <summary>Changes 3,000 services without tasks nine times: in one lab a label, and in another a variable, which makes revisions.</summary>
+    /// <summary>Changes 3,000 empty services nine times: a label in one lab, and in another a variable, which makes revisions.</summary>
     public static async Task MeasureRevisionsAsync(string binary, Results results)
     {
         foreach (var revisions in new[] { 1, 10 })

@@ -138,6 +138,8 @@ public sealed class ProjectTests : IAsyncLifetime
         Compose("  web: {<<: *box, environment: [KEY=first], ports: [80:80]}\n  old: *box");
         await DeployAsync();
         await ExpectAsync("first", "exec", "shop_web", "env");
+        await ExpectAsync("stable", "service", "history", "shop_web");
+        await ExpectAsync("stable", "service", "history", "shop_old");
         var before = await OkAsync("service", "inspect", "shop_web", "shop_old");
 
         Write("key", "second");

@@ -67,7 +67,10 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
         );
         Assert.Equal("secondof nobody", (await SwarmAsync("exec", "shop_web", "cat", "/run/secrets/key", "/site")).Output);
         await DeployAsync();
-        Assert.Equal("shop_key.2", await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}"));
+        Assert.Equal("shop_key\nshop_key.2", await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}"));
+        File.WriteAllText(Path.Combine(_folder.FullName, "key"), "third");
+        await DeployAsync();
+        Assert.Equal("shop_key.2\nshop_key.3", await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}"));
 
         var removed = await SwarmAsync("stack", "rm", "shop");
         Assert.True(removed.ExitCode == 0, removed.ToString());

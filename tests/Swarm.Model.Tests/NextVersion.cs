@@ -52,9 +52,15 @@ public sealed record Service : VersionedRecord
     public ScaleStatus? Scale { get; init; }
 
     [Key(12)]
-    public string Owner { get; init; } = "nobody";
+    public ServiceHistory History { get; init; } = new();
 
     [Key(13)]
+    public ServiceUpdate? Update { get; init; }
+
+    [Key(14)]
+    public string Owner { get; init; } = "nobody";
+
+    [Key(15)]
     public ImmutableSortedDictionary<string, long> Budget { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
 }

@@ -99,9 +99,9 @@ internal sealed record StackPlan(
     /// <summary>Returns the lines of a dry run.</summary>
     internal IEnumerable<string> Describe(List<ServiceChange> changes)
     {
-        // An update makes the current spec the one for a rollback.
+        // A change makes the current spec the one for a rollback.
         var kept = Deployed.Except(Removed).ToList();
-        var untouched = kept.Where(one => !changes.Exists(change => change.Name == one.Spec!.Name));
+        var untouched = kept.Where(one => !changes.Exists(change => change.Name == one.Spec!.Name && change.Fields.Length > 0));
         List<ServiceSpec?> specs = [.. kept.Select(one => one.Spec), .. untouched.Select(one => one.PreviousSpec)];
         FilePlan[] files = [Secrets, Configs];
         return

@@ -7,7 +7,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Control;
 
-/// <summary>Finds the spec that a user's rollback returns to. Its methods throw a <see cref="ControlException"/> that names what is gone.</summary>
+/// <summary>Finds the spec that a user's rollback returns to. A <see cref="ControlException"/> names what is gone.</summary>
 internal static class RollbackTarget
 {
     /// <param name="revision">A number of the history, or <c>null</c> for the previous spec.</param>
@@ -41,7 +41,7 @@ internal static class RollbackTarget
 
         var spec = RevisionArchive.SpecOf(service, number)
             ?? throw ControlException.FailedPrecondition(
-                $"the settings of revision {number} were not kept, because the history of service {name} exceeds {RevisionArchive.MaxBytes >> 10} KiB"
+                $"the settings of revision {number} were not kept, because the history exceeds {RevisionArchive.MaxBytes >> 10} KiB"
             );
 
         // The load and the credentials of that time say nothing about today's.

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Swarm.Manager.Cron;
 using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Sites;
 using Swarm.Manager.Slots;
@@ -22,7 +21,7 @@ public static class LabelFeatures
         new(spec => DependencyLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(DependencyLabel.Name))),
         new(spec => DiscoveryLabel.Check(spec.Annotations.Labels)),
         new(Deadlines.Check),
-        new(Canary.Check),
+        new(CanaryLabel.Check),
         new(spec => RebalanceLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(RebalanceLabel.Name)))
         {
             Lead = term => term.RunAsync(new RebalancingLoop()),

@@ -89,13 +89,13 @@ internal static class OlderServices
     private static Service WithUpdate(Service service)
     {
         var update = service.UpdateStatus is { } status ? UpdateOf(status, service.History) : null;
-        if (update is not { Phase: UpdatePhase.Completed, FailedSlots.IsEmpty: false, Kind: not UpdateKind.Rebalance })
+        if (update is not { Phase: UpdatePhase.Completed, HasPassedTrial: false, Kind: not UpdateKind.Rebalance })
         {
             return service with { Update = update };
         }
 
-        // Older managers left these slots alone until the next update, as a pause does.
-        var cause = $"failed tasks in {update.FailedSlots.Length} of its slots";
+        // An update that has failed in all slots has not completed.
+        const string cause = "failed tasks in all slots";
         return service.With(
             update with
             {
@@ -125,7 +125,7 @@ internal static class OlderServices
             ProgressAt = status.FailedAt ?? status.StartedAt.GetValueOrDefault(),
             CompletedAt = status.CompletedAt,
             FailedSlots = status.FailedSlots,
-            HasPassedTrial = PhaseOf(status) == UpdatePhase.Completed && status.FailedSlots.IsEmpty,
+            HasPassedTrial = PhaseOf(status) == UpdatePhase.Completed && !OlderTexts.HasFailedEverywhere(status.Message),
             Wait = OlderTexts.WaitOf(status.Message),
             Cause = cause,
             CauseText = text,

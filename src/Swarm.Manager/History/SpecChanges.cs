@@ -5,7 +5,7 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Rollout;
 
-/// <summary>Names the settings in which two specs differ. Each entry copies one setting into an empty record, which can be compared.</summary>
+/// <summary>Names the settings in which two specs differ. Each entry copies one setting into an empty record to compare it.</summary>
 internal static class SpecChanges
 {
     internal const string Force = "force";

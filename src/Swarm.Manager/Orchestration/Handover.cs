@@ -52,7 +52,12 @@ internal static class Handover
         {
             pass.Stop(holder, state.Reason);
         }
-        else if (budget.IsBlocked && state.Progress == SlotProgress.Preparing && !StartsFirst(pass, state) && pass.Serves(holder))
+        else if (
+            budget.IsBlocked
+            && state.Progress == SlotProgress.Preparing
+            && next is { DesiredState: TaskState.Ready, Status.State: TaskState.Ready }
+            && pass.Serves(holder)
+        )
         {
             pass.Withdraw(next, StopReasons.NotNeeded);
         }

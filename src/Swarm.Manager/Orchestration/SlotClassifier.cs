@@ -125,8 +125,8 @@ internal static class SlotClassifier
 
     private static (SlotCondition, string) BySpec(ServicePass pass, Slot slot, SwarmTask holder)
     {
-        var isMoving = holder.IsRelocating && !pass.Update.HasFailedIn(slot.Key);
-        if (!(isMoving || pass.HasDrifted(holder)) || pass.Update.IsHalted)
+        // A slot in which a new task has failed is tried again only until the update completes, and never for a rebalance.
+        if (!pass.IsStale(holder) || pass.Update.IsHalted || (pass.Update.HasFailedIn(slot.Key) && !pass.Update.IsUnfinished))
         {
             return (SlotCondition.Steady, StopReasons.Superseded);
         }
@@ -183,7 +183,7 @@ internal static class SlotClassifier
         && pass.View.Nodes.Find(holder.NodeId)?.Status is { State: NodeState.Down, Since: { } since }
         && !pass.HasPassed(since, NodeHealth.Patience);
 
-    /// <summary>A further attempt that has taken the slot counts like the first, so that not all of them stop their tasks at once.</summary>
+    /// <summary>A further attempt that has taken the slot counts like the first, so that not all stop their tasks at once.</summary>
     private static bool HasFailed(ServicePass pass, Slot slot, SwarmTask holder) =>
         pass.Update.HasFailedIn(slot.Key)
         && (pass.HasDrifted(holder) || holder.Restarts > 0 || holder.Status.State.IsTerminal())

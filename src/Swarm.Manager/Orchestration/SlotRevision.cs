@@ -1,5 +1,4 @@
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -16,8 +15,7 @@ internal static class SlotRevision
     internal static SwarmTask? OfNew(ServicePass pass)
     {
         var (update, history) = (pass.Service.Update, pass.Service.History);
-        var isStopped =
-            pass.Update.IsUnfinished && (pass.Update.IsHalted || update!.Wait == UpdateObstacle.Placement || Canary.Limits(pass.Service));
+        var isStopped = pass.Update.IsConfined || (pass.Update.IsOnTrial && update!.Wait == UpdateObstacle.Placement);
         if (!isStopped || history.StateOf(history.Previous) is null or RevisionState.Failed)
         {
             return null;
@@ -42,7 +40,7 @@ internal static class SlotRevision
 
         // An update takes at once a slot that would stay empty, and one whose data has moved to a node for the new revision.
         var isGiven = !pass.Update.IsUnfinished || !pass.MayRestart(slot, last) || MoveGate.Stops(pass, last);
-        var isKept = !isGiven || pass.Update.Spares(slot.Key) || GlobalSlots.IsExcluded(pass, slot.Key);
+        var isKept = !isGiven || pass.Update.IsConfined || pass.Update.HasFailedIn(slot.Key) || GlobalSlots.IsExcluded(pass, slot.Key);
         return pass.HasDrifted(last) && isKept ? last : null;
     }
 

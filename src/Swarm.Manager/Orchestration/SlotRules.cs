@@ -1,6 +1,5 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
-using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -56,7 +55,7 @@ internal static class SlotRules
             case SlotCondition.Leaving when budget.TryMove():
                 Handover.Begin(pass, state, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Excluded when !pass.Update.IsOnTrial && !Canary.Limits(pass.Service):
+            case SlotCondition.Excluded when !pass.Update.IsOnTrial && !pass.Update.IsConfined:
                 pass.Stop(holder, state.Reason);
                 break;
             case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):

@@ -16,8 +16,8 @@ public sealed class FlagEffectTests
         "container attach --sig-proxy",
         "container run --sig-proxy",
         "image load --quiet",
-        .. new[] { "service create", "service update", "service scale", "service rollback", "stack deploy" }.SelectMany(command =>
-            new[] { $"{command} --detach", $"{command} --quiet" }
+        .. new[] { "service create", "service update", "service scale", "service rollback", "service promote", "stack deploy" }.SelectMany(
+            command => new[] { $"{command} --detach", $"{command} --quiet" }
         ),
     ];
 
@@ -38,6 +38,7 @@ public sealed class FlagEffectTests
         ["service create"] = "--detach app:1",
         ["service update"] = "--detach rich",
         ["service rollback"] = "--detach rich",
+        ["service promote"] = "--detach rich",
         ["service scale"] = "--detach rich=3",
         ["stack deploy"] = "--compose-file=~/compose.yaml shop",
         ["swarm join"] = "10.0.0.1:2377",

@@ -127,6 +127,7 @@ internal static partial class RecordingEngine
             ["secrets" or "configs"] when query.Contains("namespace", StringComparison.Ordinal) => "[]",
             ["secrets" or "configs"] => $"[{string.Join(',', PayloadNames.Select(Payload))}]",
             ["secrets" or "configs", var name] => Payload(name),
+            ["services", _, "history"] => """[{"Revision":1,"CreatedAt":"2024-01-01T00:00:00Z","Author":"","Changes":[],"Outcome":""}]""",
             ["services"] when query.Contains("%3Dnew", StringComparison.Ordinal) => "[]",
             ["services"] when query.Contains("%3Dshop", StringComparison.Ordinal) =>
                 $"[{Service("plain", "shop_web")},{Service("rich", "shop_old")}]",

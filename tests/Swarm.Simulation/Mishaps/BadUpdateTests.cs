@@ -34,7 +34,7 @@ public sealed class BadUpdateTests : MishapTest
         Update(spec => Operator.WithConstraint(spec, "node.labels.disk==sdd"));
         Run(55);
         Assert.StartsWith("update is waiting for a node: no suitable node (scheduling constraints", Status.Message);
-        Run(15);
+        Run(20);
         Assert.Equal(UpdateState.RollbackCompleted, Status.State);
         Assert.Contains("no suitable node", Status.Message);
         AssertUntouched();

@@ -114,6 +114,26 @@ public sealed class CanaryTests : MishapTest
         Assert.Equal(UpdateState.Paused, Status.State);
     }
 
+    [Fact]
+    public void A_replica_without_a_node_is_no_canary()
+    {
+        Hold(Three with { Replicas = 4, Task = Web.Task with { Placement = Web.Task.Placement with { MaxReplicasPerNode = 1 } } });
+        Assert.Equal(2, FewestServing);
+    }
+
+    [Fact]
+    public void Scaling_to_zero_and_back_promotes_nothing()
+    {
+        Deploy(Three);
+        UpdateTo(Next);
+        Run(2);
+        Scale(0);
+        Run(30);
+        Scale(3);
+        Run(60);
+        AssertHolds(canaries: 1, others: 2);
+    }
+
     private void Hold(ServiceSpec spec)
     {
         Deploy(spec);

@@ -167,7 +167,12 @@ public sealed class HistoryTests : MishapTest
     public void An_update_that_an_older_manager_completed_without_its_slots_replaces_no_task()
     {
         Deploy(Web with { Replicas = 1 });
-        var status = new UpdateStatus { State = UpdateState.Completed, FailedSlots = ["1"] };
+        var status = new UpdateStatus
+        {
+            State = UpdateState.Completed,
+            FailedSlots = ["1"],
+            Message = "update completed, but 1 of 1 new tasks failed",
+        };
         var older = Service with
         {
             Spec = Operator.WithImage(Service.Spec, Next),

@@ -212,4 +212,17 @@ public sealed class SlotRevisionTests : MishapTest
         Run(40);
         AssertServing(1, Next);
     }
+
+    [Fact]
+    public void A_failed_hotfix_during_a_rollback_does_not_return_to_the_release_that_was_left()
+    {
+        Deploy(Web with { Replicas = 1, Update = RollsBack, Rollback = OneByOne with { Monitor = TimeSpan.FromMinutes(5) } });
+        UpdateTo(Next);
+        Run(30);
+        RollBack();
+        Run(30);
+        UpdateTo(Images.Broken);
+        Run(30);
+        AssertServing(1, Images.Slow);
+    }
 }

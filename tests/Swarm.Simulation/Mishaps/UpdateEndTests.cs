@@ -135,4 +135,37 @@ public sealed class UpdateEndTests : MishapTest
         Run(30);
         Assert.EndsWith("so it cannot be rolled back", Status.Message);
     }
+
+    [Fact]
+    public void A_long_monitor_period_does_not_use_up_the_deadline()
+    {
+        Deploy(
+            Operator.WithLabel(Web, "swarm.update.timeout", "30s") with
+            {
+                Replicas = 3,
+                Update = RollsBack with { Monitor = TimeSpan.FromMinutes(2) },
+            }
+        );
+        UpdateTo(Next);
+        Run(80);
+        Begin(Outage.Power, Workers.First(machine => machine.Executor.Serving.Any(task => task.Revision == 1)));
+        Run(120);
+        AssertServing(3, Next);
+    }
+
+    [Fact]
+    public void A_tolerated_slot_keeps_its_revision_until_the_next_request()
+    {
+        Deploy(Web with { Mode = ServiceMode.Global, Update = OneByOne with { MaxFailureRatio = 0.4 } });
+        Workers[0].Executor.CannotPull = image => image == Next;
+        UpdateTo(Next);
+        Run(60);
+        BreakPulls();
+        Serving.ForEach(Crash);
+        Run(120);
+        Assert.Equal(("update completed, but 1 of 3 new tasks failed", 1), (Status.Message, CountOf(Images.Slow)));
+        Update(spec => spec);
+        Run(30);
+        AssertServing(3, Next);
+    }
 }

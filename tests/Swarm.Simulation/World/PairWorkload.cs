@@ -3,7 +3,7 @@ using Swarm.Simulation.Checks;
 
 namespace Swarm.Simulation.World;
 
-/// <summary>Lets a user's command meet a fault. Each fault ends, and <see cref="RevisionLaw"/> judges the service after each pair.</summary>
+/// <summary>Lets a user's command meet a fault. Each fault ends, and <see cref="RevisionLaw"/> judges the result.</summary>
 internal sealed class PairWorkload(SimulatedCluster world)
 {
     private const string Name = "app";

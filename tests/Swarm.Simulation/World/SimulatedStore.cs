@@ -49,7 +49,7 @@ public sealed class SimulatedStore(MemoryStore shared, SimulatedCluster world, i
         }
     }
 
-    /// <summary>A deposed leader has decided on its old view, and passes the commit to the new leader before its loops are stopped.</summary>
+    /// <summary>A deposed leader has decided on its old view, and passes the commit to the new leader before its loops stop.</summary>
     private async Task<CommitResult> ForwardLateAsync(StoreTransaction transaction)
     {
         await Task.Delay(world.CommitLag, world.Time);

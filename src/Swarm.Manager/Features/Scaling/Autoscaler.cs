@@ -95,6 +95,7 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
         service with
         {
             Spec = service.Spec with { Replicas = demand.Replicas },
+            History = service.History with { BaseVersion = 0 },
             Scale = new ScaleStatus
             {
                 At = time.GetUtcNow(),

@@ -105,13 +105,13 @@ internal sealed class VolumeMap(StoreView view)
 
     internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
 
-    /// <summary>A slot that a paused update has not reached, or in which it has failed, keeps the spec that it has.</summary>
+    /// <summary>A slot keeps its spec if a paused or unpromoted update has not reached it, or has failed in it.</summary>
     private SwarmTask NextTaskOf(Service service, ulong slot)
     {
         var prototype = Prototype(service, slot);
         var isKept =
             service.Update is { } update
-            && (update.Phase is UpdatePhase.Paused or UpdatePhase.Holding || update.FailedSlots.Contains($"{slot}"));
+            && (update.Phase == UpdatePhase.Paused || CanaryLabel.Limits(service) || update.FailedSlots.Contains($"{slot}"));
         var live = View.TasksOfService(service.Id).Where(task => task.Slot == slot && task.DesiredState <= TaskState.Running);
         return isKept && live.MinBy(task => task.Meta.CreatedAt) is { } holder ? prototype with { Spec = holder.Spec } : prototype;
     }

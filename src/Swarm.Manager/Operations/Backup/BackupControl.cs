@@ -173,7 +173,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                 yield return $"service {name} has a constraint on node.id, and all nodes have new ids";
             }
 
-            if (Rollout.Canary.Limits(service))
+            if (CanaryLabel.Limits(service))
             {
                 yield return $"service {name} had canaries that were not promoted, so their update begins again";
             }

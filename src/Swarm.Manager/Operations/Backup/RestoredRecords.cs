@@ -62,7 +62,7 @@ internal static class RestoredRecords
             Job = saved.Job is { } job ? job with { IsHeld = true } : null,
             Cron = saved.Cron is { } cron ? cron with { Schedule = "", Runs = [.. cron.Runs.Select(Ended)] } : null,
         };
-        return ImageHistory.Current(saved) is null && !Canary.Limits(saved)
+        return ImageHistory.Current(saved) is null && !CanaryLabel.Limits(saved)
             ? restored
             : RollingUpdate.Start(restored, new() { From = saved.History.Previous }, now);
     }

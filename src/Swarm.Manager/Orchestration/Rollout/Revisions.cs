@@ -17,10 +17,10 @@ internal static class Revisions
         var changed = Enter(service, spec, service.History.Find(service.History.Current)!);
         return service.Update switch
         {
-            null or { Phase: UpdatePhase.Completed } => changed with { UpdateStatus = null },
-            { Kind: UpdateKind.Rebalance } update => changed with
+            null => changed,
+            ({ Phase: UpdatePhase.Completed } or { Kind: UpdateKind.Rebalance }) and var update => changed with
             {
-                Update = update with { Phase = UpdatePhase.Completed },
+                Update = update with { Phase = UpdatePhase.Completed, FailedSlots = [] },
                 UpdateStatus = null,
             },
             { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
@@ -32,7 +32,7 @@ internal static class Revisions
                 new() { From = update.From, IsPromoted = update.IsPromoted },
                 now
             ),
-            { Phase: UpdatePhase.Holding } update when Canary.CountIn(spec) != Canary.CountIn(service.Spec) => changed.With(
+            { Phase: UpdatePhase.Holding } update when CanaryLabel.CountIn(spec) != CanaryLabel.CountIn(service.Spec) => changed.With(
                 Canary.Released(update, now)
             ),
             _ => changed,
@@ -80,7 +80,8 @@ internal static class Revisions
     {
         var (history, previous) = (service.History, service.PreviousSpec);
         var (isSame, update, target) = (revision.Number == history.Current, new UpdateTerms(service), history.StateOf(history.Previous));
-        var hasDoneBetter = target > history.StateOf(history.Current) || (target == RevisionState.Stable && update.IsOnTrial);
+        var isStuck = update.IsOnTrial && (update.IsHalted || service.Update!.Wait != UpdateObstacle.None);
+        var hasDoneBetter = target > history.StateOf(history.Current) || (target == RevisionState.Stable && isStuck);
         var keepsTarget =
             history.Current == 0 || hasDoneBetter || (isSame && (update.IsUnfinished || !SpecChanges.Of(service.Spec, spec).Any()));
         if (!keepsTarget)

@@ -80,7 +80,7 @@ internal static class RollingUpdate
     private static Service? Continue(ServicePass pass, List<SlotState> slots, ServiceUpdate update)
     {
         var (wait, since) = (UpdateWait.Of(pass, slots), UpdateWait.Since(pass, slots));
-        if (Canary.Limits(pass.Service) && Canary.AreRunning(pass, slots))
+        if (CanaryLabel.Limits(pass.Service) && Canary.AreRunning(pass, slots))
         {
             return pass.HasPassed(since, pass.Update.Watch) ? pass.Service.With(Canary.Held(pass.Service)) : null;
         }
@@ -105,7 +105,7 @@ internal static class RollingUpdate
     }
 
     private static bool IsOver(ServicePass pass, List<SlotState> slots) =>
-        slots.TrueForAll(slot => slot.Progress != SlotProgress.Outdated && !pass.Update.IsOnTrial);
+        !pass.Update.IsConfined && slots.TrueForAll(slot => slot.Progress != SlotProgress.Outdated && !pass.Update.IsOnTrial);
 
     /// <summary>The record keeps what went wrong, since the tasks that show it are removed in time.</summary>
     private static Service Complete(ServicePass pass, List<SlotState> slots, ServiceUpdate update)

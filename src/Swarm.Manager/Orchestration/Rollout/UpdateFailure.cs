@@ -32,7 +32,7 @@ internal static class UpdateFailure
         var keys = failures.Select(task => $"{SlotKey.Of(task, pass.Service.Spec.Mode)}");
         var update = pass.Service.Update! with { FailedSlots = pass.Service.Update.FailedSlots.AddRange(keys), ProgressAt = pass.Now };
         var continues = pass.Update.Config.FailureAction == FailureAction.Continue && AutomaticOf(pass) is null;
-        if (!Canary.Limits(pass.Service) && (continues || IsWithinRatio(pass, slots, update.FailedSlots.Length)))
+        if (!CanaryLabel.Limits(pass.Service) && (continues || IsWithinRatio(pass, slots, update.FailedSlots.Length)))
         {
             return pass.Service.With(update);
         }
@@ -56,7 +56,7 @@ internal static class UpdateFailure
         if (
             wait == UpdateWait.None
             || UpdateWait.IsOpenEnded(wait.Reason)
-            || !pass.HasExpired(stops.Append(since).Max(), timeout + pass.Update.Config.Delay)
+            || !pass.HasExpired(stops.Append(since).Max(), timeout + pass.Update.Watch)
         )
         {
             return null;
@@ -76,7 +76,7 @@ internal static class UpdateFailure
 
         // A late crash counts if it is repeated, if no user attends the update, and in a canary.
         var crashes = slot.Tasks.Where(task => pass.Update.Includes(task) && !pass.IsStale(task) && HasCrashed(pass, task)).ToList();
-        var isStrict = crashes.Count > 1 || AutomaticOf(pass) is not null || Canary.Limits(pass.Service);
+        var isStrict = crashes.Count > 1 || AutomaticOf(pass) is not null || CanaryLabel.Limits(pass.Service);
         return crashes.Where(task => task.DesiredState <= TaskState.Running && (isStrict || task.Uptime <= pass.Update.FailureTime));
     }
 

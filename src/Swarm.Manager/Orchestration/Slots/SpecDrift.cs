@@ -7,10 +7,10 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Slots;
 
-/// <summary>Finds the tasks that the current revision must replace. Those of another revision may stay if they would be no different.</summary>
+/// <summary>Finds the tasks that the current revision must replace. Those that would be no different may stay.</summary>
 internal sealed class SpecDrift(StoreView? view, Service service)
 {
-    private readonly Dictionary<long, bool> _differs = new() { [service.SpecVersion] = false };
+    private readonly Dictionary<long, bool> _differs = [];
     private readonly Dictionary<ImmutableArray<string>, ImmutableArray<Constraint>> _parsed = [];
 
     /// <summary>For jobs, only the iteration counts. As in Docker, a task is not replaced for constraints that its node meets.</summary>

@@ -45,8 +45,8 @@ internal sealed class UpdateTerms(Service service)
 
     internal bool HasFailedIn(SlotKey slot) => _failed.Count > 0 && _failed.Contains(slot.ToString());
 
-    /// <summary>Returns whether a slot keeps its revision, even if that does not run.</summary>
-    internal bool Spares(SlotKey slot) => (IsUnfinished && IsHalted) || HasFailedIn(slot);
+    /// <summary>Whether the current revision may spread only to the slots that the update chooses, even if others do not run.</summary>
+    internal bool IsConfined => (IsUnfinished && IsHalted) || CanaryLabel.Limits(service);
 
     /// <summary>Returns whether the task was created or has changed its state since the update began.</summary>
     internal bool Includes(SwarmTask task) => task.Meta.UpdatedAt >= service.Update?.StartedAt;

@@ -102,7 +102,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
         await _cluster.UpdateAsync(spec => spec with { Replicas = 2 });
         _cluster.Advance(6);
         _version = 2;
-        await PassAsync(0, 59);
+        await PassAsync(0, 64);
         Assert.Equal(Image(2), Wanted);
         await PassAsync(1);
         Assert.Equal(Image(1), Wanted);
