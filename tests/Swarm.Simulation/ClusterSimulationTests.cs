@@ -59,9 +59,14 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Slots_serve_the_revision_that_the_user_expects() => SimulateAll(Scenario.Pairs);
 
-    /// <summary>The successor of a silent task crashed, and its restart policy allows no other.</summary>
-    [Fact]
-    public void A_previously_failing_seed_with_mishaps_succeeds() => Simulate(662, Scenario.Mishaps);
+    /// <summary>
+    /// 412: each restart of a crashing task changed the order of its successor. 662: the successor of a silent task crashed, and its
+    /// restart policy allows no other.
+    /// </summary>
+    [Theory]
+    [InlineData(412)]
+    [InlineData(662)]
+    public void Previously_failing_seeds_with_mishaps_succeed(int seed) => Simulate(seed, Scenario.Mishaps);
 
     /// <summary>
     /// Seeds that failed in the past. 549: an exit that was recorded but not reported before the daemon died was never

@@ -25,7 +25,7 @@ internal sealed class Budget
             - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next))
             - MovedOnTrial(pass, slots);
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
-        if (!pass.Update.IsActive || DependencyGate.Reason(pass.View, pass.Service) is null)
+        if (DependencyGate.Reason(pass.View, pass.Service) is null)
         {
             var busy = slots.Count(slot => slot.Progress is SlotProgress.Preparing or SlotProgress.Starting or SlotProgress.Monitored);
             _updates = Math.Min(limit - busy, Canary.RoomOf(pass));
@@ -71,17 +71,7 @@ internal sealed class Budget
 
     internal bool TryMove() => _moves-- > 0;
 
-    internal bool TryStop(ServicePass pass, SlotState slot)
-    {
-        var cost = IsDown(pass, slot) ? 0 : 1;
-        if (_stops < cost)
-        {
-            return false;
-        }
-
-        _stops -= cost;
-        return true;
-    }
+    internal bool TryStop() => _stops-- > 0;
 
     /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
     private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)
@@ -122,5 +112,5 @@ internal sealed class Budget
     private static bool MayCrashSoon(ServicePass pass, SwarmTask serving) =>
         pass.Update is { IsActive: true, IsOnTrial: true }
         && (serving.Restarts > 0 || !pass.HasDrifted(serving))
-        && !pass.HasServedFor(serving, pass.Update.Config.Monitor);
+        && !pass.HasServedFor(serving, pass.Update.ShortWatch);
 }

@@ -113,8 +113,9 @@ internal static class Handover
             return false;
         }
 
+        // A holder that keeps crashing changes the order each time, so a successor that waits is first prepared.
         return StartsFirst(pass, state)
-            ? next.DesiredState == TaskState.Ready
+            ? next is { DesiredState: TaskState.Ready, Status.State: TaskState.Ready }
             : next is { DesiredState: TaskState.Running, Status.State: < TaskState.Assigned };
     }
 
@@ -134,7 +135,7 @@ internal static class Handover
         && !StartsFirst(pass, state)
         && (IsPrepared(pass, next) || (budget.StopsAll && state.Progress == SlotProgress.Preparing))
         && (state.Condition == SlotCondition.Leaving || budget.IsGroupPrepared)
-        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop(pass, state)));
+        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop()));
 
     /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
     private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)

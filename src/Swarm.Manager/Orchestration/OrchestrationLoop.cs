@@ -38,7 +38,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                 case Service service:
                     Mark(service.Id);
                     break;
-                case SwarmTask task when MattersToSlot(change.Old as SwarmTask, change.New as SwarmTask):
+                case SwarmTask task:
                     Mark(task.ServiceId);
                     break;
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
@@ -153,15 +153,4 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
             MarkServicesOf(view.TasksOnNode(volume.NodeId).Concat(view.TasksOnNode(move.TargetNodeId)));
         }
     }
-
-    private static bool MattersToSlot(SwarmTask? old, SwarmTask? now) =>
-        old is null
-        || now is null
-        || old.Status.State != now.Status.State
-        || old.Status.Error != now.Status.Error
-        || old.Status.Obstacle != now.Status.Obstacle
-        || old.Status.Container != now.Status.Container
-        || old.Revision != now.Revision
-        || old.DesiredState != now.DesiredState
-        || old.IsRelocating != now.IsRelocating;
 }

@@ -40,7 +40,7 @@ internal static class ReplicatedSlots
         return occupied
             .Select(slot =>
             {
-                var node = slot.Live.FirstOrDefault(task => task.Status.State == TaskState.Running && !pass.IsStopped(task))?.NodeId;
+                var node = slot.Live.FirstOrDefault(pass.Serves)?.NodeId;
                 // The third task on a node has position 3, so it is removed before the second task of another node.
                 var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
                 return (Slot: slot, Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home), Position: position);

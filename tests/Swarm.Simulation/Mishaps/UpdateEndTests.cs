@@ -168,4 +168,18 @@ public sealed class UpdateEndTests : MishapTest
         Run(30);
         AssertServing(3, Next);
     }
+
+    [Fact]
+    public void An_old_task_that_has_ended_for_good_does_not_fail_a_rollback()
+    {
+        Deploy(Web with { Replicas = 2, Task = Web.Task with { Restart = new() { Condition = RestartCondition.None } } });
+        UpdateTo(Images.Broken);
+        Run(20);
+        Crash(Assert.Single(Serving));
+        Run(5);
+        RollBack();
+        Run(30);
+        AssertServing(1, Images.Slow);
+        Assert.Equal(UpdateState.RollbackCompleted, Status.State);
+    }
 }

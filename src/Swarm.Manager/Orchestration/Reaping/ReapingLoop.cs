@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -20,7 +21,7 @@ internal sealed class ReapingLoop : ControlLoop
         {
             switch (change.Object)
             {
-                case SwarmTask { Spec.Attached: not null } attachment when change.New is not null && attachment.Status.State.IsTerminal():
+                case SwarmTask { Spec.Attached: not null } attachment when attachment.Status.State.IsTerminal():
                     Mark(attachment.Id);
                     break;
                 case SwarmTask { DesiredState: > TaskState.Running } task when change.New is not null:
@@ -71,7 +72,7 @@ internal sealed class ReapingLoop : ControlLoop
             }
         }
 
-        (ulong, string) SlotOf(SwarmTask task) => mode.IsPerNode() ? (0, task.NodeId) : (task.Slot, "");
+        SlotKey SlotOf(SwarmTask task) => SlotKey.Of(task, mode);
     }
 
     /// <summary>Returns the key for a task. Attachments of standalone containers belong to no service.</summary>

@@ -71,7 +71,9 @@ internal static class UpdateFailure
         // A slot without restarts is lost to the trial, also in a repetition of the update, and also if its node has rebooted.
         if (slot is { Holder: null, LastHolder: { } last } && pass.Update.IsOnTrial && !pass.IsOutdated(last))
         {
-            return pass.IsSteady(slot, TimeSpan.Zero) ? [] : [last];
+            // A rollback first repairs the other slots.
+            var isExcused = pass.Update.IsRollingBack && (pass.HasActed || pass.Kept.Exists(other => other.Holder is not null));
+            return isExcused || pass.IsSteady(slot, TimeSpan.Zero) ? [] : [last];
         }
 
         // A late crash counts if it is repeated, if no user attends the update, and in a canary.
