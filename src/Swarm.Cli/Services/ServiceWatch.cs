@@ -91,7 +91,7 @@ internal sealed class ServiceWatch(bool isRollback)
     private static bool HadFailures(UpdateStatus update) => UpdateFacts.Of(update).FailedSlots > 0;
 
     private static string CauseOf(UpdateStatus completed) =>
-        UpdateFacts.Of(completed).HasCause ? completed.Message!.Split(": ", 2)[^1] : "the update failed";
+        completed.Message?.Split(": ", 2) is [_, var cause] ? cause : "the update failed";
 
     /// <summary>Returns how long the managers may wait on purpose during an update or a rollback.</summary>
     private static TimeSpan PausesOf(Service service) =>

@@ -71,7 +71,18 @@ internal sealed class Budget
 
     internal bool TryMove() => _moves-- > 0;
 
-    internal bool TryStop() => _stops-- > 0;
+    /// <summary>A slot that counts as down already costs nothing more.</summary>
+    internal bool TryStop(ServicePass pass, SlotState slot)
+    {
+        var cost = IsDown(pass, slot) ? 0 : 1;
+        if (_stops < cost)
+        {
+            return false;
+        }
+
+        _stops -= cost;
+        return true;
+    }
 
     /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
     private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)

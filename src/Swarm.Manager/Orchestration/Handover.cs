@@ -135,7 +135,7 @@ internal static class Handover
         && !StartsFirst(pass, state)
         && (IsPrepared(pass, next) || (budget.StopsAll && state.Progress == SlotProgress.Preparing))
         && (state.Condition == SlotCondition.Leaving || budget.IsGroupPrepared)
-        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop()));
+        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop(pass, state)));
 
     /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
     private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)
