@@ -82,6 +82,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_previously_failing_seed_with_volumes_succeeds() => Simulate(342, Scenario.Volumes);
 
+    /// <summary>A restore switched to its copy on a node that had just been removed.</summary>
+    [Fact]
+    public void A_previously_failing_seed_with_an_operator_succeeds() => Simulate(816, Scenario.Operators);
+
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 

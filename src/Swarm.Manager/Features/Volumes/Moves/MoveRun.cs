@@ -59,6 +59,12 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
                 await CopyRestAsync(usesStandby, cancellation);
             }
 
+            // The removal of a node also ends the wait for its tasks.
+            if (store.View.Nodes.Find(move.TargetNodeId) is null)
+            {
+                throw new RpcFault(RpcStatus.NotFound, "the node with the new copy was removed");
+            }
+
             await UpdateAsync(volume => MoveSteps.Switch(volume, CopyIdOf(volume, usesStandby)), cancellation);
         }
         catch (RpcFault fault)
