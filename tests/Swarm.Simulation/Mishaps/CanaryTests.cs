@@ -134,6 +134,39 @@ public sealed class CanaryTests : MishapTest
         AssertHolds(canaries: 1, others: 2);
     }
 
+    [Fact]
+    public void A_global_service_that_moves_to_other_nodes_starts_on_one_of_them()
+    {
+        Deploy(Operator.WithConstraint(Three, "node.id==node0") with { Mode = ServiceMode.Global });
+        Update(spec => Operator.WithImage(Operator.WithConstraint(spec, "node.id!=node0"), Next));
+        Run(40);
+        AssertHolds(canaries: 1, others: 1);
+        User.Promote(Name);
+        Run(40);
+        AssertServing(3, Next);
+    }
+
+    [Fact]
+    public void An_update_with_more_canaries_than_slots_holds_too()
+    {
+        Deploy(Operator.WithLabel(Three, Label, "5"));
+        UpdateTo(Next);
+        Run(60);
+        AssertHolds(canaries: 3, others: 0);
+    }
+
+    [Fact]
+    public void A_rollback_that_is_scaled_meanwhile_has_no_canary()
+    {
+        Hold(Three);
+        RollBack();
+        Run(1);
+        Scale(4);
+        Run(40);
+        AssertServing(4, Images.Slow);
+        Assert.Equal(UpdateState.Completed, Status.State);
+    }
+
     private void Hold(ServiceSpec spec)
     {
         Deploy(spec);

@@ -185,4 +185,25 @@ public sealed class HistoryTests : MishapTest
         AssertUntouched();
         Assert.Equal((UpdateState.Paused, 2), (Status.State, Service.History.Current));
     }
+
+    [Fact]
+    public void A_stable_revision_stays_stable_while_its_tasks_fail()
+    {
+        Deploy(Web with { Replicas = 1 });
+        BreakStarts(Images.Slow);
+        Serving.ForEach(Crash);
+        Run(30);
+        Assert.Equal(RevisionState.Stable, Service.History.StateOf(1));
+    }
+
+    [Fact]
+    public void A_version_from_the_start_of_an_update_is_accepted_after_its_end()
+    {
+        Deploy(Web with { Replicas = 1 });
+        UpdateTo(Next);
+        var version = Service.Meta.Version;
+        Run(30);
+        User.Update(Name, spec => spec with { Replicas = 2 }, version);
+        Assert.Equal(2UL, Service.Spec.Replicas);
+    }
 }
