@@ -60,7 +60,7 @@ public sealed class TaskOnNodeTests : IAsyncLifetime
         (string Obstacle, string Arguments)[] cases =
         [
             ("NoNode", "--constraint node.role==worker busybox true"),
-            ("NoImage", "--no-resolve-image 127.0.0.1:1/absent"),
+            ("Offline", "--no-resolve-image 127.0.0.1:1/absent"),
             ("NoUser", "--user absent busybox true"),
             ("NoProgram", "busybox /absent"),
         ];

@@ -113,7 +113,8 @@ internal sealed class RevisionLaw(SimulatedCluster world, string name)
             return "the update has not ended";
         }
 
-        if (Live.Count != Slots || Serving.Count != Live.Count(task => IsSound(task.Spec)))
+        var sound = Live.Where(task => IsSound(task.Spec)).Select(task => task.Id);
+        if (Live.Count != Slots || !Serving.Select(task => task.Id).ToHashSet().SetEquals(sound))
         {
             return $"{Serving.Count} of {Slots} slots serve";
         }
