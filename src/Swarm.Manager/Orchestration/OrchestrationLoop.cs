@@ -113,7 +113,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         }
     }
 
-    /// <summary>Returns whether there was a change to store. The next pass goes on from it.</summary>
+    /// <summary>Returns whether there was a change to store. The next pass starts from it.</summary>
     private static bool Store(ServicePass pass, Service? changed)
     {
         if (changed is null)

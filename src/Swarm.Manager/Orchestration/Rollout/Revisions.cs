@@ -25,7 +25,7 @@ internal static class Revisions
             },
             { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
 
-            // Clients take a rollback for the failure of their own request, so it goes on as an update without a way back.
+            // Clients take a rollback for the failure of their own request, so it continues as an update without a way back.
             { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, new() { From = update.To, IsPromoted = true }, now),
             { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(
                 changed,

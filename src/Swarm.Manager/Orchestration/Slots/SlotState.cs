@@ -58,6 +58,6 @@ internal enum SlotProgress
 
     Updated,
 
-    /// <summary>A new task has failed in it, and none runs steadily yet. The update goes on without it.</summary>
+    /// <summary>A new task has failed in it, and none runs steadily yet. The update continues without it.</summary>
     Failed,
 }
