@@ -215,6 +215,10 @@ public sealed record NodeStatus : VersionedRecord
     /// <summary>Containers of its tasks that did not run when the node last registered. Its reports on those tasks follow.</summary>
     [Key(9)]
     public ImmutableArray<string> EndedContainers { get; init; } = [];
+
+    /// <summary>Whether the node was awaited before its last return. Such an outage says nothing about the node itself.</summary>
+    [Key(10)]
+    public bool WasAwaited { get; init; }
 }
 
 [MessagePackObject]

@@ -244,6 +244,7 @@ internal sealed class DispatcherTerm
                         Conditions = Checked(request.Conditions),
                         Since = node.Status.State == NodeState.Down ? _time.GetUtcNow() : node.Status.Since,
                         IsFlapping = node.Status.IsFlapping,
+                        WasAwaited = node.Status.State == NodeState.Down ? node.Status.IsAwaited : node.Status.WasAwaited,
                         EndedContainers = EndedContainers(node, request),
                     },
                 },

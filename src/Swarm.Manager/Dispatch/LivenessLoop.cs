@@ -19,7 +19,7 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
     internal const int GracePeriods = 3;
 
     /// <summary>A node that goes Down within this time of its return will probably do so again.</summary>
-    private static readonly TimeSpan FlapTime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan FlapTime = TimeSpan.FromMinutes(1);
 
     private readonly long _termStart = time.GetTimestamp();
 
@@ -100,7 +100,7 @@ internal sealed class LivenessLoop(SessionTable sessions, TimeProvider time, boo
             if (node.Status.State != NodeState.Down)
             {
                 var isAwaited = (isColdStart && session is null) || AreMostSilent(view, now);
-                var isFlapping = now - node.Status.Since < FlapTime;
+                var isFlapping = !node.Status.WasAwaited && now - node.Status.Since < FlapTime;
                 var status = node.Status with { Conditions = [], Since = now, IsAwaited = isAwaited, IsFlapping = isFlapping };
                 Write(node with { Status = status }, NodeState.Down, "heartbeat failure", batch);
             }

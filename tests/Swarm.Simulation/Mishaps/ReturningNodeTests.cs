@@ -23,7 +23,16 @@ public sealed class ReturningNodeTests : MishapTest
     {
         Deploy(Web with { Replicas = 1 });
         Interrupt(Outage.Cut, 7, Home);
-        Run(120);
+        Run(40);
+        Interrupt(Outage.Cut, 7, Home);
+        AssertUntouched();
+    }
+
+    [Fact]
+    public void An_outage_of_all_workers_does_not_count_against_one_of_them()
+    {
+        Deploy(Web with { Replicas = 1 });
+        Interrupt(Outage.Cut, 7, Workers);
         Interrupt(Outage.Cut, 7, Home);
         AssertUntouched();
     }
