@@ -68,6 +68,9 @@ public interface ITaskExecutor
     /// <summary>Removes a container that has ended, so that the next preparation of its task creates a new one.</summary>
     Task DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
 
+    /// <summary>Takes a running container out of the cluster's networks.</summary>
+    Task DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Removes what is left of a stopped task: container, anonymous volumes and files.</summary>
     Task RemoveAsync(string taskId, CancellationToken cancellation);
 

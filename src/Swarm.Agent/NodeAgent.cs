@@ -78,6 +78,9 @@ public sealed partial class NodeAgent(
     /// <summary>Lists the node's volumes for a leader that cannot dial it.</summary>
     internal Func<CancellationToken, Task<Rpc.Volumes.CopyList>>? ListVolumes { get; init; }
 
+    /// <summary>Returns the names for <see cref="Node.LocalVolumes"/>, as the same instance while they stay the same.</summary>
+    internal Func<ImmutableArray<string>?> LocalVolumes { get; init; } = () => null;
+
     internal bool HasSession => _contact.AloneFor is null;
 
     /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
@@ -259,7 +262,7 @@ public sealed partial class NodeAgent(
                 if (message.Assignments is { } assignments)
                 {
                     _networks.Take(assignments);
-                    tasks.Apply(assignments, daemonStopping);
+                    tasks.Apply(assignments, message.Recoveries ?? 0, daemonStopping);
                 }
 
                 if (message.Proxy is { } configuration)
@@ -326,25 +329,27 @@ public sealed partial class NodeAgent(
         var timeout = TimeSpan.FromSeconds(2);
         var roundTrip = TimeSpan.MaxValue;
         var volumes = new VolumeAnswers(ListVolumes);
+        ImmutableArray<string>? sentVolumes = null;
         while (true)
         {
             using var timeoutSource = new CancellationTokenSource(timeout, time);
             using var call = CancellationTokenSource.CreateLinkedTokenSource(session, timeoutSource.Token);
             HeartbeatResponse response;
             var tls = Tls?.Current;
-            var conditions = Conditions.Current;
+            var (conditions, local) = (Conditions.Current, LocalVolumes());
             var request = new HeartbeatRequest
             {
                 SessionId = sessionId,
                 Tls = ReferenceEquals(tls, reported) ? null : tls,
                 Conditions = conditions.SequenceEqual(known) ? null : conditions,
+                LocalVolumes = local == sentVolumes ? null : local,
             };
             var sent = time.GetTimestamp();
             try
             {
                 response = await client.HeartbeatAsync(volumes.AddTo(request), call.Token);
                 volumes.Take(response, session);
-                (reported, known) = (tls, conditions);
+                (reported, known, sentVolumes) = (tls, conditions, local);
             }
             catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested && !session.IsCancellationRequested)
             {

@@ -45,13 +45,14 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
     /// Stores assignments durably and then acts on them. If the disk is full, new tasks are rejected, but tasks can
     /// still be stopped and removed.
     /// </summary>
-    internal void Apply(Assignments assignments, CancellationToken daemonStopping)
+    /// <param name="recoveries">The leader's <see cref="Cluster.Recoveries"/>.</param>
+    internal void Apply(Assignments assignments, long recoveries, CancellationToken daemonStopping)
     {
         lock (_applying)
         {
             if (!_leaving)
             {
-                ApplyLocked(assignments, daemonStopping);
+                ApplyLocked(assignments, recoveries, daemonStopping);
             }
         }
     }
@@ -87,7 +88,7 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
     }
 
     /// <summary>Whether the managers have told all tasks to stop.</summary>
-    internal bool AreAllEnding => Known().All(id => Find(id)?.IsEnding != false);
+    internal bool AreAllEnding => Known().All(id => Find(id) is not { IsEnding: false, IsUnknown: false });
 
     /// <summary>
     /// Stops all tasks, and accepts no others, because the machine shuts down. Their state is stored even without a manager:
@@ -112,16 +113,16 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         );
     }
 
-    private void ApplyLocked(Assignments assignments, CancellationToken daemonStopping)
+    private void ApplyLocked(Assignments assignments, long recoveries, CancellationToken daemonStopping)
     {
         context.Secrets.Apply(assignments);
-        var kept = assignments.Tasks.Select(Merge).ToList();
+        var kept = assignments.Tasks.Select(task => Merge(task) with { Recoveries = recoveries }).ToList();
         var refusal = Keep(kept);
         foreach (var task in kept)
         {
             if (Find(task.Id) is { } worker)
             {
-                worker.SetDesiredState(task.DesiredState);
+                worker.Assign(task);
             }
             else
             {
@@ -142,7 +143,7 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         IEnumerable<string> removed = assignments.RemovedTasks;
         if (assignments.Complete)
         {
-            removed = Known().Where(id => !named.Contains(id));
+            removed = Known().Where(id => !named.Contains(id) && Find(id)?.TryKeepAfter(recoveries, daemonStopping) != true);
         }
 
         foreach (var id in removed.ToList())

@@ -48,6 +48,7 @@ internal sealed partial class TaskWorker
         var isWanted = policy.Condition == RestartCondition.Any || (policy.Condition == RestartCondition.OnFailure && !exit.Succeeded);
         if (
             !isWanted
+            || _isUnknown
             || policy.Delay > MaxDelay
             || exit.IsExitUnknown
             || _task is not { JobIteration: null, ExclusiveVolumes.IsEmpty: true }

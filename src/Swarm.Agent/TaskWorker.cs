@@ -26,6 +26,7 @@ internal sealed partial class TaskWorker
     internal TaskWorker(SwarmTask task, RecoveredTask? found, TaskWorkerContext context)
     {
         (_task, _found, _context, _logger) = (task, found, context, context.Logger);
+        _recoveries = RecoveriesOf(task);
         SetDesiredState(task.DesiredState);
         if (found is { Running: true })
         {
@@ -86,7 +87,9 @@ internal sealed partial class TaskWorker
         _context.Volumes.Leave(this);
         _context.Ports.Leave(this);
         _ended.Open();
+        _context.Conditions.Clear(UnknownTopic, _task.Id);
         await _forget.WaitAsync(daemonStopping);
+        await _isolation;
         await RemoveAsync(daemonStopping);
         Avoid(isDead: false);
     }
@@ -324,6 +327,7 @@ internal sealed partial class TaskWorker
 
         _task = _task with
         {
+            Recoveries = _recoveries,
             Status = new TaskStatus
             {
                 State = state,

@@ -30,7 +30,7 @@ internal sealed class VolumeTurns
     /// <summary>Registers a task that is about to start, or returns the one that it must wait for.</summary>
     internal TaskWorker? TryEnter(TaskWorker worker)
     {
-        if (!NamedVolume.MayBeIn(worker.Task.Spec))
+        if (worker.Task.Spec.Container.Mounts.IsDefaultOrEmpty)
         {
             return null;
         }
@@ -38,7 +38,9 @@ internal sealed class VolumeTurns
         using var applied = Applying.EnterScope();
         lock (_lock)
         {
-            var predecessor = _users.Find(other => worker.Task.ExclusiveVolumes.Any(name => Precedes(other, worker.Task, name)));
+            var predecessor = _users.Find(other =>
+                HoldsDataOf(other, worker.Task) || worker.Task.ExclusiveVolumes.Any(name => Precedes(other, worker.Task, name))
+            );
             if (predecessor is null)
             {
                 _users.Add(worker);
@@ -52,9 +54,22 @@ internal sealed class VolumeTurns
     {
         lock (_lock)
         {
-            _users.Remove(worker);
+            _users.RemoveAll(user => user == worker);
         }
     }
+
+    /// <summary>A task that the managers do not know may be a later version, which has migrated the data.</summary>
+    private static bool HoldsDataOf(TaskWorker other, SwarmTask task) =>
+        other is { IsUnknown: true, Task.Status.State: <= TaskState.Running } && WrittenBy(other.Task).Intersect(WrittenBy(task)).Any();
+
+    /// <summary>Paths count only within a service, because unrelated ones mount the same sockets and files of the system.</summary>
+    private static IEnumerable<string> WrittenBy(SwarmTask task) =>
+        [
+            .. NamedVolume.Of(task).Where(volume => !volume.Mount.ReadOnly).Select(volume => volume.Name),
+            .. task
+                .Spec.Container.Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: false })
+                .Select(mount => $"{task.ServiceName}:{mount.Source}"),
+        ];
 
     /// <summary>Other services may share the volume. A task without a spec was found as a container, and may mount anything.</summary>
     private static bool Precedes(TaskWorker other, SwarmTask task, string volume) =>

@@ -157,6 +157,7 @@ internal sealed partial class CommandTree
             "node",
             "Manage nodes of the cluster",
             [
+                new("data", NodeDataCommand.Create),
                 new("demote", NodeCommands.Demote),
                 new("inspect", NodeCommands.Inspect),
                 new(["ls", "list"], NodeCommands.List),

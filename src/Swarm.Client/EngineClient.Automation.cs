@@ -46,9 +46,12 @@ public sealed partial class EngineClient
 
     /// <summary>Creates the objects of a saved state in a new cluster.</summary>
     public Task<RestoreResult> RestoreStateAsync(byte[] state, bool dryRun, CancellationToken cancellation) =>
+        RestoreStateAsync(state, dryRun, withContent: false, cancellation);
+
+    internal Task<RestoreResult> RestoreStateAsync(byte[] state, bool dryRun, bool withContent, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
-            "/swarm/restore" + new QueryString().Add("dryRun", dryRun),
+            "/swarm/restore" + new QueryString().Add("dryRun", dryRun).Add("content", withContent),
             new ByteArrayContent(state),
             AutomationJson.Default.RestoreResult,
             cancellation

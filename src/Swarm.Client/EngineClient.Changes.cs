@@ -10,7 +10,12 @@ public sealed partial class EngineClient
 
     /// <summary>Changes a node, and starts over with its current spec if its version has risen meanwhile.</summary>
     /// <returns>Whether the change made a difference.</returns>
-    internal async Task<bool> ChangeNodeAsync(string id, Func<Wire.NodeSpec, Wire.NodeSpec> change, CancellationToken cancellation)
+    internal async Task<bool> ChangeNodeAsync(
+        string id,
+        Func<Wire.NodeSpec, Wire.NodeSpec> change,
+        CancellationToken cancellation,
+        bool force = false
+    )
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -23,7 +28,7 @@ public sealed partial class EngineClient
 
             try
             {
-                await UpdateNodeAsync(node.ID, node.Version!.Index, spec, cancellation);
+                await UpdateNodeAsync(node.ID, node.Version!.Index, spec, force, cancellation);
                 return true;
             }
             catch (EngineClientException error) when (error.Status == HttpStatusCode.Conflict && attempt < MaxChangeAttempts)

@@ -107,9 +107,12 @@ public sealed partial class EngineClient
         GetAsync("/nodes/" + ApiPath.Segment(node), Wire.SwarmJson.Default.Node, cancellation);
 
     public Task UpdateNodeAsync(string id, ulong version, Wire.NodeSpec spec, CancellationToken cancellation) =>
+        UpdateNodeAsync(id, version, spec, force: false, cancellation);
+
+    private Task UpdateNodeAsync(string id, ulong version, Wire.NodeSpec spec, bool force, CancellationToken cancellation) =>
         PerformAsync(
             HttpMethod.Post,
-            $"/nodes/{ApiPath.Segment(id)}/update{new QueryString().Add("version", version)}",
+            $"/nodes/{ApiPath.Segment(id)}/update{new QueryString().Add("version", version).Add("force", force)}",
             Json(spec, Wire.SwarmJson.Default.NodeSpec),
             cancellation
         );

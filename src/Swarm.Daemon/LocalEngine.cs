@@ -151,7 +151,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             local.Images,
             peers,
             registry,
-            new RegistryStorage(Path.Combine(options.DataRoot, "swarm", "registry"), registry, time),
+            new RegistryStorage(Path.Combine(options.DataRoot, "swarm", "registry"), registry, time) { ImageBlobs = local.Images.Blobs },
             options.ImageUploadRate > 0 ? RateLimitedStream.CreateLimiter(options.ImageUploadRate) : null
         );
         var builder = NewBuilder(options, local, steps, loggers);

@@ -167,6 +167,7 @@ internal static partial class NodeDaemon
         );
         engine.Map(routes, time);
         ProjectArchives.Map(routes, access, engine.Tasks.Images!.Registry, time);
+        new ContentEndpoints(access, engine.Tasks.Images.Registry, time).Map(routes);
         Checkups.CheckupEndpoint.Map(routes, membership, ((NodeWork)engine.Tasks.Work).Checkup);
         new ClusterApi(membership, access, facts, engine, engine.Networks, time) { Audit = engine.Tasks.Audit }.Map(routes);
     }

@@ -75,6 +75,17 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(15)]
     public bool CleansUp { get; init; }
 
+    [Key(16)]
+    public ImmutableArray<AwaitedData> AwaitedData { get; init; } = [];
+
+    /// <summary>When the last set of backups began that has all sent files and images.</summary>
+    [Key(17)]
+    public DateTimeOffset? BackedUpAt { get; init; }
+
+    /// <summary>The time of the last change that the survivor of the last recovery knew.</summary>
+    [Key(18)]
+    public DateTimeOffset? RecoveredState { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

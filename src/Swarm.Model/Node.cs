@@ -76,6 +76,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(10)]
     public ImmutableArray<string> BindData { get; init; } = [];
 
+    /// <summary>The volumes of services that do not stay with a task, as the node last reported them.</summary>
+    [Key(11)]
+    public ImmutableArray<LocalVolume> LocalVolumes { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -150,6 +154,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node unpacks the files of compose projects, and keeps their ports at 127.0.0.1 private.</summary>
     [Key(13)]
     public bool RunsProjects { get; init; }
+
+    /// <summary>Whether the node reports its <see cref="Node.LocalVolumes"/>.</summary>
+    [Key(14)]
+    public bool ReportsVolumes { get; init; }
 }
 
 [MessagePackObject]

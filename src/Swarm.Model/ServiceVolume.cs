@@ -75,6 +75,9 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
     [Key(17)]
     public long Recoveries { get; init; }
 
+    [Key(18)]
+    public VolumeBackup? Backup { get; init; }
+
     /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
     [IgnoreMember]
     internal VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;

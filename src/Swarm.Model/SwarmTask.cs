@@ -140,6 +140,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(25)]
     public bool IsFallback { get; init; }
 
+    /// <summary>Set only on its node: <see cref="Cluster.Recoveries"/> of the last leader that has assigned the task.</summary>
+    [Key(26)]
+    public long? Recoveries { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 

@@ -74,4 +74,8 @@ public sealed record ContainerStatus : VersionedRecord
     /// <summary>While it runs: the targets of its writable bind mounts that are on the node's own disks, one in each line.</summary>
     [Key(3)]
     public string LocalBinds { get; init; } = "";
+
+    /// <summary>While it runs: the targets of its anonymous volumes, one in each line.</summary>
+    [Key(4)]
+    public string AnonymousVolumes { get; init; } = "";
 }

@@ -36,6 +36,7 @@ internal sealed partial class UiRoutes(
             [""] => ShowAsync(ClusterPages.Picture),
             ["nodes"] => ShowAsync(ClusterPages.Nodes(isReadOnly)),
             ["volumes"] => ShowAsync(ClusterPages.Volumes),
+            ["data"] => ShowAsync(ClusterPages.Data),
             ["sites"] => ShowAsync(ClusterPages.Sites),
             ["services"] => ShowAsync(ServicePages.List),
             ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service, isReadOnly)),

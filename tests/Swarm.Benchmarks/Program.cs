@@ -35,6 +35,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),
     ["store"] = () => StoreBenchmark.MeasureAsync(runs, results),
     ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),
+    ["inventory"] = () => InventoryBenchmark.MeasureAsync(results),
     ["revisions"] = () => MemoryBenchmark.MeasureRevisionsAsync(binary, results),
     ["images"] = OnEach(ImageBenchmark.MeasureAsync),
     ["spread"] = () => SpreadBenchmark.MeasureAsync(binary, runs, results),

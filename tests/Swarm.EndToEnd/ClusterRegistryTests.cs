@@ -44,7 +44,10 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
         Assert.Empty((await DockerAsync("w1", "search", "--format", "{{.Name}}", "--filter", "stars=1", $"{m2}/app")).Output);
 
         var usage = await client.RegistryAsync(LabFixture.Soon());
-        Assert.Equal((2 * usage.Size, 0), (usage.Nodes.Sum(node => node.Size), usage.UnderreplicatedSize));
+        Assert.Equal(0, usage.UnderreplicatedSize);
+
+        // All three managers store the layers that the image shares with those of earlier services.
+        Assert.InRange(usage.Nodes.Sum(node => node.Size), 2 * usage.Size, (3 * usage.Size) - 1);
         var table = await Shell.RunAsync(LabFixture.Binary, ["registry", "df"], Environment("m1"));
         Assert.Matches(@"(?m)^team/app +1 +[\d.]+[kM]B +none$", table.Output);
         await lab.DockerOkAsync("w1", "rmi", "--force", image);

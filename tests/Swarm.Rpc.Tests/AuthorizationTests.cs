@@ -76,6 +76,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/Floating"] = [Manager],
         ["/swarm.Images/FindHolders"] = Nodes,
         ["/swarm.Images/FindTag"] = Nodes,
+        ["/swarm.Inventory/CheckDeparture"] = Nodes,
         ["/swarm.Images/CallHook"] = Nodes,
         ["/swarm.Registry/StoreBlob"] = [Manager],
     }.ToFrozenDictionary(StringComparer.Ordinal);

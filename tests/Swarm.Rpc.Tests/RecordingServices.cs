@@ -44,6 +44,11 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
             Membership = this,
             Work = this,
             ImageDirectory = this,
+            CheckDeparture = (nodeId, _) =>
+            {
+                Calls.Enqueue(("CheckDeparture", nodeId));
+                return Task.FromResult(new Swarm.Rpc.Volumes.DepartureResponse());
+            },
             UpdateHooks = this,
             RegistryStorage = this,
             Consensus = (caller, request, _) =>

@@ -74,6 +74,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("revisions.snapshot"))), GoldenRevisions.All);
 
     [Fact]
+    public void Records_of_the_first_inventory_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("inventory.snapshot"))), GoldenInventory.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

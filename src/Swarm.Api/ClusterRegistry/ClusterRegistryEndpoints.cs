@@ -143,7 +143,7 @@ internal static class ClusterRegistryEndpoints
             [
                 .. view
                     .RegistryManifests.Select(manifest => manifest.Repository)
-                    .Distinct(StringComparer.Ordinal)
+                    .Except([Model.OwnRepositories.Images])
                     .Order(StringComparer.Ordinal)
                     .Select(name => new RegistryRepository
                     {

@@ -38,7 +38,12 @@ internal static class BackupEndpoints
 
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        var report = await backups.RestoreAsync(body.GetBuffer().AsMemory(0, (int)body.Length), dryRun, context.RequestAborted);
+        var report = await backups.RestoreAsync(
+            body.GetBuffer().AsMemory(0, (int)body.Length),
+            dryRun,
+            context.QueryParsedBool("content"),
+            context.RequestAborted
+        );
         await context.WriteJsonAsync(
             new RestoreResult
             {

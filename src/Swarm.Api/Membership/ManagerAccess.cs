@@ -111,6 +111,14 @@ public sealed class ManagerAccess(
     internal Task<bool> PinsImageAsync(string tag, CancellationToken cancellation) =>
         node.Tasks?.Images.PinsAsync(tag, NodeId, cancellation) ?? Task.FromResult(false);
 
+    /// <inheritdoc cref="NodeTaskAccess.KeepImage"/>
+    internal Task<string?> KeepImageAsync(string image, CancellationToken cancellation) =>
+        node.Tasks?.KeepImage?.Invoke(image, cancellation) ?? Task.FromResult<string?>(null);
+
+    /// <inheritdoc cref="ContentHandover"/>
+    internal Task HandOverContentAsync(Node manager, CancellationToken cancellation) =>
+        node.Tasks?.Handover?.RunAsync(manager, cancellation) ?? Task.CompletedTask;
+
     /// <inheritdoc cref="ImageFollower.PrepareAsync"/>
     internal Task<(ServiceSpec Spec, string? Warning)> PrepareAsync(
         ServiceSpec spec,

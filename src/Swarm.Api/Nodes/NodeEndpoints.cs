@@ -5,8 +5,8 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes.Moves;
 
 namespace Swarm.Api.Nodes;
 
@@ -91,8 +91,9 @@ public static class NodeEndpoints
             await Departures.WaitAsync(access.Store, node.Id, access.Time, context.RequestAborted);
         }
 
+        var warnings = Departures.Of(access.Store.View, node.Id).Warnings;
         await access.Nodes.RemoveAsync(node.Id, force, context.RequestAborted);
-        context.Response.Headers[SwarmHeaders.Warning] = SwarmHeaders.Encode(Departures.Warnings(access.Store.View, node));
+        context.Response.Headers[SwarmHeaders.Warning] = SwarmHeaders.Encode(warnings);
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 
@@ -100,7 +101,14 @@ public static class NodeEndpoints
     {
         var spec = await context.ReadJsonAsync(SwarmJson.Default.NodeSpec) ?? new NodeSpec();
         var version = context.QueryVersion("node");
-        await access.Nodes.UpdateAsync(context.RouteString("id"), version, NodeMapping.Read(spec), context.RequestAborted);
+        var (nodes, id, wanted) = (access.Nodes, context.RouteString("id"), NodeMapping.Read(spec));
+        var node = (await access.ReadAsync(context.RequestAborted)).Node(id);
+        if (node.Spec.Role == Model.NodeRole.Manager && wanted.Role == Model.NodeRole.Worker && !context.QueryBool("force"))
+        {
+            await access.HandOverContentAsync(node, context.RequestAborted);
+        }
+
+        await nodes.UpdateAsync(id, version, wanted, context.RequestAborted);
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 }

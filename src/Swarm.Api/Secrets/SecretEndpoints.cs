@@ -75,7 +75,7 @@ public static class SecretEndpoints
         });
         routes.MapDelete(path + "/{id}", async context =>
         {
-            await access.Payloads(kind).RemoveAsync(context.RouteString("id"), context.RequestAborted);
+            await access.Payloads(kind).RemoveAsync(context.RouteString("id"), context.QueryBool("force"), context.RequestAborted);
             await context.SendEmptyAsync(StatusCodes.Status204NoContent);
         });
         routes.MapPost(path + "/{id}/update", async context =>

@@ -30,6 +30,7 @@ public static class ServiceEndpoints
         RebalanceEndpoint.Map(routes, access);
         RevisionEndpoints.Map(routes, access);
         Volumes.ClusterVolumeEndpoints.Map(routes, access);
+        Volumes.InventoryEndpoints.Map(routes, access);
         CronEndpoints.Map(routes, access);
         AutoUpdateEndpoints.Map(routes, access);
     }
@@ -99,9 +100,18 @@ public static class ServiceEndpoints
     )
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
+        string? notKept = null;
+        if (pinned.Task.Container.Image != asked.Task.Container.Image)
+        {
+            notKept = await access.KeepImageAsync(pinned.Task.Container.Image, context.RequestAborted);
+        }
+
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
         var moved = await MovedTagAsync(spec, before, access, context.RequestAborted);
-        string[] warnings = [.. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).OfType<string>()];
+        string[] warnings =
+        [
+            .. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).Append(notKept).OfType<string>(),
+        ];
         return (spec, warnings.Length > 0 ? warnings : null);
     }
 

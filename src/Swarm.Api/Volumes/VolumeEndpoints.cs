@@ -65,8 +65,15 @@ public static class VolumeEndpoints
         // Before API 1.42, pruning included named volumes.
         var all = filters.Bool("all") ?? context.ApiVersion() < new ApiVersion(1, 42);
         var (removed, freed) = engine.VolumeUsers.Prune(v =>
-            (all || v.Anonymous) && filters.ExactLabels("label", v.Labels) && filters.WithoutLabels("label!", v.Labels)
+            (all || v.Anonymous)
+            && filters.ExactLabels("label", v.Labels)
+            && filters.WithoutLabels("label!", v.Labels)
+            && !IsProjectData(engine, v)
         );
         return context.WriteJsonAsync(new VolumesPruned(removed, freed), EngineJson.Default.VolumesPruned);
     }
+
+    /// <summary>Under Compose, such data is a directory of the project, which no prune touches.</summary>
+    private static bool IsProjectData(ContainerEngine engine, VolumeRecord volume) =>
+        volume.Labels.ContainsKey(Model.ProjectLabels.Path) && new SentFiles(engine.Volumes.DataPath(volume.Name)).IsWritten;
 }

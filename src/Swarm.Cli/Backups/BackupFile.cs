@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Swarm.Api.Wire;
 
 namespace Swarm.Cli.Backups;
 
@@ -26,6 +27,18 @@ internal sealed record BackupInfo(
 
     /// <summary>For a state that was saved with all volumes: the name of each one's backup, by its id. Empty for one that failed.</summary>
     public Dictionary<string, string>? Volumes { get; init; }
+
+    /// <summary>The sent files and images of such a set. Older sets have none.</summary>
+    public ContentList? Content { get; init; }
+
+    /// <summary>The name of each blob's backup, by its digest. Empty for one that failed.</summary>
+    public Dictionary<string, string>? Blobs { get; init; }
+
+    /// <summary>Describes the data that is not in the set.</summary>
+    public IReadOnlyList<string>? Omitted { get; init; }
+
+    /// <summary>The files that belong to this state, with an empty name for each that failed.</summary>
+    internal IEnumerable<string> Members() => (Volumes ?? []).Values.Concat((Blobs ?? []).Values);
 }
 
 [JsonSerializable(typeof(BackupInfo))]

@@ -14,6 +14,21 @@ internal sealed record BackupName(string? Volume, DateTimeOffset Time, string Or
     private const string State = "cluster";
     private const string VolumePrefix = "volume-";
 
+    private const string BlobPrefix = "blob-";
+
+    /// <summary>Set for `blob-MARK_TIME_CLUSTER.backup`, which has a part of an image or sent files. See <see cref="BlobKey"/>.</summary>
+    public string? Blob { get; init; }
+
+    public bool IsState => Volume is null && Blob is null;
+
+    private string Subject =>
+        this switch
+        {
+            { Blob: { } mark } => BlobPrefix + mark,
+            { Volume: { } name } => VolumePrefix + name,
+            _ => State,
+        };
+
     public VolumeOrigin? Source => VolumeOrigin.TryParse(Origin);
 
     public string Series => Source?.Series ?? Origin;
@@ -37,9 +52,16 @@ internal sealed record BackupName(string? Volume, DateTimeOffset Time, string Or
         }
 
         var subject = string.Join('_', parts[..^2]);
-        return subject == State ? new BackupName(null, time, origin)
-            : subject.StartsWith(VolumePrefix, StringComparison.Ordinal) ? new BackupName(subject[VolumePrefix.Length..], time, origin)
-            : null;
+        return subject switch
+        {
+            State => new BackupName(null, time, origin),
+            _ when subject.StartsWith(VolumePrefix, StringComparison.Ordinal) => new(subject[VolumePrefix.Length..], time, origin),
+            _ when subject.StartsWith(BlobPrefix, StringComparison.Ordinal) => new(null, time, origin)
+            {
+                Blob = subject[BlobPrefix.Length..],
+            },
+            _ => null,
+        };
     }
 
     /// <summary>
@@ -47,11 +69,10 @@ internal sealed record BackupName(string? Volume, DateTimeOffset Time, string Or
     /// even if a wrong clock has dated others after it.
     /// </summary>
     public IEnumerable<BackupName> Surplus(IEnumerable<BackupName> all, int keep) =>
-        all.Where(one => one.Volume == Volume && one.Series == Series && $"{one}" != $"{this}")
+        all.Where(one => one.Subject == Subject && one.Series == Series && $"{one}" != $"{this}")
             .OrderByDescending(one => one.Time)
             .Skip(keep - 1);
 
     public override string ToString() =>
-        $"{(Volume is null ? State : VolumePrefix + Volume)}_{Time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}"
-        + $"_{Origin}{Extension}";
+        $"{Subject}_{Time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}" + $"_{Origin}{Extension}";
 }

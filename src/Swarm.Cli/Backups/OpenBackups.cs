@@ -13,6 +13,10 @@ internal sealed class OpenBackups(BackupLocation location, Lazy<Task<string>> pa
 {
     private readonly Stack<Stream> _streams = [];
 
+    public BackupLocation Location => location;
+
+    public Task<string> Passphrase => passphrase.Value;
+
     public async Task<OpenBackup> OpenAsync(string name, CancellationToken cancellation)
     {
         _streams.Push(await location.OpenAsync(name, cancellation));

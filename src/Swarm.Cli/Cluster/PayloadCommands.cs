@@ -118,10 +118,14 @@ internal sealed class PayloadCommands(PayloadKind kind)
         );
     }
 
-    public Command Remove() =>
-        new($"{Argument} [{Argument}...]", $"Remove one or more {kind.Name}s", new FlagSet(), ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(payload => kind.RemoveAsync(call.Session.Engine, payload, call.Cancellation))
+    public Command Remove()
+    {
+        var flags = new FlagSet();
+        var force = IsSecret ? flags.Switch("force", 'f', "Also remove sent files that an earlier revision needs") : null;
+        return new($"{Argument} [{Argument}...]", $"Remove one or more {kind.Name}s", flags, ArgumentCount.AtLeast(1), call =>
+            call.ForEachAsync(payload => kind.RemoveAsync(call.Session.Engine, payload, force?.Value == true, call.Cancellation))
         );
+    }
 
     private Task<Inspected> GetAsync(Invocation call, string payload) =>
         Inspected.GetAsync<SecretInspect>(call, $"/{kind.Name}s/{ApiPath.Segment(payload)}");

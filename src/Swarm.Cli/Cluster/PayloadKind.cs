@@ -41,8 +41,8 @@ internal sealed record PayloadKind(string Name)
         return engine.CreateConfigAsync(config, cancellation);
     }
 
-    public Task RemoveAsync(EngineClient engine, string name, CancellationToken cancellation) =>
-        this == Secret ? engine.RemoveSecretAsync(name, cancellation) : engine.RemoveConfigAsync(name, cancellation);
+    public Task RemoveAsync(EngineClient engine, string name, bool force, CancellationToken cancellation) =>
+        this == Secret ? engine.RemoveSecretAsync(name, force, cancellation) : engine.RemoveConfigAsync(name, cancellation);
 
     private static SecretInspect AsSecret(ConfigInspect config) =>
         new()

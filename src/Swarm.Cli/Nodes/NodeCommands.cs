@@ -64,7 +64,7 @@ internal static class NodeCommands
     public static Command Remove()
     {
         var flags = new FlagSet();
-        var force = flags.Switch("force", 'f', "Remove the node although it is not down");
+        var force = flags.Switch("force", 'f', "Remove the node although it is not down, or has the last copy of data");
         return new Command("NODE [NODE...]", "Remove one or more nodes from the cluster", flags, ArgumentCount.AtLeast(1), call =>
             call.ForEachAsync(name => call.Session.Engine.RemoveNodeAsync(name, force.Value, call.Session.Warn, call.Cancellation))
         );
@@ -151,19 +151,24 @@ internal static class NodeCommands
         );
     }
 
-    private static Command ChangeRole(string summary, string role, string done) =>
-        new("NODE [NODE...]", summary, new FlagSet(), ArgumentCount.AtLeast(1), call =>
+    private static Command ChangeRole(string summary, string role, string done)
+    {
+        var flags = new FlagSet();
+        var force =
+            role == "worker" ? flags.Switch("force", 'f', "Do not first copy the images and sent files that only this manager has") : null;
+        return new("NODE [NODE...]", summary, flags, ArgumentCount.AtLeast(1), call =>
             call.ForEachAsync(async name =>
-                await ChangeAsync(call, name, spec => spec with { Role = role })
+                await ChangeAsync(call, name, spec => spec with { Role = role }, force?.Value == true)
                     ? $"{(role == "worker" ? "Manager" : "Node")} {name} {done}."
                     : $"Node {(await call.Session.Engine.NodeAsync(name, call.Cancellation)).ID} is already a {role}."
             )
         );
+    }
 
-    private static async Task<bool> ChangeAsync(Invocation call, string name, Func<NodeSpec, NodeSpec> change) =>
-        await call.Session.Engine.ChangeNodeAsync(await IdAsync(call, name), change, call.Cancellation);
+    private static async Task<bool> ChangeAsync(Invocation call, string name, Func<NodeSpec, NodeSpec> change, bool force = false) =>
+        await call.Session.Engine.ChangeNodeAsync(await IdAsync(call, name), change, call.Cancellation, force);
 
-    private static async Task<string> IdAsync(Invocation call, string name) =>
+    internal static async Task<string> IdAsync(Invocation call, string name) =>
         name == Self && (await call.Session.Engine.InfoAsync(call.Cancellation)).Swarm?.NodeID is { Length: > 0 } id ? id : name;
 
     private static FieldList<Node> Fields(string? self) =>

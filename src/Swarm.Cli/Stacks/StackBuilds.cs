@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Builds;
 using Swarm.Cli.Sessions;
 using Swarm.Compose.Conversion;
@@ -10,7 +11,7 @@ namespace Swarm.Cli.Stacks;
 /// <summary>Builds the images of a stack on the manager, from which the other nodes get them.</summary>
 internal static class StackBuilds
 {
-    /// <summary>Returns the images of new services that exist nowhere, and can be built. Compose builds those too.</summary>
+    /// <summary>Returns the images that exist nowhere, and can be built. Compose builds those too.</summary>
     public static async Task<HashSet<string>> MissingAsync(Invocation call, Stack stack)
     {
         var engine = call.Session.Engine;
@@ -18,7 +19,11 @@ internal static class StackBuilds
         foreach (var image in stack.Services.Where(one => one.CanBeBuilt).Select(one => one.Spec.TaskTemplate!.ContainerSpec!.Image!))
         {
             var users = await engine.ServicesAsync(call.Cancellation, KeyValuePair.Create("label", $"{StackLabels.Image}={image}"));
-            if (users.Count > 0 || await IdOfAsync(call, image) != "" || await engine.IsClusterImageAsync(image, call.Cancellation))
+            if (
+                await HaveRunAsync(call, users)
+                || await IdOfAsync(call, image) != ""
+                || await engine.IsClusterImageAsync(image, call.Cancellation)
+            )
             {
                 continue;
             }
@@ -70,6 +75,21 @@ internal static class StackBuilds
 
             ids[build.Image] = await IdOfAsync(call, build.Image);
         }
+    }
+
+    /// <summary>A restored service may name an image that was lost. Only a container shows that a node has had it.</summary>
+    private static async Task<bool> HaveRunAsync(Invocation call, IReadOnlyList<Service> services)
+    {
+        if (services.Count == 0)
+        {
+            return false;
+        }
+
+        var tasks = await call.Session.Engine.TasksAsync(
+            call.Cancellation,
+            [.. services.Select(service => KeyValuePair.Create("service", service.ID))]
+        );
+        return tasks.Count == 0 || tasks.Any(task => task.Status?.ContainerStatus?.ContainerID is [_, ..]);
     }
 
     private static async Task<string> IdOfAsync(Invocation call, string tag)

@@ -76,6 +76,20 @@ internal static class ClusterVolumeCommands
         return new Command("VOLUME", "Give up the current data of a service's volume", flags, ArgumentCount.Exactly(1), async call =>
         {
             var (session, volume) = (call.Session, call.Arguments[0]);
+            var mayBeAwaited =
+                (empty.Value, existing.Value, standby.Value, node.Value, copy.Value)
+                is
+                    (true, false, false, "", "")
+                    or
+                    (false, true, false, not "", "");
+            if (mayBeAwaited && await session.Engine.TryReleaseDataAsync(volume, node.Value, call.Cancellation))
+            {
+                await session.Out.WriteLineAsync(
+                    empty.Value ? $"tasks may start without {volume}" : $"tasks use {volume} on node {node.Value}"
+                );
+                return 0;
+            }
+
             var beginning = (empty.Value, existing.Value, standby.Value, node.Value, copy.Value) switch
             {
                 (true, false, false, _, "") => session.Engine.ResetVolumeAsync(volume, node.Value, call.Cancellation),

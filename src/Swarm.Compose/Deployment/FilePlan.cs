@@ -51,6 +51,8 @@ internal sealed class FilePlan
 
     internal List<string> Problems { get; } = [];
 
+    internal bool HasArchives => _deployed.Any(one => one.Labels.ContainsKey(Model.ProjectLabels.Path));
+
     /// <summary>Returns the path and the size of an archive of the project, or <c>null</c> for other files.</summary>
     internal static string? ArchiveText(StackFile file) =>
         file.Labels.GetValueOrDefault(Model.ProjectLabels.Path) is { } path ? $"{path} ({HumanSize.Format(file.Content!.Length)})" : null;
@@ -59,9 +61,11 @@ internal sealed class FilePlan
 
     /// <summary>Returns the versions that nothing needs. Entries that have left the compose files count only when pruning.</summary>
     /// <param name="specs">Those of all services, and of their rollbacks.</param>
-    internal IEnumerable<DeployedFile> Unused(IEnumerable<ServiceSpec?> specs, bool prunes)
+    /// <param name="data">The inventory, if the engine has one. It knows what earlier revisions need.</param>
+    internal IEnumerable<DeployedFile> Unused(IEnumerable<ServiceSpec?> specs, DataList? data, bool prunes)
     {
         var used = Versions.Values.Select(string? (file) => file.Id).ToHashSet();
+        used.UnionWith((data?.Data ?? []).Where(entry => entry.NeededBy.Length > 0).Select(entry => entry.ID));
         foreach (var container in specs.Select(spec => spec?.TaskTemplate?.ContainerSpec))
         {
             used.UnionWith((container?.Secrets ?? []).Select(secret => secret.SecretID));

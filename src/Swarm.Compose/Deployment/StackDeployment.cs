@@ -51,8 +51,10 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         }
 
         var needed = (await client.ServicesAsync(cancellation)).SelectMany(one => new[] { one.Spec, one.PreviousSpec }).ToList();
-        await RemoveUnusedAsync(plan.Secrets, needed, id => client.RemoveSecretAsync(id, cancellation));
-        await RemoveUnusedAsync(plan.Configs, needed, id => client.RemoveConfigAsync(id, cancellation));
+        await RemoveUnusedAsync(plan.Secrets, needed, await InventoryAsync(plan, cancellation), id =>
+            client.RemoveSecretAsync(id, cancellation)
+        );
+        await RemoveUnusedAsync(plan.Configs, needed, data: null, id => client.RemoveConfigAsync(id, cancellation));
         return ids;
     }
 
@@ -66,7 +68,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         var changes = await plan.CheckAsync(client, new ServiceSpecs(client, options, Built, Warn), cancellation)
             ?? throw new ComposeException("this engine cannot do a dry run: upgrade it");
         changes.ForEach(change => Warn(change.Name, change.Warnings));
-        plan.Describe(changes).ToList().ForEach(say);
+        plan.Describe(changes, await InventoryAsync(plan, cancellation)).ToList().ForEach(say);
     }
 
     private async Task PrepareAsync(StackPlan plan, CancellationToken cancellation)
@@ -146,9 +148,12 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         return existing.ID;
     }
 
-    private async Task RemoveUnusedAsync(FilePlan files, List<ServiceSpec?> needed, Func<string, Task> remove)
+    private Task<DataList?> InventoryAsync(StackPlan plan, CancellationToken cancellation) =>
+        plan.Secrets.HasArchives ? client.TryDataAsync(cancellation) : Task.FromResult<DataList?>(null);
+
+    private async Task RemoveUnusedAsync(FilePlan files, List<ServiceSpec?> needed, DataList? data, Func<string, Task> remove)
     {
-        foreach (var file in files.Unused(needed, options.Prune))
+        foreach (var file in files.Unused(needed, data, options.Prune))
         {
             try
             {

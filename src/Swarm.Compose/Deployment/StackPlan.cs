@@ -97,7 +97,7 @@ internal sealed record StackPlan(
     }
 
     /// <summary>Returns the lines of a dry run.</summary>
-    internal IEnumerable<string> Describe(List<ServiceChange> changes)
+    internal IEnumerable<string> Describe(List<ServiceChange> changes, DataList? data)
     {
         // A change makes the current spec the one for a rollback.
         var kept = Deployed.Except(Removed).ToList();
@@ -114,7 +114,7 @@ internal sealed record StackPlan(
             from file in plan.New
             select FilePlan.ArchiveText(file) is { } archive ? $"Would send {archive}" : $"Would create {plan.Kind} {file.Name}",
             .. changes.Zip(Stack.Services, Describe),
-            .. files.SelectMany(plan => plan.Unused(specs, Prunes).Select(file => $"Would remove {plan.Kind} {file.Name}")),
+            .. files.SelectMany(plan => plan.Unused(specs, data, Prunes).Select(file => $"Would remove {plan.Kind} {file.Name}")),
         ];
     }
 

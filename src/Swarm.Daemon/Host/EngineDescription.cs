@@ -24,6 +24,7 @@ internal static class EngineDescription
             EngineVersion = ProgramVersion.Current.Text,
             SharesImages = true,
             RunsProjects = true,
+            ReportsVolumes = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -17,5 +17,5 @@ internal sealed class ImageUse(ContainerEngine engine, TaskImages ofTasks) : IIm
                 .Select(container => new ImageUser(container.Id, container.State.IsRunning, container.Record.Config.Image ?? imageId)),
         ];
 
-    public IEnumerable<string> Reserved() => ofTasks.NeededIds();
+    public IEnumerable<string> Reserved() => ofTasks.NeededIds().Concat(engine.Volumes.Ledger.IsInDoubt ? ofTasks.UsedIds : []);
 }

@@ -54,6 +54,9 @@ internal sealed class NodeImages : IImageContent
             }
             : new FindImageResponse();
 
+    /// <inheritdoc cref="ImageSharing.IsOwn"/>
+    internal bool IsOwn(string image) => _images.IsOwn(image);
+
     public async ValueTask<ImageContent?> OpenManifestAsync(string digest, CancellationToken cancellation)
     {
         if (_images.ReadManifest(digest) is { } own)

@@ -25,6 +25,11 @@ internal sealed class TaskImages(ImageStore images, string directory)
     internal IEnumerable<string> NeededIds() =>
         _record.Needed.SelectMany(name => new[] { images.Find(name)?.Id, images.Sharing.FindId(name) }).OfType<string>();
 
+    /// <summary>The ids of the images on which tasks have run.</summary>
+    internal IEnumerable<string> UsedIds => _record.Pulled.Keys.Union(_record.Used ?? []);
+
+    internal void NoteUse(string id) => Change(record => record with { Used = (record.Used ?? []).Add(id) });
+
     internal void Take(SessionMessage message)
     {
         if (message is not { CleansUp: null, NeededImages: null })
@@ -68,9 +73,9 @@ internal sealed class TaskImages(ImageStore images, string directory)
     /// <summary>Writes the file if something has changed. Calls must not overlap.</summary>
     internal void Save()
     {
-        if (_record.Pulled.Keys.Where(id => images.Find(id) is null).ToList() is { Count: > 0 } gone)
+        if (UsedIds.Where(id => images.Find(id) is null).ToList() is { Count: > 0 } gone)
         {
-            Change(record => record with { Pulled = record.Pulled.RemoveRange(gone) });
+            Change(record => record with { Pulled = record.Pulled.RemoveRange(gone), Used = record.Used?.Except(gone) });
         }
 
         var now = _record;
@@ -97,7 +102,12 @@ internal sealed class TaskImages(ImageStore images, string directory)
 }
 
 /// <param name="Pulled">The tags that each image had after its pull, by its id.</param>
-internal sealed record TaskImageRecord(bool CleansUp, ImmutableArray<string> Needed, ImmutableDictionary<string, string[]> Pulled)
+internal sealed record TaskImageRecord(
+    bool CleansUp,
+    ImmutableArray<string> Needed,
+    ImmutableDictionary<string, string[]> Pulled,
+    ImmutableHashSet<string>? Used = null
+)
 {
     internal static readonly TaskImageRecord Empty = new(false, [], ImmutableDictionary<string, string[]>.Empty);
 }

@@ -1,12 +1,14 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Manager;
+using Swarm.Manager.Backup;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Checkups;
 using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
 using Swarm.Manager.Images;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
@@ -55,6 +57,10 @@ internal sealed class ManagerRole : IAsyncDisposable
     internal required NodeCertificateAuthority Authority { get; init; }
 
     internal required ImageFollower Follower { get; init; }
+
+    private ImageKeeper? Keeper { get; init; }
+
+    internal required ContentHandover Handover { get; init; }
 
     internal ServedPort? RegistryPort { get; private init; }
 
@@ -117,21 +123,25 @@ internal sealed class ManagerRole : IAsyncDisposable
         parts.Tasks.Monitoring?.Start(loops, store);
         loops.Run("web page", WebPage(parts, store, nodes, uiPort).RunAsync);
         var registry = parts.Tasks.Images?.Registry;
+        var peers = new RegistryPeers(channels);
+        ImageKeeper? keeper = null;
         if (registry is not null)
         {
-            var peers = new RegistryPeers(channels);
             var member = new RegistryMember(store, peers, parts.Loggers.CreateLogger<RegistryMember>()) { Audit = parts.Tasks.Audit };
             var replication = new RegistryReplication(store, peers, parts.Time, parts.Loggers.CreateLogger<RegistryReplication>())
             {
                 Conditions = conditions,
             };
             loops.Run("registry", new RegistryService(member, nodeId, registry, registryPort, parts.Time, parts.Loggers).RunAsync);
+            keeper = new ImageKeeper(store, nodeId, registry, parts.Tasks.Images!.IsOwn, parts.Time);
+            loops.Run("images of services", token => keeper.RunAsync(conditions, token));
             leading.Add(new("registry copies", replication.RunAsync));
             leading.Add(new("registry garbage", new RegistryGarbage(store, parts.Time).RunAsync));
         }
 
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
         loops.Run("state comparison", new StateWatch(store, conditions, parts.Time).RunAsync);
+        leading.Add(new("awaited data", new DataSearch(store, new ClusterPaths(store, nodes), parts.Time).RunAsync));
         leading.Add(new("cluster conditions", new ClusterConditions(store, conditions, parts.Time).RunAsync));
         var floating = new FloatingConditions(store, new FloatingControl(store, nodes, parts.Time), conditions, parts.Time);
         leading.Add(new("floating addresses", floating.RunAsync));
@@ -153,6 +163,8 @@ internal sealed class ManagerRole : IAsyncDisposable
         {
             Authority = authority,
             Follower = follower,
+            Keeper = keeper,
+            Handover = new ContentHandover(store, peers, parts.Time),
             RegistryPort = registry is null ? null : registryPort,
             UiPort = uiPort,
             Services = new RpcServices
@@ -174,6 +186,7 @@ internal sealed class ManagerRole : IAsyncDisposable
                 ImageDirectory = images,
                 UpdateHooks = new UpdateHooks(follower, parts.Tasks.Audit, parts.Time),
                 RegistryStorage = registry,
+                CheckDeparture = async (id, token) => Departures.Of(await StoreFaults.ReadAsync(store, token), id),
             },
         };
 
@@ -223,6 +236,10 @@ internal sealed class ManagerRole : IAsyncDisposable
     /// the others stop sending to it. For a current member, the request has no effect.
     /// </summary>
     internal void JoinAgain() => _joins.Set();
+
+    /// <inheritdoc cref="ImageKeeper.KeepAsync"/>
+    internal Task<string?> KeepImageAsync(string image, CancellationToken cancellation) =>
+        Keeper?.KeepAsync(image, cancellation) ?? Task.FromResult<string?>(null);
 
     /// <summary>
     /// Transfers leadership before a clean stop, while this node still responds. Bounded: a leader that finds no successor stops anyway.

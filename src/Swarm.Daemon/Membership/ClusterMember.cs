@@ -254,6 +254,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Tls = _tls,
             Instance = Ids.New(NodeDaemon.Random),
             WorksAlone = true,
+            LocalVolumes = () => _parts.Tasks.Volumes?.Services.LocalVolumes,
             ListVolumes = _parts.Tasks.Volumes is { } volumes ? token => volumes.ListAsync(new(), token) : null,
             Conditions = _parts.Tasks.Conditions,
             Describe = network.Describe,
@@ -291,6 +292,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     /// <summary>Client for tasks on other nodes, used by a manager.</summary>
     internal INodeWorkClient Work => new NodeWorkClient(_channels);
+
+    internal DepartureClient Departure => new(_channels, Managers, _parts.Random, _parts.Time);
 
     internal Rpc.Volumes.VolumeDialer Volumes => NodeVolumesClient.Dialer(_channels);
 

@@ -1,19 +1,28 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine;
+using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Networking;
 using Swarm.Rpc;
+using Swarm.Rpc.Volumes;
 
 namespace Swarm.Daemon;
 
 /// <summary>Leaving the cluster, and cleaning up after a daemon that died while leaving.</summary>
 internal sealed partial class SwarmMembership
 {
+    private static readonly TimeSpan DepartureTimeout = TimeSpan.FromSeconds(3);
+
     public async Task<IReadOnlyList<string>> PrepareLeaveAsync(bool force, CancellationToken cancellation)
     {
-        if (_member is null || tasks.Volumes?.Services is not { } data)
+        if (_member is not { } member || tasks.Volumes?.Services is not { } data)
         {
+            if (!force && _error.Length > 0)
+            {
+                EnsureContentIsSafe(answer: null);
+            }
+
             return [];
         }
 
@@ -22,7 +31,49 @@ internal sealed partial class SwarmMembership
             await data.WaitForMovesAsync(cancellation);
         }
 
-        return data.LeaveWarnings();
+        var answer = await CheckDepartureAsync(member, cancellation);
+
+        // A manager gets Docker's refusal.
+        if (!force && member.Manager is null)
+        {
+            EnsureContentIsSafe(answer);
+        }
+
+        return answer is { Warnings.IsEmpty: false } ? answer.Warnings : data.LeaveWarnings();
+    }
+
+    private void EnsureContentIsSafe(DepartureResponse? answer)
+    {
+        if (tasks.Images?.Registry.IsEmpty == false && answer?.Deleted != "")
+        {
+            var loss = answer is null
+                ? "images or sent files, and no manager says whether they have another copy"
+                : $"the last copy of {answer.Deleted}";
+            throw new EngineException(
+                503,
+                $"This node has {loss}. Wait until the managers have copied them, or use `--force` to delete them."
+            );
+        }
+    }
+
+    /// <summary>Returns <c>null</c> if no manager responds. A node that was removed has been given up already.</summary>
+    private async Task<DepartureResponse?> CheckDepartureAsync(ClusterMember member, CancellationToken cancellation)
+    {
+        if (member.Manager is { } manager)
+        {
+            return Departures.Of(manager.Store.View, member.Identity.NodeId);
+        }
+
+        using var deadline = new CancellationTokenSource(DepartureTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        try
+        {
+            return await member.Departure.CheckAsync(linked.Token);
+        }
+        catch (Exception failure) when (failure is RpcFault || (failure is OperationCanceledException && deadline.IsCancellationRequested))
+        {
+            return failure is RpcFault { Status: RpcStatus.PermissionDenied } ? new DepartureResponse() : null;
+        }
     }
 
     public async Task LeaveAsync(bool force, CancellationToken cancellation)
@@ -70,6 +121,7 @@ internal sealed partial class SwarmMembership
 
         // From here on, the node is no longer a member, whatever happens. The next start cleans up the rest.
         NodeRecord.Delete(directory);
+        tasks.Volumes?.Services.Leave();
         await member.RemoveTasksAsync(CancellationToken.None);
         _member = null;
         await member.DisposeAsync();
@@ -117,6 +169,7 @@ internal sealed partial class SwarmMembership
     /// <summary>Completes the cleanup of a daemon that died while leaving its cluster.</summary>
     private async Task CleanUpAfterLeaveAsync(CancellationToken cancellation)
     {
+        tasks.Volumes?.Services.Leave();
         foreach (var task in await tasks.Executor.ListAsync(cancellation))
         {
             try

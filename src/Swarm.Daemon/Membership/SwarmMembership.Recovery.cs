@@ -117,6 +117,7 @@ internal sealed partial class SwarmMembership
         LogRecovering(intent.AdvertiseAddress);
         using var deadline = new CancellationTokenSource(RecoveryTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        var began = time.GetUtcNow();
         var member = await ClusterMember.StartAsync(PartsOf(record, keys), RaftBootstrap.Recover, linked.Token);
         try
         {
@@ -129,7 +130,7 @@ internal sealed partial class SwarmMembership
                 }
             }
 
-            await ClusterRecovery.CommitAsync(store, record.NodeId, intent.AdvertiseAddress, linked.Token, time);
+            await ClusterRecovery.CommitAsync(store, record.NodeId, intent.AdvertiseAddress, began, linked.Token);
             var survivor = new Rpc.Dispatch.ManagerAddress { NodeId = record.NodeId, Address = intent.AdvertiseAddress };
             member.Managers.TryFollow(store.View.Cluster!.Recoveries, [survivor], survivor.Address);
             RecoveryIntent.Delete(directory);

@@ -68,10 +68,12 @@ internal sealed partial class SwarmMembership(
     public ServedPort? UiPort => _member?.Manager?.UiPort;
 
     public NodeTaskAccess? Tasks =>
-        _member is { Manager.Store: { } store } member
-            ? new NodeTaskAccess(store, member.Work, time, tasks.Images is { } images ? images.Find : null)
+        _member is { Manager: { } manager } member
+            ? new NodeTaskAccess(manager.Store, member.Work, time, tasks.Images is { } images ? images.Find : null)
             {
                 VolumeDialer = member.Volumes,
+                Handover = manager.Handover,
+                KeepImage = manager.KeepImageAsync,
             }
             : null;
 

@@ -111,6 +111,10 @@ internal sealed class ContainerExecutor(
                 engine.Volumes.Ledger.Save();
             }
 
+            engine.Volumes.Ledger.NoteUse(
+                container.Record.Mounts.Where(mount => mount.Kind == MountKind.Volume).Select(mount => mount.Name)
+            );
+            taskImages.NoteUse(container.Record.ImageId);
             projects.Start(task, container.Record);
             await engine.Lifecycle.StartAsync(container, cancellation);
             return StatusOf(container);
@@ -206,6 +210,14 @@ internal sealed class ContainerExecutor(
         }
     }
 
+    public async Task DisconnectAsync(SwarmTask task, CancellationToken cancellation)
+    {
+        if (Find(task.Id) is { } container)
+        {
+            await engine.Networking.LeaveAsync(container, id => task.Networks.Any(network => network.NetworkId == id), cancellation);
+        }
+    }
+
     public async Task DiscardAsync(string taskId, CancellationToken cancellation)
     {
         if (Find(taskId) is { } container)
@@ -219,7 +231,7 @@ internal sealed class ContainerExecutor(
     {
         if (Find(taskId) is { } container)
         {
-            await engine.RemoveAsync(container, force: true, removeVolumes: true, cancellation);
+            await engine.RemoveAsync(container, force: true, removeVolumes: !engine.Volumes.Ledger.HasLeft, cancellation);
         }
 
         files.Remove(taskId);
@@ -258,6 +270,10 @@ internal sealed class ContainerExecutor(
             Pid = container.State.Pid,
             ExitCode = container.State.ExitCode,
             LocalBinds = survey.LocalBindsOf(container),
+            AnonymousVolumes = string.Join(
+                '\n',
+                container.Record.Mounts.Where(mount => mount.Anonymous && container.State.IsRunning).Select(mount => mount.Destination)
+            ),
         };
 
     private TaskExit ExitOf(Container container)

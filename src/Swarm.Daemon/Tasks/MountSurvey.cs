@@ -39,7 +39,7 @@ internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker)
             Existing = [.. paths, .. volumes],
             WithData =
             [
-                .. paths.Where(path => HasContent(engine.BindSources.PathOf(path))),
+                .. paths.Where(path => HasContent(engine.BindSources.PathOf(path), request.NeedsFiles)),
                 .. volumes.Where(name => new SentFiles(engine.Volumes.DataPath(name)).IsWritten),
             ],
             OfDocker = [.. paths.Where(path => docker.IsOfDocker(BindFolder.Normal(path)))],
@@ -75,11 +75,14 @@ internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker)
         return LocalFuseTypes.Contains(type) || !SharedTypes.Contains(type.Split('.')[0]);
     }
 
-    private static bool HasContent(string path)
+    private static bool HasContent(string path, bool needsFiles)
     {
         try
         {
-            return !Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any();
+            return !Directory.Exists(path)
+                || new DirectoryInfo(path)
+                    .EnumerateFileSystemInfos()
+                    .Any(entry => !needsFiles || entry.LinkTarget is not null || HasContent(entry.FullName, needsFiles));
         }
         catch (UnauthorizedAccessException)
         {

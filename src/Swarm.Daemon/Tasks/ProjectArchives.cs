@@ -21,9 +21,6 @@ internal static class ProjectArchives
 {
     private const string Purpose = "project files";
 
-    /// <summary>No client of the registry can name it.</summary>
-    private const string Repository = "(stacks)";
-
     private const int KeyBytes = 32;
 
     /// <summary>Compression enlarges random bytes a little.</summary>
@@ -46,7 +43,7 @@ internal static class ProjectArchives
             var box = SealedBytes.Seal(key, Purpose, archive);
             try
             {
-                await writer.WriteAsync(Repository, box, context.RequestAborted);
+                await writer.WriteAsync(OwnRepositories.Files, box, context.RequestAborted);
             }
             catch (RegistryError e)
             {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Swarm.Agent;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
+using Swarm.Engine.Volumes;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Volumes;
@@ -17,11 +18,17 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
     private static readonly TimeSpan MovePoll = TimeSpan.FromMilliseconds(100);
 
     private ImmutableArray<UsedVolume> _used = [];
+    private ImmutableArray<string> _local;
+    private volatile bool _isInformed;
     private (NodeAgent Agent, string NodeId)? _member;
+
+    /// <summary>The volumes with files that the leader has asked for; <c>null</c> until it has.</summary>
+    internal ImmutableArray<string>? LocalVolumes => _local is { IsDefault: false } names ? names : null;
 
     internal void Start(BackgroundLoops loops, NodeAgent agent, string nodeId, ConditionBoard conditions)
     {
-        (_member, _used) = ((agent, nodeId), []);
+        (_member, _used, _local, _isInformed) = ((agent, nodeId), [], default, false);
+        engine.Volumes.Ledger.Follow(() => _isInformed && agent.HasSession);
         agent.Received += Take;
         loops.Run("volumes of services", token => WatchAsync(nodeId, conditions, token));
     }
@@ -35,6 +42,7 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
         }
     }
 
+    /// <summary>Returns what this node last heard, for a leave without a manager.</summary>
     internal List<string> LeaveWarnings() =>
         [
             .. Own()
@@ -46,6 +54,7 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
 
     internal void Leave()
     {
+        _member = null;
         engine.Volumes.Ledger.Leave();
         engine.Volumes.Ledger.Save();
     }
@@ -54,12 +63,13 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
 
     private void Take(SessionMessage message)
     {
-        if (message.Volumes is { } used)
+        if (message.Volumes is { } used && _member is not null)
         {
             _used = used;
             engine.Volumes.Ledger.SetServices(
                 used.DistinctBy(volume => volume.Name).ToImmutableDictionary(volume => volume.Name, volume => volume.Service)
             );
+            _isInformed = true;
         }
     }
 
@@ -81,6 +91,7 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
                 }
             }
 
+            FindLocalVolumes();
             engine.Volumes.Ledger.Save();
             var tasks = engine.Containers.Where(container =>
                 container.State.IsRunning && TaskContainer.TaskIdOf(container.Record) is not null
@@ -89,6 +100,32 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
         }
 
         conditions.Replace(Topic, []);
+    }
+
+    private void FindLocalVolumes()
+    {
+        if (!_isInformed)
+        {
+            return;
+        }
+
+        var asked = _used
+            .Where(volume => volume.IsLocal)
+            .Select(volume => volume.Name)
+            .Except(Own().Select(volume => volume.Name))
+            .Order(StringComparer.Ordinal);
+        ImmutableArray<string> found =
+        [
+            .. asked.Where(name =>
+                engine.Volumes.Find(name) is { Options.Count: 0 } volume
+                && !VolumeLabel.IsDisposable(volume.Labels)
+                && VolumeStore.HasFiles(engine.Volumes.DataPath(name))
+            ),
+        ];
+        if (_local.IsDefault || !found.SequenceEqual(_local))
+        {
+            _local = found;
+        }
     }
 
     private IEnumerable<Condition> RisksOf(ContainerRecord container)

@@ -115,21 +115,23 @@ public sealed class ContainerNetworking
     public Task ForgetMissingNetworksAsync(CancellationToken cancellation) =>
         Task.WhenAll(
             _index
-                .All.Where(container => MissingNetworks(container).Count > 0)
-                .Select(container =>
-                    container.Mailbox.RunAsync(async () =>
-                    {
-                        foreach (var (name, id) in MissingNetworks(container))
-                        {
-                            var before = container.Network;
-                            container.Network = await _network.DisconnectAsync(container.Id, id, cancellation);
-                            _files.Update(container.Record, before, container.Network);
-                            Save(container, ContainerNetworks.Of(container.Record).Where(pair => pair.Key != name).ToDictionary());
-                            _events.PublishConnection(container, begins: false, name, id);
-                        }
-                    })
-                )
+                .All.Where(container => NetworksOf(container).Exists(network => _network.Find(network.Id) is null))
+                .Select(container => LeaveAsync(container, id => _network.Find(id) is null, cancellation))
         );
+
+    /// <summary>Disconnects a running container from the selected networks, whether they still exist or not.</summary>
+    internal Task LeaveAsync(Container container, Func<string, bool> isSelected, CancellationToken cancellation) =>
+        container.Mailbox.RunAsync(async () =>
+        {
+            foreach (var (name, id) in NetworksOf(container).Where(network => isSelected(network.Id)))
+            {
+                var before = container.Network;
+                container.Network = await _network.DisconnectAsync(container.Id, id, cancellation);
+                _files.Update(container.Record, before, container.Network);
+                Save(container, ContainerNetworks.Of(container.Record).Where(pair => pair.Key != name).ToDictionary());
+                _events.PublishConnection(container, begins: false, name, id);
+            }
+        });
 
     /// <summary>Returns the container that a link leads to.</summary>
     /// <exception cref="EngineException">404: there is no such container, or it has no such link.</exception>
@@ -217,9 +219,9 @@ public sealed class ContainerNetworking
         container.Network = await _network.RenameAsync(container.Id, container.Record.Name, names, CancellationToken.None);
     }
 
-    private List<(string Name, string Id)> MissingNetworks(Container container) =>
+    private static List<(string Name, string Id)> NetworksOf(Container container) =>
         container is { State.IsRunning: true, Network: { } sandbox }
-            ? [.. sandbox.Endpoints.Where(one => _network.Find(one.NetworkId) is null).Select(one => (one.NetworkName, one.NetworkId))]
+            ? [.. sandbox.Endpoints.Select(one => (one.NetworkName, one.NetworkId))]
             : [];
 
     private NetworkRequest RequestOf(ContainerRecord record)

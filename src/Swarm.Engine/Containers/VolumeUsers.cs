@@ -43,6 +43,13 @@ public sealed class VolumeUsers
             );
         }
 
+        if (!force && IdsOf(name).Count == 0 && MayBeNeeded(name))
+        {
+            throw EngineException.Conflict(
+                $"remove {name}: a task has used the volume, and no leader can say whether it is still needed: use --force"
+            );
+        }
+
         IReadOnlyList<string> users = [];
         if (!_volumes.TryRemove(name, () => (users = IdsOf(name)).Count == 0))
         {
@@ -66,7 +73,9 @@ public sealed class VolumeUsers
     {
         List<string> removed = [];
         long freed = 0;
-        foreach (var volume in _volumes.All.Where(v => isSelected(v) && !Of(v.Name).Any() && ServiceOf(v.Name) is null))
+        foreach (
+            var volume in _volumes.All.Where(v => isSelected(v) && !Of(v.Name).Any() && ServiceOf(v.Name) is null && !MayBeNeeded(v.Name))
+        )
         {
             var size = Math.Max(0, Measure(volume).UsageData!.Size);
             if (_volumes.TryRemove(volume.Name, () => IdsOf(volume.Name).Count == 0))
@@ -107,6 +116,8 @@ public sealed class VolumeUsers
         && (_volumes.Ledger.Current.Expected.ContainsKey(name) || VolumeStore.HasFiles(_volumes.DataPath(name)))
             ? service
             : null;
+
+    private bool MayBeNeeded(string name) => _volumes.Ledger.IsInDoubt && _volumes.Ledger.Current.Used?.Contains(name) == true;
 
     private static bool Uses(ContainerRecord record, string volume) =>
         record.Mounts.Any(m => m.Kind == MountKind.Volume && m.Name == volume);

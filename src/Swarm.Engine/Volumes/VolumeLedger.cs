@@ -16,6 +16,7 @@ internal sealed class VolumeLedger
     private readonly Lock _saving = new();
     private LedgerRecord _record;
     private LedgerRecord _saved;
+    private volatile Func<bool> _hasLeader = () => false;
 
     internal VolumeLedger(string dataRoot)
     {
@@ -24,6 +25,17 @@ internal sealed class VolumeLedger
     }
 
     internal LedgerRecord Current => _record;
+
+    /// <summary>Whether the node is a member whose list of services may be old, because no leader keeps it current.</summary>
+    internal bool IsInDoubt => _record.IsMember && !_hasLeader();
+
+    internal bool HasLeft => _record is { IsMember: false, Services: not null };
+
+    internal void Follow(Func<bool> hasLeader) => _hasLeader = hasLeader;
+
+    internal void NoteUse(IEnumerable<string> names) => Change(record => record with { Used = (record.Used ?? []).Union(names) });
+
+    internal void ForgetUse(string name) => Change(record => record with { Used = record.Used?.Remove(name) });
 
     /// <param name="services">A service for the name of each volume that one has.</param>
     internal void SetServices(ImmutableDictionary<string, string> services) =>
@@ -84,11 +96,13 @@ internal sealed class VolumeLedger
 /// <param name="Services">The service of each volume by its name, or <c>null</c> if no leader has ever named them.</param>
 /// <param name="Expected">The copies on which tasks have run, by the names of their volumes.</param>
 /// <param name="Removed">The ids of the copies that operators have removed, oldest first.</param>
+/// <param name="Used">The existing volumes that a task has ever mounted.</param>
 internal sealed record LedgerRecord(
     bool IsMember,
     ImmutableDictionary<string, string>? Services,
     ImmutableDictionary<string, ExpectedCopy> Expected,
-    ImmutableArray<string> Removed
+    ImmutableArray<string> Removed,
+    ImmutableHashSet<string>? Used = null
 );
 
 /// <param name="Directory">Identifies the data directory in which files were last seen. Empty if none ever were.</param>

@@ -147,6 +147,7 @@ public sealed partial class VolumeStore
             var folder = Path.Combine(_root, name);
             var rest = Directory.Exists(folder) ? BeginRemoval(folder) : null;
             _volumes = _volumes.Remove(name);
+            Ledger.ForgetUse(name);
 
             // An empty stand-in for missing data is not what the operator has given up.
             if (!volume.Anonymous && (Ledger.Current.Expected.GetValueOrDefault(name)?.CopyId ?? CopyIdOf(volume)) == CopyIdOf(volume))

@@ -54,6 +54,24 @@ public sealed class ImageSharing
         return found is null || found.Created < local?.Created ? null : ImageReference.Parse(found.Reference).Digest;
     }
 
+    /// <summary>Returns whether a name with a digest means an image that was built, loaded or tagged here, and not pulled.</summary>
+    internal bool IsOwn(string reference)
+    {
+        if (
+            ImageReference.TryParse(reference, out _) is not { Digest: { } digest } name
+            || FindStored(name) is not { } image
+            || image.ManifestDigest != digest
+        )
+        {
+            return false;
+        }
+
+        var hasOwnTag =
+            Find(reference.Split('@')[0]) is { IsFromRegistry: false } tagged
+            && tagged.Reference.EndsWith($"@{digest}", StringComparison.Ordinal);
+        return hasOwnTag || !_store.State.NamesOf(image.Id).Any(other => other.HasDigest);
+    }
+
     private StoredImage? FindStored(ImageReference name) =>
         name.Digest is { } digest
             ? _store.State.Images.Values.FirstOrDefault(image => image.ManifestDigest == digest || image.Index == digest)

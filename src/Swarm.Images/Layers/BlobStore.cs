@@ -253,6 +253,25 @@ public sealed class BlobStore
         }
     }
 
+    /// <summary>Shares the file of a blob with another store. Returns false if that lacks it, or the file system cannot.</summary>
+    internal bool TryLink(BlobStore other, Digest digest)
+    {
+        var name = System.Text.Encoding.ASCII.GetBytes(digest.Hex);
+        try
+        {
+            using var source = DirectoryCalls.OpenRoot(other._folder);
+            using var target = DirectoryCalls.OpenRoot(_folder);
+            DirectoryCalls.MakeHardLink(source, name, target, name);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+
+        DurableFile.SyncDirectory(_folder);
+        return true;
+    }
+
     public DateTimeOffset WrittenAt(Digest digest) => new(File.GetLastWriteTimeUtc(PathOf(digest)), TimeSpan.Zero);
 
     private string PathOf(Digest digest) => Path.Combine(_folder, digest.Hex);

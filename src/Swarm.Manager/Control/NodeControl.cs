@@ -1,3 +1,4 @@
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Membership;
 using Swarm.Manager.Requests;
 using Swarm.Model;
@@ -43,7 +44,7 @@ public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
     /// Removes a node and revokes its certificate in one commit, so that the certificate does not stay valid if the
     /// leader dies in between.
     /// </summary>
-    /// <param name="force">Removes the node even if it is not down.</param>
+    /// <param name="force">Removes the node even if it is not down, or has the last copy of needed data.</param>
     /// <exception cref="ControlException">The request was rejected.</exception>
     public Task RemoveAsync(string idOrName, bool force, CancellationToken cancellation) =>
         store.CommitAsync(
@@ -61,6 +62,16 @@ public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
                 if (!force && node.Status.State is NodeState.Ready or NodeState.Suspect)
                 {
                     throw ControlException.FailedPrecondition($"node {node.Id} is not down and can't be removed");
+                }
+
+                if (
+                    !force
+                    && Departures.Describe(new DataInventory(view).LastCopiesOn(node.Id).Where(item => item.IsNeeded)) is [_, ..] last
+                )
+                {
+                    throw ControlException.FailedPrecondition(
+                        $"node {node.Description.Hostname} has the last copy of {last}: start the node and move the data, or use --force"
+                    );
                 }
 
                 var transaction = new StoreTransaction().Delete(node);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
 using Swarm.Model;
@@ -67,7 +68,10 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
         );
 
     /// <exception cref="ControlException">The object does not exist or is used by services.</exception>
-    public Task RemoveAsync(string idOrName, CancellationToken cancellation) =>
+    public Task RemoveAsync(string idOrName, CancellationToken cancellation) => RemoveAsync(idOrName, force: false, cancellation);
+
+    /// <param name="force">Also removes sent files that only earlier revisions need.</param>
+    internal Task RemoveAsync(string idOrName, bool force, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
             {
@@ -94,6 +98,13 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
                     throw ControlException.Invalid(
                         $"{kind.Name} '{record.Annotations.Name}' is in use by the following service: {user.Spec.Annotations.Name}, "
                             + "until its update has completed"
+                    );
+                }
+
+                if (!force && new DataInventory(view).Files().FirstOrDefault(item => item.Id == record.Id) is { IsNeeded: true } files)
+                {
+                    throw ControlException.Invalid(
+                        $"{kind.Name} '{record.Annotations.Name}' has the {files.Description}, which a rollback needs: use --force"
                     );
                 }
 

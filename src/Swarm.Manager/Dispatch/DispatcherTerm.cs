@@ -92,6 +92,14 @@ internal sealed class DispatcherTerm
             await UpdateAsync(caller, node => node with { Status = node.Status with { Conditions = Checked(conditions) } }, cancellation);
         }
 
+        if (
+            request.LocalVolumes is { } names
+            && !names.SequenceEqual(_store.View.Nodes.Find(caller.NodeId)?.LocalVolumes.Select(volume => volume.Name) ?? [])
+        )
+        {
+            await UpdateAsync(caller, node => WithVolumes(node, names), cancellation);
+        }
+
         var view = _store.View;
         var period = LivenessLoop.PeriodOf(view);
         var isShorter = period < session.Period;
@@ -265,6 +273,14 @@ internal sealed class DispatcherTerm
     /// <summary>A worker chooses the number and the texts of its conditions.</summary>
     private static ImmutableArray<Condition> Checked(ImmutableArray<Condition> reported) =>
         reported.IsDefault ? [] : [.. reported.OfType<Condition>().Take(Condition.MaxPerNode).Select(condition => condition.Printable())];
+
+    /// <summary>A worker chooses the names, so only those count that the leader has asked for.</summary>
+    private Node WithVolumes(Node node, ImmutableArray<string> names)
+    {
+        var known = node.LocalVolumes.ToDictionary(volume => volume.Name);
+        var asked = names.Intersect(_volumes.Current.Select(volume => volume.Name)).Take(LocalVolume.MaxPerNode);
+        return node with { LocalVolumes = [.. asked.Select(name => known.GetValueOrDefault(name) ?? new() { Name = name })] };
+    }
 
     private async Task UpdateAsync(NodeIdentity caller, Func<Node, Node> change, CancellationToken cancellation)
     {

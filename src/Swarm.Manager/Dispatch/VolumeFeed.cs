@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Inventory;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
@@ -10,12 +9,12 @@ namespace Swarm.Manager.Dispatch;
 internal sealed class VolumeFeed(StoreView start, TimeProvider time)
 {
     /// <summary>The list. It keeps its instance while nothing changes.</summary>
-    internal ImmutableArray<UsedVolume> Current { get; private set; } = Departures.UsedVolumes(new VolumeMap(start), time.GetUtcNow());
+    internal ImmutableArray<UsedVolume> Current { get; private set; } = Departures.UsedVolumes(new DataInventory(start), time.GetUtcNow());
 
     /// <returns>Whether the list has changed.</returns>
     internal bool Update(StoreView view)
     {
-        var next = Departures.UsedVolumes(new VolumeMap(view), time.GetUtcNow());
+        var next = Departures.UsedVolumes(new DataInventory(view), time.GetUtcNow());
         var hasChanged = !next.SequenceEqual(Current);
         Current = hasChanged ? next : Current;
         return hasChanged;

@@ -16,18 +16,44 @@ public static class ClusterRecovery
     /// </summary>
     /// <exception cref="IOException">The recovery could not be committed.</exception>
     /// <inheritdoc cref="Transaction"/>
-    public static async Task CommitAsync(
+    public static Task CommitAsync(
         IObjectStore store,
         string survivor,
         string address,
         CancellationToken cancellation,
         TimeProvider? time = null
+    ) => CommitAsync(store, survivor, address, time?.GetUtcNow(), cancellation);
+
+    /// <summary>Returns when a service, a task or what they use was last written. Records of nodes change without any request.</summary>
+    internal static DateTimeOffset? LastChange(StoreView view, DateTimeOffset before)
+    {
+        IEnumerable<IStoreObject> records =
+        [
+            .. view.Clusters,
+            .. view.Services,
+            .. view.Tasks,
+            .. view.Secrets,
+            .. view.Configs,
+            .. view.Networks,
+            .. view.Volumes,
+            .. view.RegistryTags,
+        ];
+        return records.Where(record => record.Meta.UpdatedAt < before).Max(record => (DateTimeOffset?)record.Meta.UpdatedAt);
+    }
+
+    /// <param name="began">A time before the survivor began to lead.</param>
+    internal static async Task CommitAsync(
+        IObjectStore store,
+        string survivor,
+        string address,
+        DateTimeOffset? began,
+        CancellationToken cancellation
     )
     {
         try
         {
             await store.CommitAsync(
-                view => (Transaction(view, survivor, address, time?.GetUtcNow()), true),
+                view => (Transaction(view, survivor, address, began), true),
                 nameTaken: null,
                 cancellation,
                 readsOtherObjects: false
@@ -55,7 +81,13 @@ public static class ClusterRecovery
         var self = view.Nodes.Find(survivor)
             ?? throw new InvalidOperationException("this manager's replica does not contain this node, so it cannot be recovered from");
         var transaction = new StoreTransaction()
-            .Update(cluster with { Recoveries = Math.Max(cluster.Recoveries + 1, now?.ToUnixTimeSeconds() ?? 0) })
+            .Update(
+                cluster with
+                {
+                    Recoveries = Math.Max(cluster.Recoveries + 1, now?.ToUnixTimeSeconds() ?? 0),
+                    RecoveredState = LastChange(view, now ?? DateTimeOffset.MaxValue),
+                }
+            )
             .Update(
                 self with
                 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
@@ -107,13 +108,20 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
 
     /// <summary>Records that a manager no longer stores a blob. The leader then has it copied again.</summary>
     public Task RemoveHolderAsync(string digest, string nodeId, CancellationToken cancellation) =>
+        ChangeHoldersAsync(digest, holders => holders.Remove(nodeId), cancellation);
+
+    internal Task ChangeHoldersAsync(
+        string digest,
+        Func<ImmutableArray<string>, ImmutableArray<string>> changed,
+        CancellationToken cancellation
+    ) =>
         store.CommitAsync(
             view =>
             {
                 var change = new StoreTransaction();
-                if (view.RegistryBlobs.Find(digest) is { } blob && blob.Holders.Contains(nodeId))
+                if (view.RegistryBlobs.Find(digest) is { } blob && !changed(blob.Holders).SequenceEqual(blob.Holders))
                 {
-                    change.Update(blob with { Holders = blob.Holders.Remove(nodeId) });
+                    change.Update(blob with { Holders = changed(blob.Holders) });
                 }
 
                 return (change, digest);
@@ -207,10 +215,51 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
     /// <summary>Deletes a tag, or a manifest with all its tags. Without its tag, a manifest remains available by its digest.</summary>
     /// <param name="reference">A tag or a digest.</param>
     /// <returns>False if the repository does not contain it.</returns>
-    public Task<bool> DeleteAsync(string repository, string reference, CancellationToken cancellation) =>
-        IsDigest(reference)
-            ? DeleteManifestAsync(repository, reference, cancellation)
-            : DeleteTagAsync(repository, reference, cancellation);
+    public async Task<bool> DeleteAsync(string repository, string reference, CancellationToken cancellation)
+    {
+        if (!IsDigest(reference))
+        {
+            return await DeleteTagAsync(repository, reference, cancellation);
+        }
+
+        var data = new DataInventory(await store.ReadAsync(cancellation));
+        var affected = data.OwnManifests.Where(one =>
+            one.Repository == repository && (one.Digest == reference || one.References.Contains(reference))
+        );
+        foreach (var needed in affected.Where(one => data.ImageNeeds.Contains(one.Digest)))
+        {
+            await KeepForServicesAsync(needed, cancellation);
+        }
+
+        return await DeleteManifestAsync(repository, reference, cancellation);
+    }
+
+    /// <summary>
+    /// The registry's protocol has no way to force a deletion, so an image that services need is moved instead of refused.
+    /// </summary>
+    private async Task KeepForServicesAsync(RegistryManifest manifest, CancellationToken cancellation)
+    {
+        const string kept = OwnRepositories.Images;
+        foreach (var child in ChildrenOf(store.View, manifest))
+        {
+            await KeepForServicesAsync(child, cancellation);
+        }
+
+        foreach (var digest in DataInventory.DigestsOf([manifest]))
+        {
+            await TryLinkAsync(kept, digest, cancellation);
+        }
+
+        await PutManifestAsync(
+            manifest with
+            {
+                Id = RegistryManifest.IdOf(kept, manifest.Digest),
+                Repository = kept,
+            },
+            tag: null,
+            cancellation
+        );
+    }
 
     private Task<bool> DeleteTagAsync(string repository, string tag, CancellationToken cancellation) =>
         store.CommitAsync(

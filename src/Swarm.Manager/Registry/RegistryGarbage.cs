@@ -1,3 +1,4 @@
+using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -30,7 +31,7 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
     internal async Task CollectAsync(StoreView view, CancellationToken cancellation)
     {
         var now = time.GetUtcNow();
-        var inUse = DigestsOfServices(view).ToHashSet(StringComparer.Ordinal);
+        var inUse = new DataInventory(view).NeededManifests();
         var unneeded = UnneededManifests(view, inUse, now)
             .Concat(MirrorEviction.Choose(view, inUse, now))
             .Concat(ExcessTags(view, inUse, now))
@@ -94,7 +95,7 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
         );
         var needed = tagged.Concat(children).ToHashSet(StringComparer.Ordinal);
         return view.RegistryManifests.Where(one =>
-            now - one.Meta.UpdatedAt > UntaggedLifetime
+            now - one.Meta.UpdatedAt > (OwnRepositories.Contains(one.Repository) ? RegistryCatalog.UnusedLifetime : UntaggedLifetime)
             && !RegistryMirror.Contains(one.Repository)
             && !needed.Contains(one.Id)
             && !inUse.Contains(one.Digest)
@@ -109,7 +110,7 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
                 one.References.Append(one.Digest).Select(digest => RegistryManifest.IdOf(one.Repository, digest))
             )
             .ToHashSet(StringComparer.Ordinal);
-        var ofStacks = view.Secrets.Select(secret => secret.Annotations.Labels.GetValueOrDefault(ProjectLabels.Blob)).ToHashSet();
+        var ofStacks = new DataInventory(view).ArchiveDigests.ToHashSet();
         foreach (var blob in view.RegistryBlobs.Where(blob => !ofStacks.Contains(blob.Id)))
         {
             var unused = blob
@@ -124,14 +125,4 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
             }
         }
     }
-
-    /// <summary>Returns the image digests of all services, including those that a rollback would restore.</summary>
-    private static IEnumerable<string> DigestsOfServices(StoreView view) =>
-        view
-            .Services.SelectMany(service => new[] { service.Spec, service.PreviousSpec })
-            .OfType<ServiceSpec>()
-            .Select(spec => spec.Task.Container.Image)
-            .Concat(view.Tasks.Select(task => task.Spec.Container.Image))
-            .Distinct(StringComparer.Ordinal)
-            .Select(image => image[(image.IndexOf('@', StringComparison.Ordinal) + 1)..]);
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Exec;
+using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;
@@ -46,18 +47,32 @@ public sealed partial class RegistryReplication(
     /// <summary>Copies a blob of this manager to others, until as many managers as configured store it.</summary>
     /// <returns>Node IDs of all managers that now store it.</returns>
     /// <exception cref="RpcFault"><see cref="RpcStatus.Unavailable"/>: too few managers could store it.</exception>
-    public static async Task<ImmutableArray<string>> CopyAsync(
+    public static Task<ImmutableArray<string>> CopyAsync(
         StoreView view,
         IRegistryPeers peers,
         string self,
         string digest,
         long size,
         CancellationToken cancellation
+    ) => CopyAsync(view, peers, self, digest, size, ReplicasOf(view, ""), cancellation);
+
+    /// <summary>Returns how many managers must have a new blob. What the cluster has made reaches the others afterwards.</summary>
+    internal static int ReplicasOf(StoreView view, string repository) =>
+        view.Cluster?.Registry is { } registry && !OwnRepositories.Contains(repository) ? registry.Replicas : DefaultReplicas;
+
+    internal static async Task<ImmutableArray<string>> CopyAsync(
+        StoreView view,
+        IRegistryPeers peers,
+        string self,
+        string digest,
+        long size,
+        int replicas,
+        CancellationToken cancellation
     )
     {
         var holders = ImmutableArray.Create(self);
         var others = Ready(view).Where(node => node.Id != self).ToList();
-        var wanted = Math.Min(view.Cluster?.Registry?.Replicas ?? DefaultReplicas, others.Count + 1);
+        var wanted = Math.Min(replicas, others.Count + 1);
         var known = view.RegistryBlobs.Find(digest)?.Holders ?? [];
         RpcFault? failure = null;
 
@@ -93,19 +108,26 @@ public sealed partial class RegistryReplication(
     /// Returns the request to copy a blob from the managers that store it, or <c>null</c> if the registry does not have it.
     /// </summary>
     public static StoreBlobRequest? RequestFor(StoreView view, string digest) =>
-        view.RegistryBlobs.Find(digest) is { } blob
-            ? Request(blob.Id, blob.Size, Ready(view).Where(node => blob.Holders.Contains(node.Id)))
-            : null;
+        view.RegistryBlobs.Find(digest) is { } blob ? Request(blob.Id, blob.Size, SourcesOf(view, blob)) : null;
 
     /// <summary>Managers that are up.</summary>
-    private static IEnumerable<Node> Ready(StoreView view) =>
+    internal static IEnumerable<Node> Ready(StoreView view) =>
         view.Nodes.Where(node => node.Role == NodeRole.Manager && node.Status.State == NodeState.Ready);
+
+    /// <summary>A former manager still serves what it has stored.</summary>
+    private static List<Node> SourcesOf(StoreView view, RegistryBlob blob) =>
+        [
+            .. blob
+                .Holders.Where(id => DataItem.IsInReach(view, id))
+                .Select(id => view.Nodes.Find(id)!)
+                .OrderBy(node => node.Status.State != NodeState.Ready),
+        ];
 
     /// <summary>Orders the managers differently for each blob, to spread the blobs evenly.</summary>
     private static int Distance(string nodeId, string digest) =>
         BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(nodeId + digest)));
 
-    private static Task StoreAsync(
+    internal static Task StoreAsync(
         IRegistryPeers peers,
         Node target,
         string digest,
@@ -114,7 +136,7 @@ public sealed partial class RegistryReplication(
         CancellationToken cancellation
     ) => peers.StoreBlobAsync(TaskExecs.AddressOf(target), target.Id, Request(digest, size, sources), cancellation);
 
-    private static StoreBlobRequest Request(string digest, long size, IEnumerable<Node> sources) =>
+    internal static StoreBlobRequest Request(string digest, long size, IEnumerable<Node> sources) =>
         new()
         {
             Digest = digest,
@@ -132,22 +154,25 @@ public sealed partial class RegistryReplication(
 
         var ready = Ready(view).ToList();
         var lost = LostManagers(view);
-        var replicas = view.Cluster?.Registry?.Replicas ?? DefaultReplicas;
+
         var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentCopies, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(view.RegistryBlobs, options, (blob, token) => RepairAsync(blob, replicas, ready, lost, token));
+        await Parallel.ForEachAsync(view.RegistryBlobs, options, (blob, token) => RepairAsync(view, blob, ready, lost, token));
     }
 
     private async ValueTask RepairAsync(
+        StoreView view,
         RegistryBlob blob,
-        int replicas,
         List<Node> ready,
         IReadOnlySet<string> lost,
         CancellationToken cancellation
     )
     {
+        // Any one manager can recover the cluster, so each has what the cluster has made.
+        var isOwn = blob.Repositories.Any(link => OwnRepositories.Contains(link.Repository));
+        var replicas = isOwn ? int.MaxValue : ReplicasOf(view, "");
         var holders = blob.Holders.RemoveAll(lost.Contains);
-        var sources = ready.Where(node => holders.Contains(node.Id)).ToList();
-        if (holders.Length > replicas && sources.Count == holders.Length)
+        var sources = SourcesOf(view, blob);
+        if (holders.Length > replicas && holders.All(id => ready.Exists(node => node.Id == id)))
         {
             holders = holders[..replicas];
         }
@@ -170,7 +195,7 @@ public sealed partial class RegistryReplication(
         }
 
         // The last known holders stay listed, because one of them may return.
-        if (holders.Length > 0 && !holders.SequenceEqual(blob.Holders))
+        if (ready.Exists(node => holders.Contains(node.Id)) && !holders.SequenceEqual(blob.Holders))
         {
             // If the record has changed meanwhile, the next round decides again.
             await store.CommitAsync(new StoreTransaction().Update(blob with { Holders = holders }), cancellation);

@@ -33,7 +33,9 @@ internal sealed class BindHomeLoop : ControlLoop
         {
             var isHere = homes.ToLookup(home => home.NodeId == node.Id, home => home.Key);
             var entries = node.BindData.Except(isHere[false]).Union(isHere[true]).ToList();
-            var excess = entries.Where(entry => view.Services.FindByName(entry.Split('.')[0]) is null).Take(entries.Count - MaxPerNode);
+            var excess = entries
+                .Where(entry => view.Services.FindByName(BindHome.Parse(entry).Service) is null)
+                .Take(entries.Count - MaxPerNode);
             if (!entries.SequenceEqual(node.BindData) && batch.HasRoom(1))
             {
                 batch.Update(node with { BindData = [.. entries.Except(excess)] });

@@ -22,7 +22,8 @@ internal sealed partial class SchedulingLoop
         foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
         {
             predecessors.MakeRoomFor(task);
-            var placement = BindHome.Of(view, task) is null ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
+            var isFree = BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
+            var placement = isFree ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
             var (node, reason) = NamedVolume.MayBeIn(task.Spec) ? placement.Choose(task) : placement.Best(task, _nodes.CandidatesFor(task));
             var volumes = node is null ? [] : placement.Bind(task, node);
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))

@@ -29,7 +29,7 @@ public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
 
     public static bool IsMountedBy(SwarmTask task, string name) => Of(task).Any(volume => volume.Name == name);
 
-    private static bool IsLocal(Mount mount) =>
+    internal static bool IsLocal(Mount mount) =>
         mount is { Type: MountType.Volume, Source.Length: > 0, VolumeDriver: null or { Name: "" or "local", Options.IsEmpty: true } };
 
     private static TaskTemplate Variant(SwarmTask task, string mark, ulong slot) =>

@@ -1,4 +1,5 @@
 using Swarm.Manager.Registry;
+using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;
 using Swarm.Rpc;
@@ -12,6 +13,9 @@ namespace Swarm.RegistryServer.Content;
 /// <param name="nodeId">This manager's node ID.</param>
 internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCatalog catalog, RegistryStorage storage, TimeProvider time)
 {
+    /// <summary>Replaces the configured number of managers.</summary>
+    internal int? Replicas { get; init; }
+
     /// <summary>Adds a manifest.</summary>
     internal Task WriteAsync(string repository, byte[] content, CancellationToken cancellation) =>
         AddAsync(
@@ -39,9 +43,10 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
         );
 
     /// <param name="write">Writes the content to this manager's disk.</param>
-    private async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)
+    internal async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)
     {
-        if (!RegistryCatalog.HasRoom(store.View, repository, size) && !RegistryCatalog.Contains(store.View, repository, digest.ToString()))
+        var hasRoom = repository == OwnRepositories.Images || RegistryCatalog.HasRoom(store.View, repository, size);
+        if (!hasRoom && !RegistryCatalog.Contains(store.View, repository, digest.ToString()))
         {
             throw RegistryError.QuotaExceeded(repository);
         }
@@ -51,7 +56,15 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
         {
             await write();
             storage.Blobs.TryTouch(digest, time.GetUtcNow());
-            var holders = await RegistryReplication.CopyAsync(store.View, storage.Peers, nodeId, digest.ToString(), size, cancellation);
+            var holders = await RegistryReplication.CopyAsync(
+                store.View,
+                storage.Peers,
+                nodeId,
+                digest.ToString(),
+                size,
+                Replicas ?? RegistryReplication.ReplicasOf(store.View, repository),
+                cancellation
+            );
             await catalog.AddBlobAsync(repository, digest.ToString(), size, holders, cancellation);
         }
         catch (RpcFault fault)

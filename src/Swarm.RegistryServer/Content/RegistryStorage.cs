@@ -34,6 +34,9 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     /// <exception cref="RpcFault"><see cref="RpcStatus.Unavailable"/>: this node is not a manager.</exception>
     internal IRegistryPeers Peers => Member?.Peers ?? throw new RpcFault(RpcStatus.Unavailable, "this node is not a manager");
 
+    /// <summary>The blobs of this node's own images, which the registry stores without a second file.</summary>
+    internal BlobStore? ImageBlobs { get; init; }
+
     internal BlobStore Blobs
     {
         get
@@ -44,6 +47,8 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
             }
         }
     }
+
+    internal bool IsEmpty => !Directory.Exists(folder) || !Blobs.All().Any();
 
     internal bool Contains(Digest digest) => Directory.Exists(folder) && Blobs.Contains(digest);
 
@@ -115,7 +120,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     public Task<StoreBlobResponse> StoreBlobAsync(NodeIdentity caller, StoreBlobRequest request, CancellationToken cancellation) =>
         StoreBlobAsync(request, cancellation);
 
-    private async Task<StoreBlobResponse> StoreBlobAsync(StoreBlobRequest request, CancellationToken cancellation)
+    internal async Task<StoreBlobResponse> StoreBlobAsync(StoreBlobRequest request, CancellationToken cancellation)
     {
         if (!Digest.TryParse(request.Digest, out var digest) || request.Size < 0)
         {
@@ -196,6 +201,11 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     private async Task CopyAsync(Digest digest, StoreBlobRequest request, CancellationToken cancellation)
     {
         if (Blobs.Contains(digest))
+        {
+            return;
+        }
+
+        if (ImageBlobs?.Contains(digest) == true && Blobs.TryLink(ImageBlobs, digest) && Blobs.TryTouch(digest, time.GetUtcNow()))
         {
             return;
         }

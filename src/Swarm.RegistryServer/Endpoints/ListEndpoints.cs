@@ -73,5 +73,5 @@ internal sealed class ListEndpoints(IObjectStore store, AccessGate gate)
     }
 
     internal static IEnumerable<string> Repositories(StoreView view) =>
-        view.RegistryManifests.Select(manifest => manifest.Repository).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        view.RegistryManifests.Select(manifest => manifest.Repository).Except([Model.OwnRepositories.Images]).Order(StringComparer.Ordinal);
 }

@@ -225,6 +225,10 @@ public sealed record HeartbeatRequest
 
     [Key(4)]
     public long VolumeQuestion { get; init; }
+
+    /// <summary>The names for <see cref="Node.LocalVolumes"/>, if they have changed since the last report.</summary>
+    [Key(5)]
+    public ImmutableArray<string>? LocalVolumes { get; init; }
 }
 
 /// <summary>A node's trusted roots and the issuer of its certificate, as in its description.</summary>

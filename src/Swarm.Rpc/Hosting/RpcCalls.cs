@@ -184,6 +184,12 @@ internal sealed partial class RpcCalls(
                 )
             )
             .AddMethod(
+                RpcMethods.CheckDeparture,
+                Unary(RpcMethods.CheckDeparture, CallPolicy.Node, (caller, _, _, cancellation) =>
+                    Available(services().CheckDeparture)(caller.NodeId, cancellation)
+                )
+            )
+            .AddMethod(
                 RpcMethods.CallUpdateHook,
                 Unary(RpcMethods.CallUpdateHook, CallPolicy.Node, (_, request, _, cancellation) =>
                     Available(services().UpdateHooks).CallHookAsync(request, cancellation)

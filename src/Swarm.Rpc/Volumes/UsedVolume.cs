@@ -23,4 +23,8 @@ public sealed record UsedVolume
     /// <summary>The current copy, if it is known.</summary>
     [Key(4)]
     public string CopyId { get; init; } = "";
+
+    /// <summary>Whether tasks may use a copy on any node, which that node must then report.</summary>
+    [Key(5)]
+    public bool IsLocal { get; init; }
 }

@@ -6,6 +6,7 @@ using Swarm.Rpc.Consensus;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Membership;
+using Swarm.Rpc.Volumes;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Rpc.Wire;
@@ -164,6 +165,11 @@ internal static class RpcMethods
     internal static readonly Method<FindImageRequest, FindImageResponse> FindImageTag = Unary<FindImageRequest, FindImageResponse>(
         "swarm.Images",
         "FindTag"
+    );
+
+    internal static readonly Method<DepartureRequest, DepartureResponse> CheckDeparture = Unary<DepartureRequest, DepartureResponse>(
+        "swarm.Inventory",
+        "CheckDeparture"
     );
 
     internal static readonly Method<UpdateHookRequest, UpdateHookResponse> CallUpdateHook = Unary<UpdateHookRequest, UpdateHookResponse>(

@@ -13,6 +13,10 @@ public sealed record MountSourcesRequest
 
     [Key(1)]
     public ImmutableArray<string> Volumes { get; init; } = [];
+
+    /// <summary>Whether a path with nothing but directories, as a new disk has, counts as one without data.</summary>
+    [Key(2)]
+    public bool NeedsFiles { get; init; }
 }
 
 /// <summary>Each list has paths and volumes of the request.</summary>

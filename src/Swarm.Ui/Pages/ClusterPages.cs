@@ -1,3 +1,4 @@
+using Swarm.Api.Volumes;
 using Swarm.Api.Wire;
 using Swarm.Manager.Sites;
 using static Swarm.Ui.Pages.Parts;
@@ -13,6 +14,8 @@ internal static class ClusterPages
     internal static Page Picture { get; } = new("Cluster", "", RenderPicture);
 
     internal static Page Volumes { get; } = new("Volumes", "volumes", RenderVolumes);
+
+    internal static Page Data { get; } = new("Data", "data", RenderData);
 
     internal static Page Sites { get; } = new("Sites", "sites", RenderSites);
 
@@ -101,6 +104,18 @@ internal static class ClusterPages
                     ["Users"] = [("Users", volume => Text(string.Join(", ", volume.Users)))],
                 }
             )
+        );
+
+    private static Html RenderData(Snapshot snapshot) =>
+        Table(
+            InventoryEndpoints.EntriesOf(snapshot.View, nodeId: null),
+            $"No service has data.",
+            ("Node", entry => Text(entry.Node)),
+            ("Kind", entry => Text(entry.Kind)),
+            ("Name", entry => Text(entry.Name)),
+            ("Needed by", entry => Text(entry.UsersText())),
+            ("Backup", entry => entry.BackedUpAt is null ? Text("never") : Time(entry.BackedUpAt)),
+            ("Without the node", entry => Html.Of($"""<span class="{ToneOf(entry.Remains)}">{entry.RemainsText(at => $"{at:u}")}</span>"""))
         );
 
     private static Html RenderSites(Snapshot snapshot) =>

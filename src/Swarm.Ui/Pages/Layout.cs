@@ -9,6 +9,7 @@ internal static class Layout
         ("services", "Services"),
         ("nodes", "Nodes"),
         ("volumes", "Volumes"),
+        ("data", "Data"),
         ("sites", "Sites"),
         ("reports", "Chaos"),
     ];

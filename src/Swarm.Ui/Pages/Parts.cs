@@ -50,7 +50,7 @@ internal static class Parts
         state switch
         {
             "running" or "ready" or "complete" or "current" or "stable" => "good",
-            "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" => "bad",
+            "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" or "nothing" => "bad",
             "shutdown" or "aside" => "muted",
             _ => "busy",
         };

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -209,6 +210,53 @@ public sealed class RegistryContentTests : IRegistryPeers
         await _catalog.AddBlobAsync("app", "sha256:1", 1, ["m1"], CancellationToken.None);
         Assert.Equal(Blob, await _catalog.PutManifestAsync(ManifestOf("sha256:1", Blob), "v1", CancellationToken.None));
         Assert.Empty(_store.View.RegistryManifests);
+    }
+
+    [Theory]
+    [InlineData("app", 2)]
+    [InlineData("(stacks)", 3)]
+    public async Task Blob_that_only_a_former_manager_has_is_copied_from_it(string repository, int copies)
+    {
+        await StartAsync("m1", "m2", "m3", "m4");
+        await _catalog.AddBlobAsync(repository, Blob, 1, ["m4"], default);
+        await _store.CommitAsync(new StoreTransaction().Update(_store.View.Nodes.Find("m4")! with { Role = NodeRole.Worker }), default);
+        await RepairAsync();
+        Assert.Equal(copies, Holders.Count());
+        Assert.Equal(_copied, Holders);
+    }
+
+    [Fact]
+    public async Task Image_of_an_early_revision_survives_its_deletion_and_goes_with_the_service()
+    {
+        await StartAsync("m1");
+        await PushAsync("v1", "sha256:1");
+        var spec = new ServiceSpec { Task = new() { Container = new() { Image = "app@sha256:1" } } };
+        var service = new Service
+        {
+            Id = "s",
+            History = new() { Current = 3, Revisions = [new() { Number = 1, Spec = Codec.Serialize(spec) }] },
+        };
+        await _store.CommitAsync(new StoreTransaction().Create(service), default);
+        await _catalog.DeleteAsync("app", "sha256:1", default);
+        await CollectAsync(after: TimeSpan.FromDays(100));
+        Assert.True(RegistryCatalog.HasImage(_store.View, "sha256:1", []));
+
+        await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Services.Single()), default);
+        await CollectAsync(after: TimeSpan.Zero);
+        await CollectAsync(after: TimeSpan.Zero);
+        Assert.Empty(_store.View.RegistryBlobs);
+    }
+
+    [Fact]
+    public async Task Content_without_a_running_holder_is_a_failure_and_holds_its_node()
+    {
+        await StartAsync("m1", "m2");
+        await PushAsync("v1", "sha256:1");
+        Assert.Empty(DataConditions.Of(_store.View));
+        await SetStateAsync("m1", NodeState.Down);
+        var condition = Assert.Single(DataConditions.Of(_store.View));
+        Assert.Equal(("no running node has all of repository app", false), (condition.Message, condition.IsWarning));
+        Assert.Equal("repository app", Departures.Of(_store.View, "m1").Deleted);
     }
 
     Task IRegistryPeers.StoreBlobAsync(string address, string nodeId, StoreBlobRequest request, CancellationToken cancellation)

@@ -14,7 +14,10 @@ internal sealed class BackupCommand(Cli cli)
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };
     private readonly Option<bool> _pause = new("--pause") { Description = "Freeze the containers of a volume while it is read" };
-    private readonly Option<bool> _all = new("--all") { Description = "Save the state and all volumes of services. Implies --pause" };
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = "Save a set: the state, the volumes of services, sent files and own images. Implies --pause",
+    };
     private readonly Option<string?> _pauseLimit = new("--pause-limit")
     {
         Description = "Thaw the containers and fail after this time (default 1h)",
@@ -27,7 +30,7 @@ internal sealed class BackupCommand(Cli cli)
     };
     private readonly Option<int?> _keep = new("--keep")
     {
-        Description = "Afterwards, delete all but this many backups of this cluster's state, or of the same volume",
+        Description = "Afterwards, delete all but this many sets, states or backups of the same volume",
         HelpName = "count",
     };
 
@@ -74,43 +77,19 @@ internal sealed class BackupCommand(Cli cli)
 
         var passphrase = await _arguments.PassphraseAsync(parsed, isNew: true, cancellation);
         await location.CheckAsync(cancellation);
-        var target = new Target(location, file, parsed.GetValue(_keep));
-        var backup = new GroupBackup(client, location, passphrase, cli.Error) { Pause = pause, PauseLimit = PauseLimitOf(parsed) };
-        var saved = sources.ToDictionary(source => source, _ => "");
-        foreach (var group in UserGroups.Of(sources, source => pause ? source.Users.Select(user => $"{user}@{source.NodeId}") : []))
+        var groups = new GroupBackup(client, location, passphrase, cli.Error) { Pause = pause, PauseLimit = PauseLimitOf(parsed) };
+        var run = new BackupRun(cli, client, location, passphrase, groups) { File = file, Keep = parsed.GetValue(_keep) };
+        if (cluster is null)
         {
-            try
-            {
-                await SaveAsync(group, backup, target, saved, cancellation);
-            }
-            catch (Exception e) when (isAll && e is IOException or EngineClientException)
-            {
-                // One lost node must not cost the night's backups of all others.
-                await cli.Error.WriteLineAsync($"ERROR: {e.Message}");
-            }
+            await run.SaveVolumesAsync(sources, cancellation);
         }
-
-        if (cluster is not null)
+        else if (isAll)
         {
-            var name = new BackupName(null, cli.Time.GetUtcNow(), cluster);
-            var info = new BackupInfo(name.Time, Origin: cluster)
-            {
-                Volumes = isAll ? saved.ToDictionary(pair => pair.Key.Id, pair => pair.Value) : null,
-            };
-            var state = await client.SaveStateAsync(cancellation);
-            var size = await location.StoreAsync(
-                target.FileOf(name),
-                output => BackupFile.WriteAsync(output, passphrase, info, plain => plain.WriteAsync(state, cancellation).AsTask()),
-                cancellation
-            );
-
-            // The older states may be the last that have all their volumes.
-            await ConcludeAsync(name, size, saved.ContainsValue("") ? target with { Keep = null } : target, cancellation);
+            await run.SaveSetAsync(cluster, sources, cancellation);
         }
-
-        if (saved.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Name).ToList() is [_, ..] failed)
+        else
         {
-            throw new CommandException($"the backups of these volumes have failed: {string.Join(", ", failed)}");
+            await run.SaveStateAsync(cluster, cancellation);
         }
     }
 
@@ -153,59 +132,14 @@ internal sealed class BackupCommand(Cli cli)
         return [.. sources.DistinctBy(source => (source.Name, source.NodeId))];
     }
 
-    /// <param name="saved">Receives the name of each volume's backup.</param>
-    private async Task SaveAsync(
-        List<VolumeSource> group,
-        GroupBackup backup,
-        Target target,
-        Dictionary<VolumeSource, string> saved,
-        CancellationToken cancellation
-    )
-    {
-        if (group.Find(source => source.Obstacle is not null) is { } unreadable)
-        {
-            throw new IOException(unreadable.Obstacle);
-        }
-
-        var now = cli.Time.GetUtcNow();
-        var names = group.ConvertAll(source => new BackupName(source.Name, now, $"{source.Origin}"));
-        var sizes = await backup.SaveAsync(group, names.ConvertAll(target.FileOf), now, cancellation);
-        foreach (var (source, name, size) in group.Zip(names, sizes))
-        {
-            await ConcludeAsync(name, size, target, cancellation);
-            saved[source] = $"{name}";
-        }
-    }
-
-    private async Task ConcludeAsync(BackupName name, long size, Target target, CancellationToken cancellation)
-    {
-        await cli.Out.WriteLineAsync($"Saved {target.FileOf(name)} ({HumanSize.Format(size)})");
-        if (target.Keep is not { } count)
-        {
-            return;
-        }
-
-        foreach (var old in name.Surplus(await target.Location.ListAsync(cancellation), count))
-        {
-            await target.Location.DeleteAsync($"{old}", cancellation);
-            await cli.Out.WriteLineAsync($"Deleted {old}");
-        }
-    }
-
     private async Task ListAsync(BackupLocation location, CancellationToken cancellation)
     {
         var table = new TextTable("NAME", "CONTENT", "ORIGIN", "CREATED");
-        foreach (var one in await location.ListAsync(cancellation))
+        foreach (var one in (await location.ListAsync(cancellation)).Where(name => name.Blob is null))
         {
             table.Add($"{one}", one.Volume is null ? "cluster" : $"volume {one.Volume}", one.Origin, $"{one.Time:u}");
         }
 
         table.Write(cli.Out);
-    }
-
-    /// <param name="File">Set if the user has named a single file.</param>
-    private sealed record Target(BackupLocation Location, string? File, int? Keep)
-    {
-        public string FileOf(BackupName name) => File ?? $"{name}";
     }
 }

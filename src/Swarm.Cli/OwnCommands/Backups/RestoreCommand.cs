@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Command = System.CommandLine.Command;
 
@@ -12,10 +11,7 @@ internal sealed class RestoreCommand(Cli cli)
     private readonly Option<bool> _verify = new("--verify") { Description = "Only check that the backup is complete and can be decrypted" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only show what a restore of the cluster's state would do" };
     private readonly Option<string?> _as = new("--as") { Description = "Give the restored volume another name", HelpName = "name" };
-    private readonly Option<bool> _all = new("--all")
-    {
-        Description = "Restore the state and the volumes that `swarm backup --all` has saved",
-    };
+    private readonly Option<bool> _all = new("--all") { Description = "Restore the set that `swarm backup --all` has saved" };
     private readonly Option<string[]> _volumes = new("--volume")
     {
         Description = "Restore this volume to the engine's node instead of the cluster's state (repeatable)",
@@ -86,6 +82,11 @@ internal sealed class RestoreCommand(Cli cli)
             // The first backup of a freeze decides on the others.
             var name = CompanionsOf(chosen).FirstOrDefault(other => other.Volume == volume)?.ToString() ?? single;
             var backup = await backups.OpenAsync(name ?? await ChooseAsync(location, volume, parsed, cancellation), cancellation);
+            if (parsed.GetValue(_all) && name is null && parsed.GetValue(_name) is null)
+            {
+                backup = await NewestSetAsync(backup, backups, cancellation);
+            }
+
             if (isVolumeMeant && (backup.Info.Volume is null || (volume ?? backup.Info.Volume) != backup.Info.Volume))
             {
                 throw new CommandException($"{backup.Description}, not {(volume is null ? "a volume" : $"volume {volume}")}");
@@ -97,7 +98,8 @@ internal sealed class RestoreCommand(Cli cli)
 
         if (parsed.GetValue(_all))
         {
-            await AllAsync(chosen[0], backups, parsed, cancellation);
+            using var client = parsed.GetValue(_verify) ? null : cli.Connect(parsed);
+            await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreSetAsync(chosen[0], backups, cancellation);
         }
         else if (!parsed.GetValue(_verify))
         {
@@ -113,7 +115,7 @@ internal sealed class RestoreCommand(Cli cli)
         using var client = cli.Connect(parsed);
         if (chosen is [{ Info.Volume: null } state])
         {
-            await StateAsync(client, state.Content, parsed.GetValue(_dryRun), cancellation);
+            await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreAsync(state, cancellation);
             return;
         }
 
@@ -148,36 +150,31 @@ internal sealed class RestoreCommand(Cli cli)
         }
     }
 
-    private async Task AllAsync(OpenBackup state, OpenBackups backups, ParseResult parsed, CancellationToken cancellation)
+    /// <summary>Goes back from the newest state of a cluster, past those that were saved alone.</summary>
+    private async Task<OpenBackup> NewestSetAsync(OpenBackup state, OpenBackups backups, CancellationToken cancellation)
     {
-        var saved = state.Info.Volumes ?? throw new CommandException($"{state.Name} was not made with --all: choose another with --name");
-        if (!parsed.GetValue(_verify))
+        foreach (var earlier in BackupName.TryParse(state.Name)!.Surplus(await backups.Location.ListAsync(cancellation), keep: 1))
         {
-            using var client = cli.Connect(parsed);
-            await StateAsync(client, state.Content, parsed.GetValue(_dryRun), cancellation);
-            if (!parsed.GetValue(_dryRun))
+            if (state.Info.Volumes is not null)
             {
-                await new VolumeRestore(cli, client).RestoreMissingAsync(saved, backups, cancellation);
-                return;
+                break;
             }
-        }
 
-        foreach (var name in saved.Values.Where(name => name.Length > 0))
-        {
-            await cli.Out.WriteLineAsync((await backups.OpenAsync(name, cancellation)).Description);
+            await cli.Error.WriteLineAsync($"WARNING: the later state {state.Name} is not used, because it was not made with --all");
             backups.Dispose();
+            state = await backups.OpenAsync($"{earlier}", cancellation);
         }
 
-        if (saved.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Split('~')[0]).ToList() is [_, ..] failed)
-        {
-            throw new CommandException($"the backups of these volumes had failed: {string.Join(", ", failed)}");
-        }
+        return state;
     }
 
     private async Task<string> ChooseAsync(BackupLocation location, string? volume, ParseResult parsed, CancellationToken cancellation)
     {
         var (name, origin) = (parsed.GetValue(_name), parsed.GetValue(_origin));
-        var all = (await location.ListAsync(cancellation)).Where(one => name is null ? one.Volume == volume : $"{one}" == name).ToList();
+        var all = (await location.ListAsync(cancellation))
+            .Where(one => one.Blob is null)
+            .Where(one => name is null ? one.Volume == volume : $"{one}" == name)
+            .ToList();
         var found = name is null ? BackupChoice.Candidates(all, origin, owner: null) : all;
 
         // A verification needs no engine.
@@ -197,20 +194,5 @@ internal sealed class RestoreCommand(Cli cli)
             [_] => $"{found[^1]}",
             var origins => throw new CommandException($"there are backups from {string.Join(" and ", origins)}: choose with --origin"),
         };
-    }
-
-    private async Task StateAsync(EngineClient client, Stream content, bool dryRun, CancellationToken cancellation)
-    {
-        using var state = new MemoryStream();
-        await content.CopyToAsync(state, cancellation);
-        var result = await client.RestoreStateAsync(state.ToArray(), dryRun, cancellation);
-        await cli.Out.WriteLineAsync(
-            $"{(dryRun ? "Would restore" : "Restored")} the settings, services: {result.Services}, networks: {result.Networks}, "
-                + $"secrets: {result.Secrets}, configs: {result.Configs}"
-        );
-        foreach (var warning in result.Warnings)
-        {
-            await cli.Error.WriteLineAsync($"WARNING: {warning}");
-        }
     }
 }

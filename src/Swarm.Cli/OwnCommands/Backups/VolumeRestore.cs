@@ -75,16 +75,8 @@ internal sealed class VolumeRestore(Cli cli, EngineClient client)
         List<string> waiting = [];
         foreach (var group in UserGroups.Of(all.Where(volume => volume.ID.Length > 0), volume => volume.Users))
         {
-            if (group.TrueForAll(IsLost))
+            if (group.TrueForAll(IsLost) && await TryRestoreAsync(group))
             {
-                List<(string, OpenBackup)> wanted = [];
-                foreach (var volume in group)
-                {
-                    wanted.Add((volume.ID, await backups.OpenAsync(saved[volume.ID], cancellation)));
-                }
-
-                await ReplaceAsync(wanted, node: "", cancellation);
-                backups.Dispose();
                 continue;
             }
 
@@ -99,8 +91,33 @@ internal sealed class VolumeRestore(Cli cli, EngineClient client)
         {
             throw new CommandException(
                 $"the tasks of these volumes wait for you to choose their data: {string.Join(", ", waiting)}. "
-                    + "Their backups had failed, or nodes have copies that may be better. `swarm doctor` shows the choices"
+                    + "Their backups could not be restored, or nodes have copies that may be better. `swarm doctor` shows the choices"
             );
+        }
+
+        // One damaged file or unmet constraint must not hold up the other services.
+        async Task<bool> TryRestoreAsync(List<ClusterVolume> group)
+        {
+            try
+            {
+                List<(string, OpenBackup)> wanted = [];
+                foreach (var volume in group)
+                {
+                    wanted.Add((volume.ID, await backups.OpenAsync(saved[volume.ID], cancellation)));
+                }
+
+                await ReplaceAsync(wanted, node: "", cancellation);
+                return true;
+            }
+            catch (Exception e) when (e is IOException or EngineClientException or CommandException)
+            {
+                await cli.Error.WriteLineAsync($"ERROR: {e.Message}");
+                return false;
+            }
+            finally
+            {
+                backups.Dispose();
+            }
         }
 
         bool IsLost(ClusterVolume volume) =>

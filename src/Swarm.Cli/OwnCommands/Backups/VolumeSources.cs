@@ -29,10 +29,6 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
     public async Task<List<VolumeSource>> AllAsync(CancellationToken cancellation)
     {
         var all = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
-        foreach (var other in all.Where(volume => volume is { ID: "", Users.Count: > 0 } or { ID.Length: > 0, Users: [] }))
-        {
-            await warnings.WriteLineAsync($"WARNING: volume {other.Name}@{other.Node} is not saved, because no task has it to itself");
-        }
 
         var (own, self) = await SelfAsync(cancellation);
         return

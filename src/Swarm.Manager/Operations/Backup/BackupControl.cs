@@ -1,3 +1,4 @@
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -26,6 +27,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         var view = await store.ReadAsync(cancellation);
         var cluster = view.Cluster ?? throw new NoLeaderException();
         var services = view.Services.Where(service => !service.PendingDelete).ToList();
+        var data = new DataInventory(view);
         var bytes = Codec.Serialize(
             new StateBackup
             {
@@ -37,12 +39,12 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                     Ui = null,
                     Registry = RestoredRecords.WithNewKey(cluster.Registry),
                 },
-                Nodes = [.. view.Nodes],
+                Nodes = [.. view.Nodes.Select(node => WithUnsavedData(data, node))],
                 Networks = [.. view.Networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow()))],
                 Secrets = [.. view.Secrets],
                 Configs = [.. view.Configs],
                 Services = [.. services],
-                Volumes = [.. view.Volumes.Where(volume => volume.HasData() && new VolumeMap(view).UsersOf(volume).Any())],
+                Volumes = [.. view.Volumes.Where(volume => volume.HasData() && data.OwnersOf(volume).Any())],
                 Completions = [.. services.Where(service => service.Job is not null).SelectMany(job => CompletionsOf(view, job))],
             }
         );
@@ -51,7 +53,16 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
 
     /// <param name="dryRun">Only checks that the backup could be restored.</param>
     /// <exception cref="ControlException">400: the data is no backup. 409: this cluster is in use.</exception>
-    public async Task<RestoreReport> RestoreAsync(ReadOnlyMemory<byte> bytes, bool dryRun, CancellationToken cancellation)
+    public Task<RestoreReport> RestoreAsync(ReadOnlyMemory<byte> bytes, bool dryRun, CancellationToken cancellation) =>
+        RestoreAsync(bytes, dryRun, withContent: false, cancellation);
+
+    /// <param name="withContent">Whether the client also restores the images and the sent files.</param>
+    internal async Task<RestoreReport> RestoreAsync(
+        ReadOnlyMemory<byte> bytes,
+        bool dryRun,
+        bool withContent,
+        CancellationToken cancellation
+    )
     {
         var backup = Decode(bytes);
         var view = await store.ReadAsync(cancellation);
@@ -61,7 +72,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             backup.Networks.Count(network => !network.Ingress),
             backup.Secrets.Length,
             backup.Configs.Length,
-            [.. WarningsOf(view, backup)]
+            [.. WarningsOf(view, backup), .. WarningsOfData(backup, withContent)]
         );
         if (dryRun)
         {
@@ -79,10 +90,24 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow())), 1, cancellation);
         await CreateAsync(backup.Secrets, 1, cancellation);
         await CreateAsync(backup.Configs, 1, cancellation);
-        await CreateAsync(backup.Volumes.Select(volume => RestoredRecords.Volume(volume, view.Cluster!)), SmallRecords, cancellation);
+        await CreateAsync(
+            new RestoredData(backup).Volumes().Select(volume => RestoredRecords.Volume(volume, view.Cluster!)),
+            SmallRecords,
+            cancellation
+        );
         await CreateAsync(backup.Services.Select(service => RestoredRecords.Service(service, time.GetUtcNow())), 1, cancellation);
         await CreateAsync(backup.Completions.Select(RestoredRecords.Completion), SmallRecords, cancellation);
         return report;
+    }
+
+    /// <summary>Notes all data of a node that no set has, so that a restore can wait for it.</summary>
+    private static Node WithUnsavedData(DataInventory data, Node node)
+    {
+        var unowned =
+            from volume in data.View.Volumes
+            where volume.NodeId == node.Id && volume.HasData() && !data.OwnersOf(volume).Any()
+            select new LocalVolume { Name = volume.Name };
+        return node with { BindData = [.. data.BindDataOf(node)], LocalVolumes = [.. data.LocalVolumesOf(node), .. unowned] };
     }
 
     private static IEnumerable<SwarmTask> CompletionsOf(StoreView view, Service job) =>
@@ -149,17 +174,6 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             yield return $"no node is called {node.Description.Hostname}, which had the labels {labels}";
         }
 
-        if (backup.Cluster!.Registry is { IsEnabled: true })
-        {
-            yield return "the cluster's registry has its settings and users, but no images: push them again";
-        }
-
-        if (!backup.Volumes.IsEmpty)
-        {
-            yield return "tasks wait until the data of these volumes is found or restored: "
-                + string.Join(", ", backup.Volumes.Select(volume => volume.Name));
-        }
-
         var completed = backup.Completions.CountBy(task => task.ServiceId).ToDictionary();
         foreach (var service in backup.Services)
         {
@@ -190,9 +204,42 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         }
     }
 
+    private static IEnumerable<string> WarningsOfData(StateBackup backup, bool withContent)
+    {
+        if (!withContent && backup.Cluster!.Registry is { IsEnabled: true })
+        {
+            yield return "the cluster's registry has its settings and users, but no images: push them again";
+        }
+
+        var archives = backup.Secrets.Select(secret => secret.Annotations.Labels).Where(labels => labels.ContainsKey(ProjectLabels.Blob));
+        if (!withContent && archives.Select(labels => labels.GetValueOrDefault(ProjectLabels.Path)).Distinct().ToList() is [_, ..] paths)
+        {
+            yield return $"these sent files are not restored, so deploy their stacks again: {string.Join(", ", paths)}";
+        }
+
+        var data = new RestoredData(backup);
+        if (data.Volumes().Select(volume => volume.Name).ToList() is [_, ..] volumes)
+        {
+            yield return $"tasks wait until the data of these volumes is found or restored: {string.Join(", ", volumes)}";
+        }
+
+        foreach (var awaited in data.Awaited().Where(one => backup.Services.Any(one.IsMountedBy)))
+        {
+            yield return $"service {awaited.Service} waits for {awaited.Reference}, which is not in the backup. If it is not found, {awaited.Remedy}";
+        }
+    }
+
     private static StoreTransaction Settings(StoreView view, StateBackup backup)
     {
-        var transaction = new StoreTransaction().Update(RestoredRecords.Settings(backup.Cluster!, view.Cluster!));
+        // A repeated restore must not wait again for data that an operator has given up.
+        var awaited = view.Cluster!.AwaitedData.Where(IsRestored)
+            .Concat(new RestoredData(backup).Awaited().Where(data => !IsRestored(data)));
+        var transaction = new StoreTransaction().Update(
+            RestoredRecords.Settings(backup.Cluster!, view.Cluster) with
+            {
+                AwaitedData = [.. awaited],
+            }
+        );
 
         // A different ingress network could overlap the networks of the backup.
         return
@@ -200,6 +247,8 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             && !backup.Networks.Any(saved => saved.Id == ingress.Id || RestoredRecords.IsSameIngress(saved, ingress))
             ? transaction.Delete(ingress)
             : transaction;
+
+        bool IsRestored(AwaitedData data) => view.Services.FindByName(data.Service) is not null;
     }
 
     /// <summary>Gives a node the labels of the saved node with its host name. Labels that it already has stay.</summary>

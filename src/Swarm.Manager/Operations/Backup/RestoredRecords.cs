@@ -30,6 +30,8 @@ internal static class RestoredRecords
                 },
             RemovedNodes = present.RemovedNodes,
             Recoveries = present.Recoveries,
+            RecoveredState = present.RecoveredState,
+            BackedUpAt = present.BackedUpAt,
             DataPathPort = present.DataPathPort,
             NetworksCreated = present.NetworksCreated + 1,
             Spec = saved.Spec with
@@ -75,6 +77,7 @@ internal static class RestoredRecords
             Name = saved.Name,
             Users = saved.Users,
             Size = saved.Size,
+            Backup = saved.Backup,
             Data = saved.Identity is { } data ? data with { NodeId = "" } : null,
             Doubt = VolumeDoubt.Missing,
             Recoveries = present.Recoveries,

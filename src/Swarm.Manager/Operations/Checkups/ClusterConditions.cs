@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -47,6 +48,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         board.Replace("overlap", Overlaps(view));
         board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
         board.Replace(Volumes.Moves.DataRisks.Topic, Volumes.Moves.DataRisks.Of(view));
+        board.Replace(DataConditions.Topic, DataConditions.Of(view));
         board.Replace(KeptTasks.Topic, KeptTasks.Conditions(view));
         board.Replace("mtu", DifferentMtus(view));
         board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));

@@ -24,7 +24,8 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
         );
     }
 
-    private async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
+    /// <summary>Returns <c>null</c> if the node does not respond.</summary>
+    internal async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
     {
         if (node.Status.State != NodeState.Ready)
         {

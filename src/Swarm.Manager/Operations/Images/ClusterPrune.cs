@@ -1,4 +1,5 @@
 using Swarm.Manager.Exec;
+using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
@@ -23,7 +24,7 @@ public sealed class ClusterPrune(IObjectStore store, INodeWorkClient client)
         {
             All = all,
             Volumes = volumes,
-            KeptImages = Dispatch.ImageFeed.Of(view),
+            KeptImages = new DataInventory(view).ImagesOfNodes(),
         };
         return await Task.WhenAll(
             view.Nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)

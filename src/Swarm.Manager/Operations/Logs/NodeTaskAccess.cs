@@ -23,6 +23,11 @@ public sealed class NodeTaskAccess(
 
     public Volumes.Moves.VolumeControl Volumes => new(store, VolumeDialer, time);
 
+    internal Registry.ContentHandover? Handover { get; init; }
+
+    /// <summary>Lets the managers store an image that one of them has built or loaded. Returns a warning if that fails.</summary>
+    internal Func<string, CancellationToken, Task<string?>>? KeepImage { get; init; }
+
     public TaskLogs Logs => new(store, client, time);
 
     public TaskExecs Execs => new(store, client);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -54,13 +55,20 @@ internal sealed record BindHome(Node Node, string Source)
     /// <summary>Returns the entry for <see cref="Node.BindData"/>. A single replica may have any slot.</summary>
     internal static string KeyOf(SwarmTask task, Mount mount) => $"{task.ServiceName}.{(IsPerSlot(mount) ? task.Slot : 0)}:{mount.Source}";
 
+    /// <summary>Reverses <see cref="KeyOf"/>. The name of a service has neither a dot nor a colon.</summary>
+    internal static (string Service, ulong Slot, string Source) Parse(string key)
+    {
+        var parts = key.Split(['.', ':'], 3);
+        return (parts[0], ulong.Parse(parts[1], CultureInfo.InvariantCulture), parts[2]);
+    }
+
     internal string Explain() =>
         $"the task's data is in {Source} on node {Node.Description.Hostname}. "
         + "To leave that node, copy the data, and constrain the service to the new one";
 
     private static bool IsPerSlot(Mount mount) => mount.Source.Contains(".Task.Slot", StringComparison.Ordinal);
 
-    private static bool HoldsData(Mount mount) =>
+    internal static bool HoldsData(Mount mount) =>
         mount is { Type: MountType.Bind, ReadOnly: false, Source: not "/" }
         && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
         && !SystemFolders.Any(folder => (mount.Source + "/").StartsWith(folder, StringComparison.Ordinal));

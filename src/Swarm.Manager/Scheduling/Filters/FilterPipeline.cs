@@ -17,6 +17,7 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         new PlatformFilter(),
         new VersionFilter(),
         new BindHomeFilter(),
+        new AwaitedDataFilter(),
         new HostPortFilter(),
         new MaxReplicasFilter(),
     ];
@@ -47,7 +48,12 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
 
         var reasons = Enumerable.Range(0, _filters.Length).Where(i => refusals[i] > 0).OrderByDescending(i => refusals[i]).ThenBy(i => i);
         var text = string.Join("; ", reasons.Select(i => _filters[i].Explain(refusals[i])));
-        var cause = needs.Home is { } home ? $": {home.Explain()}" : UnmetConstraint(nodes);
+        var cause = needs switch
+        {
+            { Home: { } home } => $": {home.Explain()}",
+            _ when needs.Awaited.MinBy(data => data.NodeId.Length) is { } data => $": the task waits for {data.Reference}; {data.Remedy}",
+            _ => UnmetConstraint(nodes),
+        };
         return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){cause}";
     }
 

@@ -29,6 +29,16 @@ internal sealed record TaskNeeds(SwarmTask Task)
 
     internal BindHome? Home { get; private init; }
 
+    /// <summary>The task's data from before a restore. It runs only where that has been found.</summary>
+    internal ImmutableArray<AwaitedData> Awaited { get; private init; } = [];
+
     /// <summary>Returns the needs of this very task, which include the node with its data.</summary>
-    internal static TaskNeeds Of(StoreView view, SwarmTask task) => new(task) { Home = BindHome.Of(view, task) };
+    internal static TaskNeeds Of(StoreView view, SwarmTask task) =>
+        new(task) { Home = BindHome.Of(view, task), Awaited = AwaitedBy(view, task) };
+
+    internal static ImmutableArray<AwaitedData> AwaitedBy(StoreView view, SwarmTask task) =>
+        view.Cluster?.AwaitedData.RemoveAll(data => !data.IsFor(task)) ?? [];
+
+    /// <summary>Data that has not been found says nothing about where the task's volumes belong.</summary>
+    internal TaskNeeds WithoutLostData() => this with { Awaited = Awaited.RemoveAll(data => data.NodeId.Length == 0) };
 }

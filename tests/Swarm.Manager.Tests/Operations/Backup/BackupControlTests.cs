@@ -72,6 +72,33 @@ public sealed class BackupControlTests
         Assert.All(restored, one => Assert.Equal((32, -1), (one.Length, backup.AsSpan().IndexOf(one))));
     }
 
+    [Theory]
+    [InlineData(MountType.Volume, "data", 1)]
+    [InlineData(MountType.Volume, "data", 2)]
+    [InlineData(MountType.Bind, "/srv/data", 1)]
+    public async Task Tasks_of_a_backup_without_records_of_data_wait(MountType type, string source, ulong replicas)
+    {
+        var spec = LabelledCluster.Spec(ServiceMode.Replicated, "app");
+        var container = spec.Task.Container with
+        {
+            Mounts =
+            [
+                new()
+                {
+                    Type = type,
+                    Source = source,
+                    Target = "/data",
+                },
+            ],
+        };
+        await _old.CreateAsync(spec with { Replicas = replicas, Task = spec.Task with { Container = container } });
+        var backup = await Backups(_old).SaveAsync(default);
+        Assert.Contains(source, Assert.Single((await Backups(_new).RestoreAsync(backup, dryRun: true, default)).Warnings));
+        await RestoreAsync(backup);
+        Assert.Empty(_new.Running);
+        Assert.Contains($"swarm volume recover {source}", _new.Loops.View.Tasks.First().Status.Error);
+    }
+
     [Fact]
     public async Task Floating_addresses_stay_with_the_old_cluster()
     {

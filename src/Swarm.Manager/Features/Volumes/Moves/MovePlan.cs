@@ -94,7 +94,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         var trial = NodeInfo.Of(node.Node with { Status = node.Node.Status with { State = NodeState.Ready } }, others);
         foreach (var user in group.Users.Select(AsAssigned))
         {
-            var filters = new FilterPipeline(TaskNeeds.Of(map.View, user));
+            var filters = new FilterPipeline(TaskNeeds.Of(map.View, user).WithoutLostData());
             if (!filters.Accepts(trial))
             {
                 return $"service {user.ServiceName} would have {filters.Explain([trial])}";

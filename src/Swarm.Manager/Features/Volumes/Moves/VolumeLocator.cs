@@ -70,6 +70,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         (
             from task in map.View.Tasks
             where NamedVolume.MayBeIn(task.Spec) && VolumeMap.IsActive(task)
+            // The last tasks of a service that was scaled to 0 may have shared their volumes.
+            where map.View.Services.Find(task.ServiceId)?.Spec is not { Mode: ServiceMode.Replicated, Replicas: 0 }
             from claim in map.ClaimsOf(task)
             group task by (task.ServiceId, claim.Name) into rivals
             let placed = rivals.Where(task => task.NodeId.Length > 0).DistinctBy(task => task.NodeId).ToList()

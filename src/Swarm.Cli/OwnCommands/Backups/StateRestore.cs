@@ -1,0 +1,98 @@
+using Swarm.Api.Client;
+using Swarm.Cli.Backups;
+
+namespace Swarm.Commands.Backups;
+
+/// <summary>Restores the state of a cluster, alone or with the rest of its set.</summary>
+/// <param name="client"><c>null</c> to only verify the files.</param>
+internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
+{
+    public async Task RestoreAsync(OpenBackup state, CancellationToken cancellation) =>
+        await SendAsync(await ReadAsync(state, cancellation), withContent: false, cancellation);
+
+    public async Task RestoreSetAsync(OpenBackup state, OpenBackups backups, CancellationToken cancellation)
+    {
+        var set = state.Info;
+        var volumes = set.Volumes ?? throw new CommandException($"{state.Name} was not made with --all: choose another with --name");
+        var bytes = await ReadAsync(state, cancellation);
+        var target = isDryRun ? null : client;
+
+        // Tasks need their images at once, but a cluster that refuses the state must not get them.
+        if (target is not null)
+        {
+            await target.RestoreStateAsync(bytes, dryRun: true, cancellation);
+        }
+
+        var lost = await new ContentBackup(cli, backups.Location, await backups.Passphrase, set.Origin ?? "").RestoreAsync(
+            target,
+            set,
+            cancellation
+        );
+        await SendAsync(bytes, withContent: set.Content is not null, cancellation);
+        await WarnAsync((set.Omitted ?? []).Select(name => $"not in the backup: {name}"));
+        await WarnAsync(LaterBackups(volumes.Values, await backups.Location.ListAsync(cancellation)));
+        if (target is null)
+        {
+            await VerifyAsync(volumes, backups, cancellation);
+        }
+        else
+        {
+            await new VolumeRestore(cli, target).RestoreMissingAsync(volumes, backups, cancellation);
+        }
+
+        if (lost > 0)
+        {
+            throw new CommandException($"the set lacks {lost} blobs of images or sent files");
+        }
+    }
+
+    /// <summary>The set's own files fit its state and each other, so a later one is only offered.</summary>
+    private static IEnumerable<string> LaterBackups(IEnumerable<string> files, IReadOnlyList<BackupName> all) =>
+        from own in files.Select(BackupName.TryParse).OfType<BackupName>()
+        from later in all.Where(other => other.Volume == own.Volume && other.Series == own.Series && other.Time > own.Time).TakeLast(1)
+        select $"volume {own.Volume} has a later backup from {later.Time:u}. To continue from it: swarm restore LOCATION --name {later} --replace";
+
+    private static async Task<byte[]> ReadAsync(OpenBackup state, CancellationToken cancellation)
+    {
+        using var bytes = new MemoryStream();
+        await state.Content.CopyToAsync(bytes, cancellation);
+        return bytes.ToArray();
+    }
+
+    private async Task VerifyAsync(Dictionary<string, string> volumes, OpenBackups backups, CancellationToken cancellation)
+    {
+        foreach (var name in volumes.Values.Where(name => name.Length > 0))
+        {
+            await cli.Out.WriteLineAsync((await backups.OpenAsync(name, cancellation)).Description);
+            backups.Dispose();
+        }
+
+        if (volumes.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Split('~')[0]).ToList() is [_, ..] failed)
+        {
+            throw new CommandException($"the backups of these volumes had failed: {string.Join(", ", failed)}");
+        }
+    }
+
+    private async Task SendAsync(byte[] state, bool withContent, CancellationToken cancellation)
+    {
+        if (client is null)
+        {
+            return;
+        }
+
+        var result = await client.RestoreStateAsync(state, isDryRun, withContent, cancellation);
+        await cli.Out.WriteLineAsync(
+            $"{(isDryRun ? "Would restore" : "Restored")} the settings, services: {result.Services}, networks: {result.Networks}, "
+                + $"secrets: {result.Secrets}, configs: {result.Configs}"
+        );
+        await WarnAsync(result.Warnings);
+    }
+
+    private async Task WarnAsync(IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            await cli.Error.WriteLineAsync($"WARNING: {warning}");
+        }
+    }
+}

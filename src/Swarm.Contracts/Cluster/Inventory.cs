@@ -1,0 +1,73 @@
+using System.Text.Json.Serialization;
+
+namespace Swarm.Api.Wire;
+
+/// <summary>The response of GET /swarm/data.</summary>
+/// <param name="Now">The manager's time.</param>
+/// <param name="Index">The last entry of the Raft log that the manager has applied.</param>
+/// <param name="RecoveredState">The last change that the survivor of the last recovery knew.</param>
+/// <param name="Stranded">Describes the needed images and sent files of which no manager has all parts.</param>
+internal sealed record DataList(
+    DataEntry[] Data,
+    string[] Stranded,
+    DateTimeOffset Now,
+    long Index,
+    DateTimeOffset? ChangedAt,
+    DateTimeOffset? RecoveredState
+);
+
+/// <summary>A piece of data on one node. The node is empty if none has it.</summary>
+/// <param name="Remains">What outlives that node: current, standby, old copy, backup or nothing.</param>
+/// <param name="RemainsOn">The host names of the nodes that have it.</param>
+/// <param name="RemainsFrom">The time of a remaining copy that is not current.</param>
+internal sealed record DataEntry(
+    string Kind,
+    string ID,
+    string Name,
+    DataNeed[] NeededBy,
+    string Node,
+    DateTimeOffset? BackedUpAt,
+    string Remains,
+    string[] RemainsOn,
+    DateTimeOffset? RemainsFrom
+)
+{
+    /// <summary>Whether the managers store it, as they do images and sent files.</summary>
+    public bool IsOnManagers { get; init; }
+
+    /// <summary>The file of a volume in the newest set of backups.</summary>
+    public string? SetFile { get; init; }
+
+    internal string UsersText() => string.Join(", ", NeededBy.Select(need => $"{need.Service} ({string.Join(',', need.Revisions)})"));
+
+    internal string RemainsText(Func<DateTimeOffset, string> format)
+    {
+        var place = RemainsOn.Length > 0 ? $" on {string.Join(", ", RemainsOn)}" : "";
+        return RemainsFrom is { } at ? $"{Remains}{place}, {format(at)}" : Remains + place;
+    }
+}
+
+internal sealed record DataNeed(string Service, int[] Revisions);
+
+/// <summary>The body of POST /swarm/data/saved. Without a volume, it stands for the sent files and images of a set.</summary>
+internal sealed record SavedData(
+    DateTimeOffset At,
+    string? Volume = null,
+    string? NodeID = null,
+    string? DataID = null,
+    string? SetFile = null
+);
+
+/// <summary>The response of GET /swarm/content: the sent files and the images that no outside registry has.</summary>
+internal sealed record ContentList(ContentBlob[] Blobs, ContentManifest[] Manifests);
+
+/// <param name="IsLost">Whether no node of the cluster holds it.</param>
+internal sealed record ContentBlob(string Digest, string Repository, bool IsLost);
+
+internal sealed record ContentManifest(string Repository, string Digest, string MediaType, string[] Tags, string[] Blobs);
+
+[JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(DataList))]
+[JsonSerializable(typeof(SavedData))]
+[JsonSerializable(typeof(ContentList))]
+internal sealed partial class InventoryJson : JsonSerializerContext;

@@ -1,0 +1,37 @@
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Inventory;
+
+/// <summary>Reports needed data that no node provides. Volumes that stay with their tasks have conditions of their own.</summary>
+internal static class DataConditions
+{
+    internal const string Topic = "lost data";
+
+    internal static IEnumerable<Condition> Of(StoreView view) => [.. OfContent(new DataInventory(view)), .. OfRestore(view)];
+
+    private static IEnumerable<Condition> OfContent(DataInventory data) =>
+        from item in data.Content()
+        where item.IsNeeded
+        from holders in item.Parts.Where(holders => !holders.Any(id => DataItem.IsInReach(data.View, id))).Take(1)
+        let starts = holders.Where(id => data.View.Nodes.Find(id) is not null).Select(id => $"start node {data.Map.NameOfNode(id)}")
+        let remedy = string.Join(", or ", starts.Append(item.Kind == DataKind.Repository ? "push its images again" : "deploy it again"))
+        select Condition.Failure(Topic, item.Id, $"no running node has all of {item.Description}", remedy) with
+        {
+            IsWarning = IsOnlyForRollbacks(data.View, item),
+        };
+
+    private static bool IsOnlyForRollbacks(StoreView view, DataItem item) =>
+        item.Kind != DataKind.Repository
+        && !item.Users.Any(user => user.Revisions.Contains(view.Services.FindByName(user.Service)!.History.Current));
+
+    private static IEnumerable<Condition> OfRestore(StoreView view) =>
+        from data in view.Cluster?.AwaitedData ?? []
+        where data.NodeId.Length == 0 && data.IsMountedBy(view.Services.FindByName(data.Service))
+        select Condition.Failure(
+            Topic,
+            data.Reference,
+            $"service {data.Service} waits for {data.Reference}, which was not in the backup",
+            data.Remedy
+        );
+}

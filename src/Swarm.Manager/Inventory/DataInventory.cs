@@ -1,0 +1,167 @@
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Inventory;
+
+/// <summary>
+/// Says which data the cluster has, who needs it and where it is (docs/guide/inventory.md). It reads one view of the store, and keeps
+/// nothing of its own. An instance is for one thread.
+/// </summary>
+internal sealed partial class DataInventory(StoreView view)
+{
+    internal StoreView View => view;
+
+    internal VolumeMap Map { get; } = new(view);
+
+    internal IEnumerable<DataItem> All => [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts(), .. Content()];
+
+    /// <summary>What revisions need of each named volume, by its name.</summary>
+    internal ILookup<string, Need> VolumeNeeds =>
+        field ??= (
+            from service in Services
+            from need in ServiceNeeds.Of(service)
+            where need.Kind is DataKind.Volume or DataKind.LocalVolume
+            from name in ServiceNeeds.NamesOf(Map, service, need.Source)
+            select (name, need)
+        ).ToLookup(pair => pair.name, pair => pair.need);
+
+    private IEnumerable<Service> Services => view.Services.Where(service => !service.PendingDelete);
+
+    internal IEnumerable<DataItem> On(string nodeId) => All.Where(item => item.Parts.Any(holders => holders.Contains(nodeId)));
+
+    internal List<DataItem> LastCopiesOn(string nodeId) => [.. All.Where(item => item.HasLastCopyOn(view, nodeId))];
+
+    /// <summary>Returns the entries of <see cref="Node.BindData"/>, and those of replicas that share a path and so have no home.</summary>
+    internal IEnumerable<string> BindDataOf(Node node) =>
+        node.BindData.Union(
+            from task in RunningOn(node)
+            where task.Slot > 0
+            from mount in task.Spec.Container.Mounts.Where(BindHome.HoldsData)
+            where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
+            select BindHome.KeyOf(task, mount)
+        );
+
+    /// <summary>A node of an earlier version reports none, so its tasks must tell.</summary>
+    internal IEnumerable<LocalVolume> LocalVolumesOf(Node node)
+    {
+        if (node.Description.ReportsVolumes)
+        {
+            return node.LocalVolumes;
+        }
+
+        var mounted = view.TasksOnNode(node.Id).Where(task => task.Status.Container is not null).SelectMany(NamedVolume.Of);
+        return mounted
+            .Select(volume => volume.Name)
+            .Distinct()
+            .Where(name => VolumeNeeds[name].Any(need => need.Kind == DataKind.LocalVolume))
+            .Select(name => new LocalVolume { Name = name });
+    }
+
+    private static List<DataUser> UsersOf(IEnumerable<Need> needs) =>
+        [
+            .. needs.GroupBy(
+                need => need.User.Service,
+                (service, same) => new DataUser(service, [.. same.SelectMany(need => need.User.Revisions).Distinct().Order()])
+            ),
+        ];
+
+    private static IEnumerable<EarlierCopy> CopiesOf(ServiceVolume volume)
+    {
+        if (volume.Standby is { TakenAt: { } taken } standby)
+        {
+            yield return new("standby", standby.NodeId, taken);
+        }
+
+        foreach (
+            var old in volume.Others.Where(other =>
+                other is { HasDiverged: false, SetAsideAt: not null } && other.DataId == volume.Data?.Id
+            )
+        )
+        {
+            yield return new("old copy", old.NodeId, old.ModifiedAt ?? old.SetAsideAt!.Value);
+        }
+    }
+
+    private IEnumerable<DataItem> Volumes() =>
+        from volume in view.Volumes
+        where volume.HasData()
+        let isThere = volume.NodeId.Length > 0
+        select new DataItem(DataKind.Volume, volume.Id, volume.Name, UsersOf(volume), [isThere ? [volume.NodeId] : []])
+        {
+            Copies = [.. CopiesOf(volume)],
+            BackedUpAt = volume.Backup?.DataId == volume.Data?.Id ? volume.Backup?.At : null,
+        };
+
+    /// <summary>Services that cannot share a node have separate volumes of one name. An owner may have any slot.</summary>
+    private List<DataUser> UsersOf(ServiceVolume volume)
+    {
+        var strangers = Map.Named(volume.Name).Where(other => other.Id != volume.Id).SelectMany(other => other.Users);
+        var users = UsersOf(VolumeNeeds[volume.Name].Where(need => !strangers.Any(user => user.ServiceName == need.User.Service)));
+        if (users.Count > 0)
+        {
+            return users;
+        }
+
+        return [.. OwnersOf(volume).Select(owner => new DataUser(owner.Spec.Annotations.Name, [owner.History.Current]))];
+    }
+
+    internal IEnumerable<Service> OwnersOf(ServiceVolume volume) =>
+        Map.UsersOf(volume).Select(task => view.Services.Find(task.ServiceId)!).Where(service => !service.PendingDelete);
+
+    private IEnumerable<DataItem> LocalVolumes() =>
+        from node in view.Nodes
+        from volume in LocalVolumesOf(node)
+        where !Map.Named(volume.Name).Any(recorded => recorded.HasData() && recorded.NodeId == node.Id)
+        select new DataItem(
+            DataKind.LocalVolume,
+            $"{volume.Name}@{node.Id}",
+            volume.Name,
+            UsersOf(VolumeNeeds[volume.Name]),
+            [
+                [node.Id],
+            ]
+        )
+        {
+            BackedUpAt = volume.BackedUpAt,
+        };
+
+    private IEnumerable<DataItem> AnonymousVolumes() =>
+        from task in view.Tasks
+        where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container.AnonymousVolumes.Length: > 0 } }
+        where !VolumeLabel.IsDisposable(task.ServiceLabels)
+        from target in task.Status.Container!.AnonymousVolumes.Split('\n')
+        select new DataItem(
+            DataKind.AnonymousVolume,
+            $"{task.Id}:{target}",
+            TerminalText.Printable(target),
+            [new(task.ServiceName, [task.Revision])],
+            [
+                [task.NodeId],
+            ]
+        );
+
+    private IEnumerable<DataItem> BindMounts() =>
+        from node in view.Nodes
+        from key in BindDataOf(node)
+        let bind = BindHome.Parse(key)
+        let service = view.Services.FindByName(bind.Service)
+        where service is { PendingDelete: false }
+        let users = UsersOf(ServiceNeeds.Of(service).Where(need => need.Kind == DataKind.BindMount && need.Source == bind.Source))
+        where users.Count > 0
+        select new DataItem(
+            DataKind.BindMount,
+            $"{key}@{node.Id}",
+            ServiceNeeds.Expand(service, bind.Source, bind.Slot, node),
+            users,
+            [
+                [node.Id],
+            ]
+        );
+
+    private IEnumerable<SwarmTask> RunningOn(Node node) =>
+        view.TasksOnNode(node.Id)
+            .Where(task => task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } });
+}

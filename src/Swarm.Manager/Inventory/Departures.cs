@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Swarm.Manager.Loops;
+using Swarm.Manager.Volumes;
+using Swarm.Manager.Volumes.Moves;
+using Swarm.Model;
+using Swarm.Rpc.Volumes;
+using Swarm.Store;
+
+namespace Swarm.Manager.Inventory;
+
+/// <summary>Says which data a node would take with it if it left the cluster.</summary>
+internal static class Departures
+{
+    /// <summary>A node that is removed by force may be in wrong hands, and must not be able to delay that for long.</summary>
+    private static readonly TimeSpan RemovalPatience = TimeSpan.FromMinutes(1);
+
+    private const int MaxNamed = 5;
+
+    /// <summary>Returns the volumes that no node may prune. Those that a task has to itself come first, with their nodes.</summary>
+    internal static ImmutableArray<UsedVolume> UsedVolumes(DataInventory data, DateTimeOffset now)
+    {
+        var plan = new MovePlan(data.Map, now);
+        var owned = (
+            from volume in data.View.Volumes
+            where volume.HasData()
+            from owner in data.OwnersOf(volume).Take(1)
+            select Used(volume.Name, owner.Spec.Annotations.Name) with
+            {
+                NodeId = volume.NodeId,
+                CopyId = volume.Identity?.CopyId ?? "",
+                IsLeaving = IsLeaving(data.Map, plan, volume),
+            }
+        ).ToList();
+        var others = data.VolumeNeeds.ExceptBy(owned.Select(volume => volume.Name), needs => needs.Key);
+        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service))];
+
+        UsedVolume Used(string name, string service) =>
+            new()
+            {
+                Name = name,
+                Service = service,
+                IsLocal = data.VolumeNeeds[name].Any(need => need.Kind == DataKind.LocalVolume),
+            };
+    }
+
+    /// <summary>Waits for the moves away from a node that is about to be removed.</summary>
+    internal static async Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation)
+    {
+        using var watch = store.Watch();
+        if (!IsFree(watch.Start))
+        {
+            await watch.WaitForAsync(commit => IsFree(commit.View), RemovalPatience, time, cancellation);
+        }
+
+        bool IsFree(StoreView view) =>
+            UsedVolumes(new DataInventory(view), time.GetUtcNow()).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);
+    }
+
+    internal static DepartureResponse Of(StoreView view, string nodeId)
+    {
+        var data = new DataInventory(view);
+        var last = data.LastCopiesOn(nodeId).FindAll(item => item.IsNeeded || !item.IsContent);
+        return new()
+        {
+            Warnings = [.. last.Select(item => WarningOf(item, data.Map.NameOfNode(nodeId)))],
+            Deleted = Describe(last.Where(item => item.IsContent)),
+        };
+    }
+
+    /// <summary>Names the first items in one phrase, which is empty if there are none.</summary>
+    internal static string Describe(IEnumerable<DataItem> items)
+    {
+        var names = items.Select(item => item.Description).Distinct().ToList();
+        return string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
+    }
+
+    private static string WarningOf(DataItem item, string node) =>
+        item switch
+        {
+            { IsContent: true } => $"the cluster loses {item.Description}, whose last copy node {node} had",
+            { Kind: DataKind.Volume } =>
+                $"node {node} has the data of {item.Description}: keep its disk. The cluster finds the data if the machine joins again",
+            _ => $"node {node} has the data of {item.Description}: keep its disk. Tasks on other nodes do not have that data",
+        };
+
+    /// <summary>A move that waits for its turn counts too.</summary>
+    private static bool IsLeaving(VolumeMap map, MovePlan plan, ServiceVolume volume)
+    {
+        if (volume.Failure is not null || VolumeTexts.TroubleOf(map, volume) is not null)
+        {
+            return false;
+        }
+
+        return volume.Move is not null
+            || (
+                map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain
+                && plan.TargetOf(VolumeGroup.Of(map, volume)) is not null
+            );
+    }
+}

@@ -1,0 +1,67 @@
+using Swarm.Manager.Images;
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Rpc.Work;
+using Swarm.Store;
+
+namespace Swarm.Manager.Backup;
+
+/// <summary>Asks the nodes of a restored cluster for its <see cref="AwaitedData"/>, and ends the wait. Runs on the leader.</summary>
+internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    internal async Task RunAsync(CancellationToken leading)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, time, leading);
+            await SearchAsync(store.View, leading);
+        }
+    }
+
+    private async Task SearchAsync(StoreView view, CancellationToken cancellation)
+    {
+        if (view.Cluster is not { AwaitedData.IsEmpty: false } cluster)
+        {
+            return;
+        }
+
+        List<AwaitedData> next = [];
+        var mounts = cluster.AwaitedData.GroupBy(data => (data.Service, data.Source, data.Slot));
+        foreach (var data in mounts.Where(copies => !IsInUse(view, [.. copies])).SelectMany(copies => copies))
+        {
+            next.Add(await AskAsync(view, data, cancellation));
+        }
+
+        if (!next.SequenceEqual(cluster.AwaitedData))
+        {
+            await store.TryCommitAsync(new StoreTransaction().Update(cluster with { AwaitedData = [.. next] }), time, cancellation);
+        }
+    }
+
+    /// <summary>Once a task runs on the data, the cluster records it as it does any other.</summary>
+    private static bool IsInUse(StoreView view, List<AwaitedData> copies) =>
+        copies.TrueForAll(data => data.NodeId.Length > 0)
+        && copies.Exists(data =>
+            view.TasksOnNode(data.NodeId).Any(task => data.IsFor(task) && task.Status.State is TaskState.Running or TaskState.Complete)
+        );
+
+    /// <summary>A new machine may have the old host name, so the name alone proves nothing.</summary>
+    private async Task<AwaitedData> AskAsync(StoreView view, AwaitedData data, CancellationToken cancellation)
+    {
+        if (view.Nodes.Find(data.NodeId) is not null)
+        {
+            return data;
+        }
+
+        var named = view.Nodes.Where(node => node.Description.Hostname == data.Hostname && node.Status.State == NodeState.Ready).ToList();
+        MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name], NeedsFiles = true } : new() { Volumes = [data.Name] };
+        if (named is not [var host] || host.Id == data.EmptyNodeId || await paths.AskAsync(host, request, cancellation) is not { } found)
+        {
+            return data with { NodeId = "" };
+        }
+
+        return found.WithData.IsEmpty ? data with { NodeId = "", EmptyNodeId = host.Id } : data with { NodeId = host.Id };
+    }
+}

@@ -1,0 +1,95 @@
+using Swarm.Manager.Inventory;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Backup;
+
+/// <summary>Finds the data that the services of a backup had, so that none of their tasks starts without it.</summary>
+internal sealed class RestoredData(StateBackup backup)
+{
+    /// <summary>Bounds the records that are made from the spec of one service.</summary>
+    private const ulong MaxSlots = 1000;
+
+    /// <summary>A backup from before the records of volumes and bind mounts has only its specs, so all their mounts count.</summary>
+    private bool HasOnlySpecs => backup.Volumes.IsEmpty && !backup.Nodes.Any(node => node.Description.RunsProjects);
+
+    internal IEnumerable<ServiceVolume> Volumes()
+    {
+        if (!HasOnlySpecs)
+        {
+            return backup.Volumes;
+        }
+
+        return from service in backup.Services
+            from task in TasksOf(service)
+            from claim in VolumeMap.ClaimsOf(service.Spec, task)
+            group new VolumeUser { ServiceName = task.ServiceName, Slot = task.Slot } by claim.Name into users
+            select new ServiceVolume
+            {
+                Id = $"{users.Key}~1",
+                Name = users.Key,
+                Users = [.. users],
+            };
+    }
+
+    /// <summary>Includes what the saved cluster was still waiting for.</summary>
+    internal IEnumerable<AwaitedData> Awaited() =>
+        backup
+            .Services.SelectMany(service => BindMountsOf(service).Concat(LocalVolumesOf(service)))
+            .Union(backup.Cluster!.AwaitedData.Select(data => data with { NodeId = "", EmptyNodeId = "" }));
+
+    private static IEnumerable<SwarmTask> TasksOf(Service service) =>
+        Enumerable.Range(1, (int)Math.Clamp(service.Spec.Replicas, 1, MaxSlots)).Select(slot => VolumeMap.Prototype(service, (ulong)slot));
+
+    private static IEnumerable<string> SourcesOf(Service service, DataKind kind) =>
+        ServiceNeeds.Of(service).Where(need => need.Kind == kind).Select(need => need.Source);
+
+    private static AwaitedData Awaited(Service service, string source, string name, Node? node) =>
+        new()
+        {
+            Service = service.Spec.Annotations.Name,
+            Source = source,
+            Name = name,
+            Hostname = node?.Description.Hostname ?? "",
+        };
+
+    private IEnumerable<AwaitedData> BindMountsOf(Service service)
+    {
+        if (HasOnlySpecs)
+        {
+            return BindHome
+                .MountsOf(service.Spec, VolumeMap.Prototype(service, 1))
+                .Select(mount => Awaited(service, mount.Source, mount.Source, null));
+        }
+
+        return from source in SourcesOf(service, DataKind.BindMount)
+            from node in backup.Nodes
+            from bind in node.BindData.Select(BindHome.Parse)
+            where bind.Service == service.Spec.Annotations.Name && bind.Source == source
+            select Awaited(service, source, ServiceNeeds.Expand(service, source, bind.Slot, node), node) with
+            {
+                Slot = bind.Slot,
+            };
+    }
+
+    /// <summary>The backup has no record for a volume that only an earlier revision has to itself.</summary>
+    private IEnumerable<AwaitedData> LocalVolumesOf(Service service)
+    {
+        var recorded = Volumes().Select(volume => volume.Name);
+        var shared = SourcesOf(service, DataKind.LocalVolume);
+        if (!backup.Nodes.Any(node => node.Description.ReportsVolumes))
+        {
+            return shared
+                .Where(source => !recorded.Contains(ServiceNeeds.Expand(service, source, 1, new Node())))
+                .Select(source => Awaited(service, source, source, null));
+        }
+
+        return from source in shared.Union(SourcesOf(service, DataKind.Volume))
+            from node in backup.Nodes.Where(node => !node.LocalVolumes.IsEmpty)
+            from name in ServiceNeeds.NamesOn(new VolumeMap(StoreView.Empty), service, source, node)
+            where node.LocalVolumes.Any(volume => volume.Name == name) && !recorded.Contains(name)
+            select Awaited(service, source, name, node);
+    }
+}

@@ -1,0 +1,84 @@
+using MessagePack;
+
+namespace Swarm.Model;
+
+/// <summary>A named volume with files on one node, which tasks mount without having it to themselves.</summary>
+[MessagePackObject]
+public sealed record LocalVolume : VersionedRecord
+{
+    internal const int MaxPerNode = 1000;
+
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public DateTimeOffset? BackedUpAt { get; init; }
+}
+
+/// <summary>The last backup of a <see cref="ServiceVolume"/>.</summary>
+[MessagePackObject]
+public sealed record VolumeBackup : VersionedRecord
+{
+    /// <summary>When it began, by a manager's clock.</summary>
+    [Key(0)]
+    public DateTimeOffset At { get; init; }
+
+    /// <summary>The backup counts only while the volume has this data.</summary>
+    [Key(1)]
+    public string DataId { get; init; } = "";
+
+    /// <summary>The file in the newest set. No retention deletes it, since that set may still be in progress.</summary>
+    [Key(2)]
+    public string SetFile { get; init; } = "";
+}
+
+/// <summary>
+/// A bind mount or a local volume that had data before a restore. No backup of the state brings it back, so its tasks wait.
+/// </summary>
+[MessagePackObject]
+public sealed record AwaitedData : VersionedRecord
+{
+    [Key(0)]
+    public string Service { get; init; } = "";
+
+    /// <summary>The source of the mount, as the spec has it.</summary>
+    [Key(1)]
+    public string Source { get; init; } = "";
+
+    /// <summary>The only slot that uses the data, or 0.</summary>
+    [Key(2)]
+    public ulong Slot { get; init; }
+
+    /// <summary>The path or the name of the volume, with its template expanded.</summary>
+    [Key(3)]
+    public string Name { get; init; } = "";
+
+    /// <summary>The node that had the data. Empty if the backup does not say.</summary>
+    [Key(4)]
+    public string Hostname { get; init; } = "";
+
+    /// <summary>The node on which the data was found, or empty.</summary>
+    [Key(5)]
+    public string NodeId { get; init; } = "";
+
+    /// <summary>A node that lacked the data. It is not asked again, because files that appear later may be half copied.</summary>
+    [Key(6)]
+    public string EmptyNodeId { get; init; } = "";
+
+    [IgnoreMember]
+    internal bool IsPath => Name.StartsWith('/');
+
+    [IgnoreMember]
+    internal string Reference => Hostname.Length > 0 ? $"{Name}@{Hostname}" : Name;
+
+    [IgnoreMember]
+    internal string Remedy =>
+        $"put its files on a node and run `swarm volume recover {Reference} --existing --node NODE`, or start without them with --empty";
+
+    internal bool IsFor(SwarmTask task) =>
+        task.ServiceName == Service && (Slot == 0 || Slot == task.Slot) && task.Spec.Container.Mounts.Any(mount => mount.Source == Source);
+
+    /// <summary>Returns false if only earlier revisions have the mount.</summary>
+    internal bool IsMountedBy(Service? service) =>
+        service?.Spec.Annotations.Name == Service && service.Spec.Task.Container.Mounts.Any(mount => mount.Source == Source);
+}

@@ -1,0 +1,15 @@
+using Swarm.Rpc.Volumes;
+using Swarm.Rpc.Wire;
+
+namespace Swarm.Rpc.Clients;
+
+/// <summary>Asks any manager which last copies this node has.</summary>
+internal sealed class DepartureClient(RpcChannels channels, PeerAddressBook managers, Random random, TimeProvider time)
+{
+    internal Task<DepartureResponse> CheckAsync(CancellationToken cancellation) =>
+        new ManagerCalls(managers, random, time).CallAsync(
+            (address, token) =>
+                channels.CallAsync(address, RpcMethods.CheckDeparture, new DepartureRequest(), RpcLimits.CallTimeout, token),
+            cancellation
+        );
+}

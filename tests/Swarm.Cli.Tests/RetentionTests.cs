@@ -1,0 +1,61 @@
+using Swarm.Cli.Backups;
+
+namespace Swarm.Cli.Tests;
+
+/// <summary>
+/// What `--keep` deletes. A file is a letter and its day: s is a state, v a volume, and b a blob. A set is its state, "=" and its
+/// files with commas, where "" has failed. "?" marks a state that cannot be read. The last file is the new one.
+/// </summary>
+public sealed class RetentionTests
+{
+    [Theory]
+    [InlineData("v1 b1 s1=v1,b1 v2 s2=v2,b1", 1, "v1 s1")]
+    [InlineData("v1 b1 s1=v1,b1 v2 b2 s2=v2,b2", 1, "v1 b1 s1")]
+    [InlineData("v1 s1=v1 v2 s2=v2, v3 s3=v3", 2, "")]
+    [InlineData("v1 s1=v1, v2 s2=v2 v3 s3=v3", 2, "v1 s1")]
+    [InlineData("v1 s1=v1 s2=v2 v3 s3=v3", 2, "")]
+    [InlineData("b1 v1 s1 s2=v2 b3 v4 s4=v4", 1, "b1 s2")]
+    [InlineData("b1 s1? v2 s2=v2,b1 v3 s3=v3", 1, "v2 s2")]
+    [InlineData("v1 s1=v1 v2 v3 v4", 2, "v2")]
+    [InlineData("v1 s1? v2 v3", 1, "v2")]
+    [InlineData("v7 v8 v9", 1, "v7")]
+    [InlineData("s1 v2 s2=v2 s3", 1, "s1")]
+    public void Sets_stay_and_go_as_a_whole(string location, int keep, string deleted)
+    {
+        var files = location.Split(' ');
+        var retention = new Retention([.. files.Select(NameOf)], files.Where(file => file[0] == 's').ToDictionary(NameOf, InfoOf));
+        var saved = NameOf(files[^1]);
+        var surplus = files[^1].Contains('=')
+            ? retention.AfterSet(saved, keep)
+            : retention.AfterSingle(saved, keep, reserved: [$"{NameOf("v8")}"]);
+        Assert.Equal(deleted.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(NameOf), surplus);
+    }
+
+    [Fact]
+    public void Sets_of_another_passphrase_or_cluster_share_no_blob()
+    {
+        BlobKey[] keys = [new("one", "a"), new("two", "a"), new("one", "b")];
+        Assert.Distinct(keys.Select(key => key.MarkOf("sha256:1")));
+    }
+
+    private static BackupName NameOf(string file)
+    {
+        var subject = file[0] switch
+        {
+            's' => "cluster",
+            'v' => "volume-db",
+            _ => $"blob-{file[1]}",
+        };
+        return BackupName.TryParse($"{subject}_2026010{file[1]}T000000Z_prod.backup")!;
+    }
+
+    private static BackupInfo? InfoOf(string file) =>
+        file.Split('=') switch
+        {
+            [_, var members] => new(default)
+            {
+                Volumes = members.Split(',').ToDictionary(one => one, one => one == "" ? "" : $"{NameOf(one)}"),
+            },
+            _ => file.EndsWith('?') ? null : new(default),
+        };
+}

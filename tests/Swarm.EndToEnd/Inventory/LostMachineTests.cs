@@ -1,0 +1,96 @@
+namespace Swarm.EndToEnd.Inventory;
+
+/// <summary>What remains of a project when its machines or managers are lost.</summary>
+public sealed class LostMachineTests
+{
+    private const string Sleeper = "--detach --no-resolve-image --stop-signal KILL";
+
+    [Fact]
+    public async Task One_set_restores_a_project_and_nothing_starts_empty()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 1, workers: 1);
+        await lab.RunAsync(
+            """
+            mkdir -p p/site; head -c 200000 /dev/urandom >p/site/large; printf 'FROM busybox\nRUN echo built >/mark' >p/Dockerfile
+            cat >p/compose.yaml <<END
+            x-box: &box {command: sleep 9000, stop_signal: SIGKILL, deploy: &on {placement: {constraints: [node.role==worker]}}}
+            services:
+              app: {<<: *box, build: ., volumes: ["./site:/site:ro", "db:/db", "/srv/dumps:/dumps"]}
+              kept: {<<: *box, image: busybox, volumes: ["/srv/kept:/v"]}
+              lost: {<<: *box, image: busybox, volumes: ["/srv/lost:/v"]}
+              pair: {<<: *box, image: busybox, volumes: ["uploads:/v"], deploy: {<<: *on, replicas: 2}}
+            volumes: {db: , uploads: }
+            END
+            swarm stack deploy -c p/compose.yaml --resolve-image never shop; rm -r p
+            """
+        );
+        await lab.ExpectAsync(
+            "swarm exec shop_app sh -c 'echo order >/db/f'; swarm exec shop_pair touch /v/f; swarm node data w1",
+            "shop_uploads",
+            "/srv/kept",
+            "/srv/lost",
+            "/srv/dumps"
+        );
+        var first = await lab.RunAsync("swarm backup b/ --all --keep 1");
+        Assert.Contains("not saved: bind mount /srv/lost@w1 of service shop_lost", first);
+        Assert.Contains("not saved: local volume shop_uploads@w1", first);
+        Assert.Contains("of which 0 were stored now", await lab.RunAsync("swarm backup b/ --all --keep 1"));
+        Assert.Matches("shop_db .* backup, ", await lab.RunAsync("swarm node data w1"));
+        await lab.ExpectAsync(
+            "swarm backup b/ --volume shop_db --keep 1; swarm backup b/ --keep 1; swarm restore b/ --all --verify",
+            "has a later backup"
+        );
+
+        await lab.UpAsync(managers: 1, workers: 1);
+        await lab.RunAsync($"cd {lab.Lab.Paths("w1").Data}/machine; mkdir -p srv/kept srv/lost/lost+found; echo survived >srv/kept/f");
+        Assert.Contains("service shop_lost waits for /srv/lost@w1", await lab.RunAsync("swarm restore b/ --all"));
+        await lab.RunAsync("swarm volume recover /srv/dumps --empty");
+        await lab.ExpectAsync("swarm exec shop_app sh -c 'cat /mark /db/f; wc -c </site/large'", "built\norder\n200000");
+        await lab.ExpectAsync("swarm exec shop_kept cat /v/f", "survived");
+        await lab.ExpectAsync("swarm stack ps --no-trunc shop", "waits for /srv/lost@w1", "waits for shop_uploads@w1");
+        await lab.ExpectAsync("swarm node ls", "which was not in the backup");
+        await lab.RunAsync("swarm volume recover /srv/lost --existing --node w1; swarm volume recover shop_uploads@w1 --empty");
+        await lab.ExpectAsync("swarm service ls --format '{{.Name}} {{.Replicas}}'", "shop_lost 1/1", "shop_pair 2/2");
+    }
+
+    [Fact]
+    public async Task Built_image_outlives_its_manager_and_a_recovery_keeps_later_tasks()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 3, workers: 1);
+        await lab.RunAsync(
+            $"""
+            printf 'FROM busybox\nRUN echo built >/mark' | swarm build -q -t app -; swarm network create -d overlay net
+            mkdir {lab.Lab.Paths("w1").Data}/machine/srv
+            swarm service create {Sleeper} --name db --replicas 0 --constraint node.role==worker --network net \
+                --mount type=bind,src=/srv,dst=/v app sleep 9000
+            swarm service ls; lab kill m1
+            """
+        );
+        lab.Manager = "m2";
+        await lab.ExpectAsync("swarm service scale -d db=1; swarm exec db cat /mark", "built");
+        await lab.RunAsync(
+            $"swarm service create {Sleeper} --name late --constraint node.role==worker --mount src=late,dst=/v busybox touch /v/f"
+        );
+        await lab.ExpectAsync("swarm service ps late", "Complete");
+        await lab.RunAsync("swarm service rm late");
+        await lab.ExpectAsync("on w1 volume ls -q -f dangling=true", "late");
+        var container = await lab.RunAsync("on w1 ps -q; lab kill m2 m3 >/dev/null");
+
+        await lab.ExpectAsync("on w1 info", "not connected to a leader");
+        await lab.ExpectAsync("on w1 volume prune -af; on w1 volume rm late", "no leader can say");
+
+        lab.Manager = "m1";
+        await lab.Lab.RestartAsync(["m1"], default);
+        await lab.ExpectAsync("swarm recover --dry-run", "state has index");
+        Assert.Contains("its last change is from", await lab.RunAsync("swarm recover"));
+        await lab.ExpectAsync("swarm node ls", "the recovered managers do not know it");
+        await lab.RunAsync("lab kill --daemon-only w1; lab restart w1; swarm service scale -d db=1");
+        await lab.ExpectAsync("swarm inspect $(swarm service ps -q db)", "to release its volume");
+        Assert.Equal(container, await lab.RunAsync("on w1 ps -q"));
+        Assert.DoesNotContain("inet 10.", await lab.RunAsync($"on w1 exec {container} ip addr"));
+        await lab.RunAsync($"on w1 stop {container}");
+        await lab.ExpectAsync("swarm exec db cat /mark", "built");
+    }
+}
