@@ -1,5 +1,7 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
 using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Dispatch;
@@ -18,6 +20,20 @@ public sealed class RpcServerTests : IAsyncLifetime
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Request_that_its_caller_has_reset_counts_as_cancelled_before_its_token_does()
+    {
+        var (context, body) = (new DefaultHttpContext(), new Pipe());
+        context.Request.Body = body.Reader.AsStream();
+        await body.Writer.CompleteAsync(new IOException("The client reset the request stream."));
+
+        var failure = await Assert.ThrowsAsync<Grpc.Core.RpcException>(() =>
+            BrokenRequests.Cancel(context, async call => await call.Request.BodyReader.ReadAsync())
+        );
+
+        Assert.Equal(Grpc.Core.StatusCode.Cancelled, failure.StatusCode);
+    }
 
     [Fact]
     public async Task Worker_learns_the_address_of_a_calling_manager_and_no_other_node_responds_in_its_place()

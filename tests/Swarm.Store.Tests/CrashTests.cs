@@ -92,6 +92,30 @@ public sealed class CrashTests
         }
     }
 
+    [Fact]
+    public async Task Cancelled_addition_of_a_manager_leaves_no_stack_trace()
+    {
+        await using var cluster = await RaftTestCluster.FoundAsync("a");
+        await cluster.LeaderAsync();
+        using var log = new LoggedExceptions();
+        cluster.Loggers = log;
+        await cluster.StopAsync("a");
+        await cluster.RestartAsync("a");
+        await cluster.StartEmptyAsync("b");
+        using var caller = new CancellationTokenSource();
+        cluster.Network.Intercept = (_, _, _) =>
+        {
+            caller.Cancel();
+            throw new OperationCanceledException("the transport knows only a token of its own");
+        };
+
+        var adding = cluster[await cluster.LeaderAsync("b")].Consensus.AddMemberAsync("b", caller.Token);
+        await Task.WhenAny(adding);
+
+        Assert.True(caller.IsCancellationRequested);
+        Assert.Empty(log);
+    }
+
     private static void Copy(string from, string to)
     {
         Directory.CreateDirectory(to);

@@ -28,7 +28,8 @@ internal sealed class RaftNode : IAsyncDisposable
         string directory,
         RaftBootstrap bootstrap,
         Func<RaftOptions, RaftOptions>? configure = null,
-        IRaftDisk? disk = null
+        IRaftDisk? disk = null,
+        ILoggerFactory? loggers = null
     )
     {
         var options = new RaftOptions
@@ -40,7 +41,7 @@ internal sealed class RaftNode : IAsyncDisposable
         };
         options = configure?.Invoke(options) ?? options;
         var transport = network.For(id);
-        var loggers = Logs(id);
+        loggers ??= Logs(id);
         RaftConsensus? consensus = null;
         var store = new ReplicatedStore(
             id,

@@ -14,6 +14,9 @@ internal sealed class RaftTestCluster : TestCluster
 
     internal Network Network { get; } = new();
 
+    /// <summary>Receives the logs of the nodes that start from now on.</summary>
+    internal Microsoft.Extensions.Logging.ILoggerFactory? Loggers { get; set; }
+
     internal override IReadOnlyDictionary<string, ReplicatedStore> Up => _nodes.ToDictionary(node => node.Key, node => node.Value.Store);
 
     internal static async Task<RaftTestCluster> FoundAsync(string id, Func<RaftOptions, RaftOptions>? configure = null)
@@ -61,5 +64,5 @@ internal sealed class RaftTestCluster : TestCluster
     }
 
     private async Task StartAsync(string id, RaftBootstrap bootstrap) =>
-        _nodes[id] = await RaftNode.StartAsync(Network, id, DirectoryOf(id), bootstrap, _configure, DiskOf(id));
+        _nodes[id] = await RaftNode.StartAsync(Network, id, DirectoryOf(id), bootstrap, _configure, DiskOf(id), Loggers);
 }

@@ -56,7 +56,7 @@ public sealed class RpcServer : IAsyncDisposable
             .ConfigureKestrel(kestrel => Configure(kestrel, options.Listen, guard, gate.IsMember, credentials, time));
         guard.CountBuffers(builder);
         _app = builder.Build();
-        _app.Use(ListenerGuard.CountRequests).Use(LimitStrangers);
+        _app.Use(ListenerGuard.CountRequests).Use(LimitStrangers).Use(BrokenRequests.Cancel);
         var calls = new RpcCalls(
             gate,
             () => _services,

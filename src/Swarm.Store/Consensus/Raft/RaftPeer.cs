@@ -364,9 +364,10 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
 
             throw new MemberUnavailableException(this, $"manager {nodeId} did not respond", e);
         }
-        catch (IOException) when (token.IsCancellationRequested)
+        catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            throw new OperationCanceledException(token);
+            // The core recognizes a cancellation by its own token, and logs any other as an unexpected error.
+            throw new OperationCanceledException(e.Message, e, token);
         }
     }
 }
