@@ -21,35 +21,32 @@ internal sealed record LogIdentity(ulong Inode, long Born)
     /// <summary>Records the directory on first use, and verifies it afterwards.</summary>
     /// <param name="directory">The node's cluster directory.</param>
     /// <param name="bootstrap">A recovery accepts any log, because no other manager is left that it could contradict.</param>
-    /// <exception cref="InvalidDataException">The directory is a different one or does not exist.</exception>
+    /// <exception cref="UntrustedLogException">The directory is a different one or does not exist.</exception>
     internal static void Claim(string directory, RaftBootstrap bootstrap)
     {
-        var folder = Folder(directory);
-        var saved = Load(directory);
-        if (saved is null)
+        var (folder, path) = (Folder(directory), Path.Combine(directory, FileName));
+        if (!File.Exists(path))
         {
             // A new node, or one whose log was created by a version without this check.
             Directory.CreateDirectory(folder);
             DurableFile.SyncDirectory(directory);
+            Record(directory);
         }
 
-        var found = Of(folder);
-        if (found is not null && (saved is null || bootstrap == RaftBootstrap.Recover))
+        var found = Of(folder) ?? throw new UntrustedLogException(folder, "it no longer exists");
+        var saved = DamagedFile.Read(path, LogIdentityJson.Default.LogIdentity, static _ => true);
+        if (found != saved && bootstrap != RaftBootstrap.Recover)
         {
-            DurableFile.Write(
-                Path.Combine(directory, FileName),
-                JsonSerializer.SerializeToUtf8Bytes(found, LogIdentityJson.Default.LogIdentity)
-            );
-        }
-        else if (found is null)
-        {
-            throw Unusable(folder, "it no longer exists");
-        }
-        else if (found != saved)
-        {
-            throw Unusable(folder, "it is a copy or a restored backup, and may lack entries that this node acknowledged to other managers");
+            var cause = saved is null ? $"{path} is damaged, so it may be a copy" : "it is a copy or a restored backup";
+            throw new UntrustedLogException(folder, $"{cause}, and may lack entries that this node acknowledged to other managers");
         }
     }
+
+    internal static void Record(string directory) =>
+        DurableFile.Write(
+            Path.Combine(directory, FileName),
+            JsonSerializer.SerializeToUtf8Bytes(Of(Folder(directory)), LogIdentityJson.Default.LogIdentity)
+        );
 
     /// <summary>
     /// Discards the log of a node that is no longer a manager. The identity is deleted first, so that a log left by a
@@ -66,25 +63,8 @@ internal sealed record LogIdentity(ulong Inode, long Born)
         }
     }
 
-    private static InvalidDataException Unusable(string folder, string reason) =>
-        new(
-            $"The manager's log in {folder} cannot be used: {reason}. If other managers are running, remove this node there "
-                + "(docker node demote, docker node rm --force), "
-                + "then run `swarm leave --force` here and join again. If no other manager is left, `swarm recover` continues "
-                + "with this log."
-        );
-
     private static LogIdentity? Of(string folder) =>
         FileIdentity.Of(folder) is { } identity ? new LogIdentity(identity.Inode, FileIdentity.BirthOf(folder)) : null;
-
-    private static LogIdentity? Load(string directory)
-    {
-        var path = Path.Combine(directory, FileName);
-        return File.Exists(path)
-            ? JsonSerializer.Deserialize(File.ReadAllBytes(path), LogIdentityJson.Default.LogIdentity)
-                ?? throw new InvalidDataException($"{path} is empty")
-            : null;
-    }
 }
 
 [JsonSerializable(typeof(LogIdentity))]

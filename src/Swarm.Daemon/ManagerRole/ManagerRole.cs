@@ -326,6 +326,13 @@ internal sealed class ManagerRole : IAsyncDisposable
         try
         {
             await store.StartAsync(cancellation);
+
+            // A recovery that cannot read the log must leave the reasons to distrust it.
+            if (bootstrap == RaftBootstrap.Recover)
+            {
+                LogIdentity.Record(parts.Directory);
+                Divergence.Delete(parts.Directory);
+            }
         }
         catch
         {

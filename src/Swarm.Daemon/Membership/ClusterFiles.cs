@@ -24,6 +24,7 @@ internal static class ClusterFiles
                 "raft",
                 "registry",
                 "node.json",
+                "node.spare",
                 "managers",
                 "log-identity",
                 "recovering",

@@ -381,7 +381,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         }
         catch (MessagePack.MessagePackSerializationException e)
         {
-            throw new InvalidDataException($"{directory}/managers is damaged: copy it from another node, and restart the daemon", e);
+            throw new InvalidDataException($"{directory}/managers is damaged, and that of any other node can replace it", e);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Swarm.Linux;
+using Swarm.Security;
 
 namespace Swarm.Daemon;
 
@@ -25,20 +26,36 @@ internal sealed record NodeRecord(
 {
     private const string FileName = "node.json";
 
+    /// <summary>Without it, a lost record would look like a leave, whose cleanup deletes the node's tasks and the Raft log.</summary>
+    private const string SpareName = "node.spare";
+
+    /// <exception cref="InvalidDataException">The record is damaged, and has no sound spare.</exception>
     internal static NodeRecord? Load(string directory)
     {
         var path = Path.Combine(directory, FileName);
-        var record = DamagedFile.Read(path, NodeRecordJson.Default.NodeRecord, static _ => true);
+
+        // The leave of an earlier version deletes the certificate, but not the spare.
+        var hasCertificate = File.Exists(Path.Combine(directory, "certificates", NodeCredentials.CertificateFile));
+        var record = Read(path) ?? (hasCertificate ? Read(Path.Combine(directory, SpareName)) : null);
         if (record is null && File.Exists(path))
         {
-            throw new InvalidDataException($"{path} is damaged: put back a copy, or run `swarm leave --force` and join again");
+            throw new InvalidDataException($"{path} is damaged");
         }
 
         return record;
     }
 
-    internal void Save(string directory) =>
-        DurableFile.Write(Path.Combine(directory, FileName), JsonSerializer.SerializeToUtf8Bytes(this, NodeRecordJson.Default.NodeRecord));
+    /// <summary>Writes the record and its spare, unless they are the same already.</summary>
+    internal void Save(string directory)
+    {
+        foreach (var path in new[] { FileName, SpareName }.Select(name => Path.Combine(directory, name)))
+        {
+            if (DamagedFile.ReadOrKeep(path, NodeRecordJson.Default.NodeRecord, IsValid) != this)
+            {
+                DurableFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(this, NodeRecordJson.Default.NodeRecord));
+            }
+        }
+    }
 
     /// <summary>
     /// Returns the address to dial for <paramref name="address"/>. Behind a NAT or a port mapping, this node may be
@@ -59,9 +76,16 @@ internal sealed record NodeRecord(
 
     internal static void Delete(string directory)
     {
-        File.Delete(Path.Combine(directory, FileName));
-        DurableFile.SyncDirectory(directory);
+        foreach (var name in new[] { SpareName, FileName })
+        {
+            File.Delete(Path.Combine(directory, name));
+            DurableFile.SyncDirectory(directory);
+        }
     }
+
+    private static NodeRecord? Read(string path) => DamagedFile.Read(path, NodeRecordJson.Default.NodeRecord, IsValid);
+
+    private static bool IsValid(NodeRecord record) => record is { NodeId: not null, ListenAddress: not null, AdvertiseAddress: not null };
 }
 
 [JsonSerializable(typeof(NodeRecord))]

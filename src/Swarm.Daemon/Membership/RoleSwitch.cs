@@ -61,15 +61,10 @@ internal sealed partial class RoleSwitch(
     /// <param name="offer">Whether other managers may use the new manager at once.</param>
     internal async Task StartManagerAsync(RaftBootstrap bootstrap, bool offer, CancellationToken cancellation)
     {
-        if (Divergence.Load(parts.Directory) is { } proof)
+        if (bootstrap != RaftBootstrap.Recover && Divergence.Load(parts.Directory) is { } proof)
         {
-            if (bootstrap != RaftBootstrap.Recover)
-            {
-                SetRefusal(new(proof, IsDivergence: true));
-                return;
-            }
-
-            Divergence.Delete(parts.Directory);
+            SetRefusal(new(proof, IsDivergence: true));
+            return;
         }
 
         managers.SetReported(parts.Credentials.Identity.NodeId, address.Current);

@@ -99,7 +99,13 @@ internal sealed partial class SwarmMembership
                 throw new EngineException(503, NotInSwarm);
             }
 
-            DeleteClusterData();
+            if (!force && Directory.Exists(LogIdentity.Folder(directory)))
+            {
+                throw new EngineException(503, "This node has a manager's state, which may be the only copy. Use `--force` to delete it.");
+            }
+
+            NodeRecord.Delete(directory);
+            await CleanUpAfterLeaveAsync(cancellation);
             _error = "";
             return;
         }

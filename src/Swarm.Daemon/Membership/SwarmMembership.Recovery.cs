@@ -94,7 +94,7 @@ internal sealed partial class SwarmMembership
             await member.DisposeAsync();
         }
 
-        var intent = new RecoveryIntent(renewed.AdvertiseAddress);
+        var (intent, wasBegun) = (new RecoveryIntent(renewed.AdvertiseAddress), RecoveryIntent.Find(directory) is not null);
         try
         {
             renewed.Save(directory);
@@ -103,9 +103,15 @@ internal sealed partial class SwarmMembership
         }
         catch (Exception failure) when (failure is not EngineException)
         {
+            // Nothing has changed if a file could not be read. The start after its repair must not recover the cluster unasked.
+            if (!wasBegun && failure is UntrustedLogException or InvalidDataException)
+            {
+                RecoveryIntent.Delete(directory);
+            }
+
             // The node cannot serve the cluster. `info` shows the error, and both a retry and `leave --force` work.
-            _error = failure.Message;
-            throw new EngineException(500, $"could not recover the swarm: {failure.Message}", failure);
+            _error = WithWayBack(failure);
+            throw new EngineException(500, $"could not recover the swarm: {_error}", failure);
         }
 
         _error = "";

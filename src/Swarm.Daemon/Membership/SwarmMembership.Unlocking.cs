@@ -1,8 +1,8 @@
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Api.Membership;
 using Swarm.Engine;
-using Swarm.Linux;
 using Swarm.Security;
 using Swarm.Store.Consensus.Raft;
 
@@ -29,8 +29,8 @@ internal sealed partial class SwarmMembership
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             LogNotResumed(failure);
-            _error = failure.Message;
-            throw new EngineException(500, "swarm component could not be started: " + failure.Message, failure);
+            _error = WithWayBack(failure);
+            throw new EngineException(500, "swarm component could not be started: " + _error, failure);
         }
         finally
         {
@@ -51,21 +51,35 @@ internal sealed partial class SwarmMembership
         if (updated != record)
         {
             LogMoved(record.AdvertiseAddress, updated.AdvertiseAddress);
-            try
-            {
-                updated.Save(directory);
-            }
-            catch (IOException failure) when (LinuxError.IsNoSpace(failure))
-            {
-                // The next start determines the address again.
-                LogNotSaved(failure.Message);
-            }
+        }
+
+        try
+        {
+            updated.Save(directory);
+        }
+        catch (IOException failure)
+        {
+            // The next start determines the address again, and also restores a record or its spare.
+            LogNotSaved(failure.Message);
         }
 
         var member = await ClusterMember.StartAsync(PartsOf(updated, keys), RaftBootstrap.Join, cancellation);
         member.StartWorking();
         member.SearchManagers(hints.Peers);
         _member = member;
+    }
+
+    /// <summary>A damaged log has its own advice, because putting back a copy of it could lose acknowledged writes.</summary>
+    private string WithWayBack(Exception failure)
+    {
+        if (failure is not (InvalidDataException or CryptographicException))
+        {
+            return failure.Message;
+        }
+
+        return $"{failure.Message}. Put back a sound copy in {directory} and restart the daemon. Without one, remove this node on another "
+            + "manager (swarm node demote, swarm node rm --force), run `swarm leave --force` here and join again. "
+            + "On the only manager that deletes the cluster's state, so you need a backup.";
     }
 
     /// <exception cref="EngineException">503: the keys are locked.</exception>
@@ -84,11 +98,12 @@ internal sealed partial class SwarmMembership
             throw new EngineException(503, SwarmLocked.Text);
         }
 
-        var credentials = NodeCredentials.Load(folder, nodeLock) ?? throw new InvalidDataException("the node's certificate is missing");
+        var credentials = NodeCredentials.Load(folder, nodeLock)
+            ?? throw new InvalidDataException($"{NodeCredentials.CertificateFile} is missing");
         return _keys = NodeKeyRing.Open(folder, nodeLock, credentials);
     }
 
-    [LoggerMessage(132, LogLevel.Warning, "Could not save this node's new address: {Reason}")]
+    [LoggerMessage(132, LogLevel.Warning, "Could not save this node's record: {Reason}")]
     private partial void LogNotSaved(string reason);
 
     [LoggerMessage(126, LogLevel.Warning, "This manager is locked; run `swarm unlock` to let it rejoin its swarm")]

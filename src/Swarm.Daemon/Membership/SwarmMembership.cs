@@ -133,7 +133,7 @@ internal sealed partial class SwarmMembership(
         {
             // The engine must keep running, and `swarm leave --force` must work. `info` shows the error.
             LogNotResumed(failure);
-            _error = failure.Message;
+            _error = WithWayBack(failure);
         }
     }
 

@@ -54,22 +54,19 @@ public sealed class NodeCredentials
 
         var keys = new NodeKeyFile(folder, nodeLock);
         var candidates = keys.Read();
-        if (candidates.IsEmpty || folder.Read(RootFile) is not { } root)
+        if (candidates.IsEmpty)
         {
-            throw new CryptographicException($"{KeyFile} or {RootFile} is missing or cannot be opened");
+            throw new CryptographicException($"{KeyFile} is missing or damaged, or {NodeLock.FileName} is not its lock");
         }
 
+        var root = ReadRoots(folder);
         var certificatePem = Encoding.UTF8.GetString(certificate);
         CryptographicException? mismatch = null;
         foreach (var key in candidates)
         {
             try
             {
-                return new NodeCredentials(
-                    folder,
-                    keys,
-                    NodeCertificate.Create(certificatePem, NodeKeyFile.ToPem(key), Encoding.UTF8.GetString(root))
-                );
+                return new NodeCredentials(folder, keys, NodeCertificate.Create(certificatePem, NodeKeyFile.ToPem(key), root));
             }
             catch (CryptographicException failure)
             {
@@ -172,6 +169,18 @@ public sealed class NodeCredentials
         if (former.Pem != certificate.Trust.Pem)
         {
             WriteRoots(certificate.Trust);
+        }
+    }
+
+    private static string ReadRoots(NodeDirectory folder)
+    {
+        try
+        {
+            return TrustRoots.Parse(Encoding.UTF8.GetString(folder.Read(RootFile) ?? [])).Pem;
+        }
+        catch (CryptographicException failure)
+        {
+            throw new CryptographicException($"{RootFile} is missing or damaged, and that of any other node can replace it", failure);
         }
     }
 

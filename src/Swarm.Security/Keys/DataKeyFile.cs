@@ -77,7 +77,7 @@ public sealed class DataKeyFile
         var keys = stored.Length == KeySize ? stored : nodeLock.Open(Purpose, stored);
         return keys is { Length: > 0 and <= MaxKeys * KeySize } && keys.Length % KeySize == 0
             ? new DataKeyFile(folder, nodeLock, [.. keys.Chunk(KeySize)])
-            : throw new InvalidDataException($"{Name} ({stored.Length} bytes) contains no key that this node's lock can decrypt");
+            : throw new InvalidDataException($"{Name} ({stored.Length} bytes) is damaged, or {NodeLock.FileName} is not its lock");
     }
 
     /// <summary>Re-encrypts the keys under the lock's current key. Durable when it returns.</summary>

@@ -184,7 +184,7 @@ public sealed class NodeLock
     private static ImmutableArray<byte[]> Split(byte[] content) =>
         content.Length is > 0 and <= MaxKeys * KeySize && content.Length % KeySize == 0 ? [.. content.Chunk(KeySize)] : throw Damaged();
 
-    private static InvalidDataException Damaged() => new($"{FileName} is damaged: this node must leave the swarm and join again");
+    private static InvalidDataException Damaged() => new($"{FileName} is damaged");
 
     private void EnsureOpen()
     {

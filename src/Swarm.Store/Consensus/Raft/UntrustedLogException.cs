@@ -6,8 +6,8 @@ namespace Swarm.Store.Consensus.Raft;
 /// </summary>
 public sealed class UntrustedLogException(string directory, string reason, Exception? inner = null)
     : Exception(
-        $"The Raft log in {directory} is damaged or incomplete: {reason}. If other managers are running, remove this node"
-            + " from the swarm there (docker node demote and docker node rm --force), delete the directory and join again."
-            + " If this is the only manager, restore the directory from a backup.",
+        $"The manager's log in {directory} cannot be used: {reason}. If other managers are running, remove this node there "
+            + "(swarm node demote, swarm node rm --force), run `swarm leave --force` here and join again. "
+            + "If none is left, `swarm recover` continues with a log that is whole, also with a copy. Otherwise restore a backup.",
         inner
     );
