@@ -61,4 +61,8 @@ public sealed record VolumeStandby : VersionedRecord
     /// <summary>What went wrong in the last pass, or empty.</summary>
     [Key(5)]
     public string Error { get; init; } = "";
+
+    /// <summary>When the last pass began that read all content of both copies.</summary>
+    [Key(6)]
+    public DateTimeOffset? ComparedAt { get; init; }
 }

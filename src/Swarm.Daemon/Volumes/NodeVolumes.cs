@@ -94,20 +94,20 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
         return RunBlockingAsync(() =>
         {
             offers.ForEach(offer => engine.Volumes.RequireData(offer.Name, offer.SourceCopyId));
-            if (pull.FrozenCopyIds.IsEmpty)
+
+            // The limit is the manager's, because the caller may be any worker.
+            var limit = offers.Min(offer => offer.FreezeLimit);
+            if (!pull.FrozenCopyIds.IsEmpty)
             {
-                engine.Volumes.Send(offers[0].Name, manifest, changes, pull.IsFinal, cancellation);
+                engine.VolumeMoments.Send(offers.ConvertAll(offer => offer.Name), limit, manifest, changes, cancellation);
+            }
+            else if (pull.IsFinal)
+            {
+                engine.Volumes.Send(offers[0].Name, manifest, changes, isFinal: true, cancellation);
             }
             else
             {
-                // The limit is the manager's, because the caller may be any worker.
-                engine.VolumeMoments.Send(
-                    offers.ConvertAll(offer => offer.Name),
-                    offers.Min(offer => offer.FreezeLimit),
-                    manifest,
-                    changes,
-                    cancellation
-                );
+                engine.VolumeMoments.SendLive(offers[0].Name, limit, manifest, changes, cancellation);
             }
         });
     }

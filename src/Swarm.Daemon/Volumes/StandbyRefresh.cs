@@ -14,6 +14,13 @@ internal sealed class StandbyRefresh(VolumeStore volumes, NodeVolumesClient sour
         TimeSpan freeze;
         try
         {
+            // A comparison takes long. The ordinary round follows it, so that the freeze has no more to read than in other passes.
+            foreach (var (pull, copy) in pass.Pulls.Zip(copies).Where(pair => pass.Compares && pair.Second.IsWhole))
+            {
+                await using var content = await NodeVolumes.RunBlockingAsync(() => copy.Scan(cancellation));
+                await ReceiveAsync(pull, content, copy.TakeCompared, cancellation);
+            }
+
             foreach (var (pull, copy) in pass.Pulls.Zip(copies).Where(pair => !pair.First.IsFinal))
             {
                 await using var manifest = copy.OpenManifest();

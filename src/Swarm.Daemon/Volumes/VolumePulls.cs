@@ -135,7 +135,7 @@ internal sealed class VolumePulls(VolumeStore volumes, IImageStore images, TimeP
     private async Task RefreshAsync(StandbyPass pass, Job job)
     {
         var freeze = await new StandbyRefresh(volumes, SourceOf(pass.Pulls[0]), pass, time).RunAsync(job.Stopping);
-        job.Result = new PassProgress { Freeze = freeze };
+        job.Result = new PassProgress { Freeze = freeze, HasCompared = pass.Compares };
         try
         {
             foreach (var pull in pass.Pulls)

@@ -111,6 +111,9 @@ public sealed class Container
     /// <summary>Completes when the container is not frozen. Each freeze has its own task, so a comparison reveals a new one.</summary>
     internal Task Thawed => Freeze?.Ended ?? Task.CompletedTask;
 
+    /// <summary>The sum of all freezes so far. Timers subtract it, because a standby freezes a container again and again.</summary>
+    internal TimeSpan FrozenTime => Freeze?.Total ?? TimeSpan.Zero;
+
     internal bool Removing { get; set; }
 
     /// <summary>

@@ -117,7 +117,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var runs = new ContainerRuns(starter, states, health, Logs, Networking, _removal, _events, time, _ended.Token);
         var monitor = new RunMonitor(_store, _teardown, time, logger, _ended.Token);
         var delays = new RestartDelays(_index, time, _ended.Token);
-        Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, VolumeUsers, _events, logger);
+        Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, VolumeUsers, _events, time, logger);
         VolumeMoments = new VolumeMoments(Volumes, VolumeArchives, Freezer, time);
         var supervisor = new ContainerSupervisor(runs, monitor, resources, delays, Freezer.Volumes, states, _removal, _events, logger);
         Lifecycle = new ContainerLifecycle(supervisor, Freezer, states, _events, time, logger);

@@ -8,6 +8,12 @@ namespace Swarm.Engine.Containers;
 /// <summary>Pauses and resumes containers with the cgroup freezer.</summary>
 public sealed partial class ContainerFreezer
 {
+    /// <summary>Version 1 of cgroups has no notification for the end of a freeze.</summary>
+    private static readonly TimeSpan ConfirmationPoll = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The other threads of a container are frozen while one stays in the kernel, perhaps on a mount that hangs.</summary>
+    private static readonly TimeSpan MaxConfirmation = TimeSpan.FromSeconds(30);
+
     private readonly OciRuntime _runtime;
     private readonly CgroupLayout _cgroups;
     private readonly SpecWriter _specs;
@@ -15,6 +21,7 @@ public sealed partial class ContainerFreezer
     private readonly ContainerHealth _health;
     private readonly VolumeUsers _users;
     private readonly ContainerEvents _events;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly TaskCompletionSource _shutdown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -26,9 +33,10 @@ public sealed partial class ContainerFreezer
         ContainerHealth health,
         VolumeUsers users,
         ContainerEvents events,
+        TimeProvider time,
         ILogger logger
     ) =>
-        (_runtime, _cgroups, _specs, _states, _health, _users, _events, _logger) = (
+        (_runtime, _cgroups, _specs, _states, _health, _users, _events, _time, _logger, Volumes) = (
             runtime,
             cgroups,
             specs,
@@ -36,13 +44,15 @@ public sealed partial class ContainerFreezer
             health,
             users,
             events,
-            logger
+            time,
+            logger,
+            new FrozenVolumes(time)
         );
 
     /// <summary>Completes when the machine shuts down. Containers cannot stop in order until their freezes are disposed.</summary>
     public Task ShuttingDown => _shutdown.Task;
 
-    internal FrozenVolumes Volumes { get; } = new();
+    internal FrozenVolumes Volumes { get; }
 
     /// <exception cref="EngineException">409: the container is not running, or is already paused.</exception>
     public Task PauseAsync(Container container, CancellationToken cancellation) =>
@@ -91,7 +101,7 @@ public sealed partial class ContainerFreezer
     {
         try
         {
-            if (wanted && await container.Mailbox.RunAsync(() => HoldAsync(container, cancellation)) is { } freeze)
+            if (wanted && await FreezeAsync(container, cancellation) is { } freeze)
             {
                 return new Thaw(() => ReleaseAsync(container, freeze));
             }
@@ -129,7 +139,7 @@ public sealed partial class ContainerFreezer
         {
             try
             {
-                if (await container.Mailbox.RunAsync(() => HoldAsync(container, cancellation)) is { } freeze)
+                if (await FreezeAsync(container, cancellation) is { } freeze)
                 {
                     held.Add((container, freeze));
                 }
@@ -208,6 +218,41 @@ public sealed partial class ContainerFreezer
         }
     }
 
+    /// <summary>The runtime only asks for a freeze. The wait is outside the mailbox, so that the container can still be killed.</summary>
+    private async Task<Freeze?> FreezeAsync(Container container, CancellationToken cancellation)
+    {
+        if (await container.Mailbox.RunAsync(() => HoldAsync(container, cancellation)) is not { } freeze)
+        {
+            return null;
+        }
+
+        var (file, line) = _cgroups.FreezeConfirmation(_specs.CgroupPath(container.Record));
+        var start = _time.GetTimestamp();
+        try
+        {
+            while (freeze.IsActive && KernelCounters.Text(file)?.Split('\n').Contains(line) == false)
+            {
+                if (_time.GetElapsedTime(start) > MaxConfirmation)
+                {
+                    var name = container.Record.Name;
+                    throw new EngineException(
+                        500,
+                        $"cannot freeze {name}: it stayed in a system call for {MaxConfirmation.TotalSeconds} s"
+                    );
+                }
+
+                await Task.Delay(ConfirmationPoll, _time, cancellation);
+            }
+
+            return freeze;
+        }
+        catch
+        {
+            await ReleaseAsync(container, freeze);
+            throw;
+        }
+    }
+
     /// <summary>Begins or shares a freeze, from within the mailbox. Returns <c>null</c> if the container is not running.</summary>
     private async Task<Freeze?> HoldAsync(Container container, CancellationToken cancellation)
     {
@@ -220,7 +265,7 @@ public sealed partial class ContainerFreezer
         if (container.Freeze is not { IsActive: true } freeze)
         {
             // Set first, so that a probe that the runtime refuses meanwhile is not counted.
-            container.Freeze = freeze = new Freeze();
+            container.Freeze = freeze = new Freeze(_time, container.FrozenTime);
             try
             {
                 if (container.State.Status == ContainerStatus.Running)

@@ -63,21 +63,22 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
                     await Task.Delay(plan.Next(time.GetUtcNow() - started, container.Health?.Status ?? ""), time, cancel.Token);
 
                     // A frozen container cannot answer. That neither counts against it nor uses up its start period.
-                    var (thawed, due) = (container.Thawed, time.GetUtcNow());
-                    await thawed.WaitAsync(cancel.Token);
-                    started += time.GetUtcNow() - due;
+                    var (before, due) = (container.FrozenTime, time.GetTimestamp());
                     var probe = await ProbeOnceAsync(container, plan, cancel.Token);
-                    if (container.Thawed != thawed)
+                    var frozen = container.FrozenTime - before;
+                    started += frozen;
+
+                    // Short freezes do not excuse a probe that hangs.
+                    if (probe.ExitCode != 0 && 2 * frozen > time.GetElapsedTime(due))
                     {
-                        started += time.GetUtcNow() - probe.Start;
                         continue;
                     }
 
                     await container.Mailbox.RunAsync(() =>
                     {
-                        if (container.HealthChecks == cancel && container.Health is { } before)
+                        if (container.HealthChecks == cancel && container.Health is { } health)
                         {
-                            Update(container, before.After(probe, plan.Retries, forgiving: probe.Start - started < plan.StartPeriod));
+                            Update(container, health.After(probe, plan.Retries, forgiving: probe.Start - started < plan.StartPeriod));
                         }
 
                         return Task.CompletedTask;

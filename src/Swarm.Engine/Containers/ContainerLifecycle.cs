@@ -213,14 +213,14 @@ public sealed partial class ContainerLifecycle
         CancellationToken cancellation
     )
     {
-        // A frozen container cannot act on its signal, so its grace period begins again after each freeze.
-        Task? thawed = null;
-        while (grace > TimeSpan.Zero && thawed != container.Thawed && !exit.IsCompleted)
+        // A frozen container cannot act on its signal, so it gets back the time for which it was frozen.
+        for (var left = grace; left > TimeSpan.Zero && !exit.IsCompleted; )
         {
-            thawed = container.Thawed;
-            await thawed.WaitAsync(cancellation);
-            await ((Task)exit.WaitAsync(grace, _time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await container.Thawed.WaitAsync(cancellation);
+            var frozen = container.FrozenTime;
+            await ((Task)exit.WaitAsync(left, _time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
+            left = container.FrozenTime - frozen;
         }
 
         if (exit.IsCompleted)

@@ -139,7 +139,8 @@ public sealed class ExecEngine
     }
 
     /// <summary>
-    /// Starts an exec. Returns its streams, framed unless the client asks for a terminal, or `null` if it is detached.
+    /// Starts an exec, after the end of a freeze for a copy. Returns its streams, framed unless the client asks for a terminal, or
+    /// `null` if it is detached.
     /// </summary>
     /// <exception cref="EngineException">409: the exec was already started, or the container is not running; 400: the
     /// command cannot be executed, and <see cref="ExecProcess.ExitCode"/> is 126 or 127.</exception>
@@ -204,46 +205,39 @@ public sealed class ExecEngine
         Directory.CreateDirectory(bundle);
         try
         {
-            var (shimPid, control) = await LaunchAsync(exec, container, start, bundle, cancellation);
-
-            // The shim exists. The exec starts even if the client disconnects now, so that MonitorAsync reaps the shim.
-            cancellation = CancellationToken.None;
-            AttachSession? session = null;
-            if (!start.Detach)
+            while (true)
             {
-                var connection = await ShimConnection.ConnectAsync(bundle, InterestOf(exec.Request), cancellation);
-                if (connection is not null)
+                var thawed = container.Thawed;
+                await thawed.WaitAsync(cancellation);
+                var (shimPid, control) = await LaunchAsync(exec, container, start, bundle, cancellation);
+
+                // The shim exists. The exec starts even if the client disconnects now, so that MonitorAsync reaps the shim.
+                var streams = await ConnectAsync(exec, start, bundle);
+                await control.SendAsync(ShimFrameKind.Start, default, CancellationToken.None);
+                var first = await control.ReadAsync(CancellationToken.None);
+                if (first is { Kind: ShimFrameKind.Started } started)
                 {
-                    await connection.ReadAsync(cancellation);
+                    _shims.Prepare();
+                    exec.Started(int.Parse(started.Payload.Span, NumberStyles.None, CultureInfo.InvariantCulture), control);
+                    _events.Publish(container, "exec_start: " + string.Join(' ', exec.Request.Cmd!), ("execID", exec.Id));
+                    _ = MonitorAsync(exec, container, shimPid, bundle);
+                    return start.Detach ? null : SessionOf(exec, streams, raw);
                 }
 
-                var keys = exec.Request is { Tty: true, AttachStdin: true } ? DetachKeys.Parse(exec.Request.DetachKeys) : null;
-                var output = _streams.OutputTo(raw, isObserver: false);
-                session = new AttachSession(
-                    Task.FromResult(connection),
-                    output,
-                    exec.Exited,
-                    exec.Request.AttachStdin,
-                    keys,
-                    static () => { }
-                )
+                var log = first is { Kind: ShimFrameKind.Failed } failed ? Encoding.UTF8.GetString(failed.Payload.Span) : "the shim ended";
+                streams?.Dispose();
+                control.Dispose();
+                ChildProcess.Wait(shimPid);
+
+                // The runtime also refuses if a freeze has begun meanwhile. The command has not run, so it can be tried again.
+                if (container.Thawed == thawed)
                 {
-                    Outcome = exec.Exited,
-                };
-            }
+                    throw StartFailure(exec, log);
+                }
 
-            await control.SendAsync(ShimFrameKind.Start, default, cancellation);
-            var first = await control.ReadAsync(cancellation);
-            if (first is not { Kind: ShimFrameKind.Started } started)
-            {
-                throw StartFailure(exec, first, control, shimPid);
+                Directory.Delete(bundle, recursive: true);
+                Directory.CreateDirectory(bundle);
             }
-
-            _shims.Prepare();
-            exec.Started(int.Parse(started.Payload.Span, NumberStyles.None, CultureInfo.InvariantCulture), control);
-            _events.Publish(container, "exec_start: " + string.Join(' ', exec.Request.Cmd!), ("execID", exec.Id));
-            _ = MonitorAsync(exec, container, shimPid, bundle);
-            return session;
         }
         catch
         {
@@ -251,6 +245,27 @@ public sealed class ExecEngine
             Directory.Delete(bundle, recursive: true);
             throw;
         }
+    }
+
+    private static async Task<ShimConnection?> ConnectAsync(ExecProcess exec, ExecStartRequest start, string bundle)
+    {
+        if (start.Detach || await ShimConnection.ConnectAsync(bundle, InterestOf(exec.Request), CancellationToken.None) is not { } streams)
+        {
+            return null;
+        }
+
+        await streams.ReadAsync(CancellationToken.None);
+        return streams;
+    }
+
+    private AttachSession SessionOf(ExecProcess exec, ShimConnection? streams, bool raw)
+    {
+        var keys = exec.Request is { Tty: true, AttachStdin: true } ? DetachKeys.Parse(exec.Request.DetachKeys) : null;
+        var output = _streams.OutputTo(raw, isObserver: false);
+        return new AttachSession(Task.FromResult(streams), output, exec.Exited, exec.Request.AttachStdin, keys, static () => { })
+        {
+            Outcome = exec.Exited,
+        };
     }
 
     /// <summary>
@@ -316,11 +331,8 @@ public sealed class ExecEngine
         );
     }
 
-    private static EngineException StartFailure(ExecProcess exec, ReceivedFrame? frame, ShimConnection control, int shimPid)
+    private static EngineException StartFailure(ExecProcess exec, string log)
     {
-        var log = frame is { Kind: ShimFrameKind.Failed } failed ? Encoding.UTF8.GetString(failed.Payload.Span) : "the shim ended";
-        control.Dispose();
-        ChildProcess.Wait(shimPid);
         var failure = RuntimeFailure.Explain(log, exec.Request.Cmd![0], isExec: true);
         exec.Ended(failure.ExitCode);
         return new EngineException(failure.Status, failure.Message);

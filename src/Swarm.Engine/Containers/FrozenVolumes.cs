@@ -3,7 +3,7 @@ using Swarm.Engine.Records;
 namespace Swarm.Engine.Containers;
 
 /// <summary>The volumes with which no container may start now. Thread-safe.</summary>
-internal sealed class FrozenVolumes
+internal sealed class FrozenVolumes(TimeProvider time)
 {
     private readonly Dictionary<string, Freeze> _freezes = [];
 
@@ -11,7 +11,7 @@ internal sealed class FrozenVolumes
     {
         lock (_freezes)
         {
-            _freezes.TryAdd(volume, new Freeze());
+            _freezes.TryAdd(volume, new Freeze(time));
             _freezes[volume].Holders++;
         }
     }

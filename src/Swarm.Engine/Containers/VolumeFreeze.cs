@@ -39,33 +39,23 @@ internal sealed class VolumeFreeze(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var watched = new WriteOnlyStream(bytes => Write(output, bytes, stop.Token));
         List<IAsyncDisposable> thaws = [];
-        Task work;
+        var start = time.GetTimestamp();
+        var freezing = FreezeAsync();
+        var work = WriteAsync();
         string? failure = null;
         try
         {
-            foreach (var volume in volumes)
-            {
-                thaws.Add(await freezer.FreezeVolumeAsync(volume, cancellation));
-            }
-
-            var start = time.GetTimestamp();
-            Began(this);
-            work = Task.Factory.StartNew(
-                () => write(watched, stop.Token),
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
             while (
                 failure is null && await Task.WhenAny(work, freezer.ShuttingDown, Task.Delay(Tick, time, CancellationToken.None)) != work
             )
             {
-                failure = ObstacleSince(start);
+                failure = ObstacleSince(start, freezing.IsCompleted);
             }
         }
         finally
         {
             await stop.CancelAsync();
+            await freezing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.WhenAll(thaws.Select(thaw => thaw.DisposeAsync().AsTask()));
             Ended(this, failure);
         }
@@ -77,6 +67,27 @@ internal sealed class VolumeFreeze(
         }
 
         await work;
+
+        async Task FreezeAsync()
+        {
+            foreach (var volume in volumes)
+            {
+                thaws.Add(await freezer.FreezeVolumeAsync(volume, stop.Token));
+            }
+
+            Began(this);
+        }
+
+        async Task WriteAsync()
+        {
+            await freezing;
+            await Task.Factory.StartNew(
+                () => write(watched, stop.Token),
+                stop.Token,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+        }
     }
 
     private void Write(Stream output, ReadOnlySpan<byte> bytes, CancellationToken stop)
@@ -92,7 +103,7 @@ internal sealed class VolumeFreeze(
         Volatile.Write(ref _writingSince, NotWriting);
     }
 
-    private string? ObstacleSince(long start)
+    private string? ObstacleSince(long start, bool isFrozen)
     {
         if (freezer.ShuttingDown.IsCompleted)
         {
@@ -104,8 +115,9 @@ internal sealed class VolumeFreeze(
             return $"{purpose} of {Volumes} gave up, because its receiver took nothing for {MaxStall.TotalSeconds} s";
         }
 
+        var cause = isFrozen ? "it would freeze the containers" : "a container stayed in a system call, such as a slow write,";
         return time.GetElapsedTime(start) < limit
             ? null
-            : $"{purpose} of {Volumes} gave up, because it would freeze the containers for more than {limit.TotalSeconds} s";
+            : $"{purpose} of {Volumes} gave up, because {cause} for more than {limit.TotalSeconds} s";
     }
 }

@@ -65,6 +65,26 @@ internal sealed class VolumeMoments(VolumeStore volumes, VolumeArchives archives
         }
     }
 
+    /// <summary>Reads a manifest, and writes what it lacks of a volume whose containers keep running.</summary>
+    /// <param name="limit">The time for which they may be frozen, so that their writes in progress can end.</param>
+    internal void SendLive(string name, TimeSpan limit, Stream manifest, Stream changes, CancellationToken cancellation) =>
+        volumes.Send(name, manifest, changes, () => TryAwaitWrites(name, limit, cancellation), cancellation);
+
+    private bool TryAwaitWrites(string name, TimeSpan limit, CancellationToken cancellation)
+    {
+        var freeze = new VolumeFreeze(freezer, [name], "a copy", limit, time) { Began = _ => { }, Ended = (_, _) => { } };
+        try
+        {
+            freeze.RunAsync(Stream.Null, static (_, _) => { }, cancellation).GetAwaiter().GetResult();
+            return true;
+        }
+        catch (EngineException)
+        {
+            // The copy is still right, because the next pass reads these files again. A move must also work without a freezer.
+            return false;
+        }
+    }
+
     private void WriteAll(ExportRequest request, Stream output)
     {
         if (request.Names is [var only])

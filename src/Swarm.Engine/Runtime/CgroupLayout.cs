@@ -116,6 +116,15 @@ public sealed record CgroupLayout(CgroupMode Mode, bool UnifiedHasControllers, b
     public string FrozenFile(string cgroupPath) =>
         Mode == CgroupMode.V2 ? Root + cgroupPath + "/cgroup.freeze" : Root + "/freezer" + cgroupPath + "/freezer.self_freezing";
 
+    /// <summary>
+    /// Returns the file that has this line once a freeze is complete. Until then a thread may still be inside a system call, such as a
+    /// write to a slow disk. See cgroup-v2.rst and cgroup-v1/freezer-subsystem.rst in the kernel's documentation.
+    /// </summary>
+    internal (string File, string Line) FreezeConfirmation(string cgroupPath) =>
+        Mode == CgroupMode.V2
+            ? (Root + cgroupPath + "/cgroup.events", "frozen 1")
+            : (Root + "/freezer" + cgroupPath + "/freezer.state", "FROZEN");
+
     /// <summary>Returns the file that lists the processes of a container.</summary>
     public string ProcessesFile(string cgroupPath) =>
         Mode == CgroupMode.V2 ? Root + cgroupPath + "/cgroup.procs" : Root + "/pids" + cgroupPath + "/cgroup.procs";

@@ -3,19 +3,25 @@ using Swarm.Engine.Volumes.Transfer;
 namespace Swarm.Engine.Volumes;
 
 /// <summary>
-/// A standby during one pass. What arrives goes into a redo log, COPY/.pass-ID/{0, 1}, and changes the files only after the pass has
+/// A standby during one pass. What arrives goes into a redo log, COPY/.pass-ID/ROUND, and changes the files only after the pass has
 /// been committed. Blocking.
 /// </summary>
 /// <param name="record">What the copy's record will be.</param>
 /// <param name="isWhole">False before the first pass, when there is nothing to protect.</param>
 internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, string pass, bool isWhole)
 {
-    /// <summary>The changes from while the containers ran, and from while they were frozen.</summary>
-    internal static readonly string[] Rounds = ["0", "1"];
+    /// <summary>What a comparison has found, and the changes from while the containers ran and from while they were frozen.</summary>
+    private const string Compared = "compared",
+        Running = "0",
+        Frozen = "1";
+
+    internal static readonly string[] Rounds = [Compared, Running, Frozen];
 
     internal IncomingCopy Files => files;
 
     internal VolumeRecord Record => record;
+
+    internal bool IsWhole => isWhole;
 
     internal string Log => Path.Combine(files.Folder, pass);
 
@@ -24,8 +30,39 @@ internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, strin
     /// <summary>Describes the copy as it will be after the changes that have arrived.</summary>
     internal Stream OpenManifest() => File.Exists(LogManifest) ? File.OpenRead(LogManifest) : files.OpenManifest();
 
+    /// <summary>Describes the copy by its content. The stored manifest stays, so that a damaged copy is still refused.</summary>
+    internal Stream Scan(CancellationToken cancellation) => Spool(output => TreeSender.Scan(files.DataPath, output, cancellation));
+
+    /// <summary>Takes the source's response to a <see cref="Scan"/>.</summary>
+    internal void TakeCompared(Stream changes) => Take(changes, Compared);
+
     /// <summary>Takes the changes that the source has read while its containers ran.</summary>
-    internal void TakeFirst(Stream changes)
+    internal void TakeFirst(Stream changes) => Take(changes, Running);
+
+    /// <summary>Returns a stream with a part for the manifest of each copy.</summary>
+    internal static Stream OpenManifests(IReadOnlyList<StandbyCopy> copies) =>
+        copies[0]
+            .Spool(all =>
+            {
+                foreach (var copy in copies)
+                {
+                    using var manifest = copy.OpenManifest();
+                    StreamParts.Write(all, manifest.CopyTo);
+                }
+            });
+
+    /// <summary>Takes the rest of all copies, and the part that confirms the freeze. Nothing is synced, since the source waits.</summary>
+    internal static void TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
+    {
+        foreach (var copy in copies)
+        {
+            copy.Store(StreamParts.Read(changes), Frozen);
+        }
+
+        StreamParts.Read(changes).CopyTo(Stream.Null);
+    }
+
+    private void Take(Stream changes, string round)
     {
         if (!isWhole)
         {
@@ -33,8 +70,11 @@ internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, strin
             return;
         }
 
-        Store(changes, Rounds[0]);
-        using var stored = File.OpenRead(Path.Combine(Log, Rounds[0]));
+        Store(changes, round);
+        using var stored = File.OpenRead(Path.Combine(Log, round));
+
+        // The caller may still have the manifest of an earlier round open.
+        File.Delete(LogManifest);
         using var output = File.Create(LogManifest);
         var (reader, manifest) = (new TreeReader(stored), new TreeWriter(output));
         while (reader.ReadEntry() is { } entry)
@@ -49,33 +89,18 @@ internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, strin
         manifest.Finish();
     }
 
-    /// <summary>Returns a stream with a part for the manifest of each copy.</summary>
-    internal static Stream OpenManifests(IReadOnlyList<StandbyCopy> copies)
+    /// <summary>Returns what was written, from a file that is already deleted.</summary>
+    private FileStream Spool(Action<Stream> write)
     {
-        var path = Path.Combine(Directory.CreateDirectory(copies[0].Log).FullName, "manifests");
-        using (var all = File.Create(path))
+        var path = Path.Combine(Directory.CreateDirectory(Log).FullName, "manifests");
+        using (var output = File.Create(path))
         {
-            foreach (var copy in copies)
-            {
-                using var manifest = copy.OpenManifest();
-                StreamParts.Write(all, manifest.CopyTo);
-            }
+            write(output);
         }
 
         var stream = File.OpenRead(path);
         File.Delete(path);
         return stream;
-    }
-
-    /// <summary>Takes the rest of all copies, and the part that confirms the freeze. Nothing is synced, since the source waits.</summary>
-    internal static void TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
-    {
-        foreach (var copy in copies)
-        {
-            copy.Store(StreamParts.Read(changes), Rounds[1]);
-        }
-
-        StreamParts.Read(changes).CopyTo(Stream.Null);
     }
 
     private void Store(Stream changes, string round)

@@ -250,14 +250,15 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Writes what the owner of a manifest lacks of a volume. Blocking.</summary>
-    /// <param name="isFinal">Whether no pass follows.</param>
-    public void Send(string name, Stream manifest, Stream changes, bool isFinal, CancellationToken cancellation)
+    /// <param name="isFinal">Whether no pass follows. Otherwise the caller must know that no write is in progress.</param>
+    public void Send(string name, Stream manifest, Stream changes, bool isFinal, CancellationToken cancellation) =>
+        Send(name, manifest, changes, () => !isFinal, cancellation);
+
+    /// <param name="tryAwaitWrites">See <see cref="Transfer.TreeSender.Send"/>.</param>
+    internal void Send(string name, Stream manifest, Stream changes, Func<bool> tryAwaitWrites, CancellationToken cancellation)
     {
         var writer = new Transfer.TreeWriter(changes);
-
-        // Files have the kernel's times, whatever clock the daemon was given.
-        DateTimeOffset? now = isFinal ? null : TimeProvider.System.GetUtcNow();
-        Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, now, cancellation));
+        Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, tryAwaitWrites, cancellation));
         writer.Finish();
     }
 }

@@ -146,6 +146,10 @@ public sealed record PassProgress
     /// <summary>What would keep the tasks from starting on a standby that is whole.</summary>
     [Key(4)]
     public string Warning { get; init; } = "";
+
+    /// <summary>Confirms <see cref="StandbyPass.Compares"/>, which earlier versions ignore.</summary>
+    [Key(5)]
+    public bool HasCompared { get; init; }
 }
 
 [MessagePackObject]
@@ -195,4 +199,8 @@ public sealed record StandbyPass
     /// <summary>The leader's time, which also tells this pass from others.</summary>
     [Key(1)]
     public DateTimeOffset BegunAt { get; init; }
+
+    /// <summary>Whether both nodes read all content, and trust neither the manifest nor the times of files.</summary>
+    [Key(2)]
+    public bool Compares { get; init; }
 }

@@ -20,7 +20,7 @@ internal sealed class ScriptedLab : IAsyncDisposable
     public string Manager { get; set; } = "m1";
 
     /// <summary>Starts new machines, in place of any earlier ones.</summary>
-    public async Task UpAsync(int managers, int workers)
+    public async Task UpAsync(int managers, int workers, long? diskBytes = null)
     {
         await DownAsync();
         var options = new LabOptions
@@ -31,6 +31,7 @@ internal sealed class ScriptedLab : IAsyncDisposable
             Workers = workers,
             Offline = true,
             SeparateDisks = true,
+            DiskBytes = diskBytes,
         };
         Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
     }

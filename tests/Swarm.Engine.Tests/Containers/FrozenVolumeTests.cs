@@ -1,6 +1,7 @@
 using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Engine.Exec;
 
 namespace Swarm.Engine.Tests.Containers;
 
@@ -70,6 +71,72 @@ public sealed class FrozenVolumeTests
     }
 
     [RootFact]
+    public async Task Repeated_freezes_neither_hide_a_probe_that_hangs_nor_postpone_the_end_of_a_grace_period()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var request = new ContainerCreateRequest
+        {
+            Image = "busybox",
+            Cmd = ["/bin/busybox", "sleep", "1000"],
+            Healthcheck = new HealthConfig
+            {
+                Test = ["CMD", "/bin/busybox", "sleep", "1000"],
+                Interval = 50_000_000,
+                Timeout = 2_000_000_000,
+                Retries = 1,
+            },
+            HostConfig = WithVolume,
+        };
+        var container = await fixture.Engine.CreateAsync("", request, default);
+        await fixture.Engine.Lifecycle.StartAsync(container, default);
+
+        await FreezeUntilAsync(container.BecameUnhealthy).WaitAsync(EngineFixture.Deadline);
+        await FreezeUntilAsync(fixture.Engine.Lifecycle.StopAsync(container, 2, "", default)).WaitAsync(EngineFixture.Deadline);
+
+        Assert.Equal(137, container.State.ExitCode);
+
+        async Task FreezeUntilAsync(Task done)
+        {
+            using var passes = new PeriodicTimer(TimeSpan.FromMilliseconds(700));
+            while (!done.IsCompleted && await passes.WaitForNextTickAsync())
+            {
+                await (await fixture.Engine.Freezer.FreezeVolumeAsync("data", default)).DisposeAsync();
+            }
+        }
+    }
+
+    [RootFact]
+    public async Task Exec_waits_for_the_end_of_a_freeze()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await fixture.RunAsync(Serve, WithVolume);
+        Task<int?> running;
+        await using (await fixture.Engine.Freezer.FreezeVolumeAsync("data", default))
+        {
+            running = ExecAsync(fixture, container);
+
+            // The same command ends in another container meanwhile.
+            Assert.Equal(7, await ExecAsync(fixture, await fixture.RunAsync(Serve)));
+            Assert.False(running.IsCompleted);
+        }
+
+        Assert.Equal(7, await running);
+    }
+
+    [RootFact]
+    public async Task Exec_succeeds_although_a_freeze_begins_during_its_start()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await fixture.RunAsync(Serve, WithVolume);
+        for (var round = 0; round < 20; round++)
+        {
+            var running = ExecAsync(fixture, container);
+            await (await fixture.Engine.Freezer.FreezeVolumeAsync("data", default)).DisposeAsync();
+            Assert.Equal(7, await running);
+        }
+    }
+
+    [RootFact]
     public async Task Frozen_container_can_be_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -101,5 +168,11 @@ public sealed class FrozenVolumeTests
 
         Assert.EndsWith("for more than 1 s", failure.Message);
         Assert.Equal([true, false], states);
+    }
+
+    private static async Task<int?> ExecAsync(EngineFixture fixture, Container container)
+    {
+        var request = new ExecCreateRequest { Cmd = ["/bin/busybox", "sh", "-c", "exit 7"] };
+        return (await fixture.Engine.Execs.RunAsync(container, request, EngineFixture.Deadline, maximumOutput: 100, default)).ExitCode;
     }
 }

@@ -44,6 +44,22 @@ public sealed partial class VolumeTransferTests
         Assert.Equal((CopyId, 2), VolumeStore.DataOf(Open("target").Find(Name)!));
     }
 
+    [Theory]
+    [InlineData(false, "rot\nlast\n")]
+    [InlineData(true, "old\nlast\n")]
+    public void Only_a_comparison_repairs_a_standby_whose_content_has_changed_unseen(bool compares, string expected)
+    {
+        _source.Create(new VolumeCreateRequest { Name = "wal" }, anonymous: false);
+        _target.Commit(StandbyPass("echo old >a", "echo old >b"));
+        _target.Settle(CopyId);
+        Run(_folder[$"target/volumes/.aside-{CopyId}/_data"], "touch -r a ../time; echo rot >a; touch -r ../time a; rm ../time");
+
+        _target.Commit(StandbyPass("echo new >b", "echo last >b", compares));
+
+        _target.Install(CopyId, (CopyId, 2), _ => { });
+        Assert.Equal(expected, Run(_target.DataPath(Name), "cat a b"));
+    }
+
     [Fact]
     public void An_old_copy_is_the_base_of_the_next()
     {
@@ -162,7 +178,7 @@ public sealed partial class VolumeTransferTests
     }
 
     /// <summary>Runs a script in both volumes before each round.</summary>
-    private List<StandbyCopy> StandbyPass(string first, string last)
+    private List<StandbyCopy> StandbyPass(string first, string last, bool compares = false)
     {
         var record = _source.Find(Name)! with { CopyId = CopyId, Generation = 1 };
         var copies = _target.OpenStandby([record, record with { Name = "wal", CopyId = SecondId }]);
@@ -170,6 +186,11 @@ public sealed partial class VolumeTransferTests
         foreach (var copy in copies)
         {
             copy.Files.Prepare(size: 0, isFinal: false, default);
+            if (compares)
+            {
+                copy.TakeCompared(ChangesFor(copy, copy.Scan(default)));
+            }
+
             copy.TakeFirst(ChangesAfter(first, copy));
             StreamParts.Write(frozen, ChangesAfter(last, copy).CopyTo);
         }
@@ -181,7 +202,12 @@ public sealed partial class VolumeTransferTests
         MemoryStream ChangesAfter(string script, StandbyCopy copy)
         {
             Run(_source.DataPath(copy.Record.Name), script);
-            using var manifest = copy.OpenManifest();
+            return ChangesFor(copy, copy.OpenManifest());
+        }
+
+        MemoryStream ChangesFor(StandbyCopy copy, Stream description)
+        {
+            using var manifest = description;
             using var changes = new MemoryStream();
             _source.Send(copy.Record.Name, manifest, changes, isFinal: true, default);
             return new MemoryStream(changes.ToArray());

@@ -94,6 +94,32 @@ public sealed partial class VolumeTransferTests : IDisposable
         Assert.Equal(4096 + 2, Finish());
     }
 
+    /// <summary>A second write to a dirty page changes no times, like the rest of a write that began before the pass.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_write_in_progress_is_copied_whether_the_pass_can_wait_for_it_or_not(bool canWait)
+    {
+        Run(Original, "head -c 4096 /dev/zero >slow");
+        using (var file = MemoryMappedFile.CreateFromFile(Path.Combine(Original, "slow")))
+        using (var view = file.CreateViewAccessor())
+        {
+            view.Write(0, 1);
+            await Task.Delay(TreeSender.StampResolution + TimeSpan.FromSeconds(1));
+            Pass(tryAwaitWrites: () =>
+            {
+                view.Write(0, 2);
+                return canWait;
+            });
+            if (!canWait)
+            {
+                view.Write(0, 3);
+            }
+        }
+
+        Assert.Equal(canWait ? 0 : 4096, Finish());
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -270,13 +296,13 @@ public sealed partial class VolumeTransferTests : IDisposable
     }
 
     /// <summary>Returns the bytes that were transferred.</summary>
-    private long Pass(Func<byte[], byte[]>? damage = null)
+    private long Pass(Func<byte[], byte[]>? damage = null, Func<bool>? tryAwaitWrites = null)
     {
         var copy = Incoming();
         copy.Prepare(size: 0, isFinal: false, default);
         using var changes = new MemoryStream();
         using var manifest = copy.OpenManifest();
-        _source.Send(Name, manifest, changes, isFinal: false, default);
+        _source.Send(Name, manifest, changes, tryAwaitWrites ?? (() => true), default);
         copy.Apply(new MemoryStream(damage?.Invoke(changes.ToArray()) ?? changes.ToArray()));
         return copy.Progress.Transferred;
     }

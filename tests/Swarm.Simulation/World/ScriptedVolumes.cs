@@ -221,7 +221,7 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
             );
         }
 
-        return new PassProgress { IsDone = true };
+        return new PassProgress { IsDone = true, HasCompared = pass.Compares };
     }
 
     private PassProgress Pull(VolumePull pull)

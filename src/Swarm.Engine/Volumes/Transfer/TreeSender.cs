@@ -16,11 +16,11 @@ internal sealed class TreeSender
     private readonly byte[] _content = new byte[TreeBlock.MaxLength];
     private readonly TreeReader? _manifest;
     private readonly TreeWriter _output;
-    private readonly long _settledBefore;
+    private readonly Lazy<long> _settledBefore;
     private readonly CancellationToken _cancellation;
     private TreeEntry? _known;
 
-    private TreeSender(TreeReader? manifest, TreeWriter output, long settledBefore, CancellationToken cancellation) =>
+    private TreeSender(TreeReader? manifest, TreeWriter output, Lazy<long> settledBefore, CancellationToken cancellation) =>
         (_manifest, _output, _settledBefore, _cancellation, _known) = (
             manifest,
             output,
@@ -30,18 +30,28 @@ internal sealed class TreeSender
         );
 
     /// <summary>Writes all entries, but not the end.</summary>
-    /// <param name="now">The kernel's time, or <c>null</c> if no pass follows this one.</param>
-    internal static void Send(string path, Stream manifest, TreeWriter changes, DateTimeOffset? now, CancellationToken cancellation)
+    /// <param name="tryAwaitWrites">
+    /// Waits until the writes that have begun have ended. If it returns false, the files that are read get no stamps, so the next pass
+    /// reads them again. It is called before the first file is read, and not at all if nothing has changed.
+    /// </param>
+    internal static void Send(string path, Stream manifest, TreeWriter changes, Func<bool> tryAwaitWrites, CancellationToken cancellation)
     {
         using var root = OpenRoot(path);
-        var settledBefore = long.MinValue;
-        if (now is { } time && StampsMappedWrites(path))
-        {
-            SyncFileSystem(root);
-            settledBefore = (time - StampResolution).ToUnixTimeSeconds();
-        }
+        TreeWalk.Run(root, new TreeSender(new TreeReader(manifest), changes, new(Settle), cancellation).Write, cancellation);
 
-        TreeWalk.Run(root, new TreeSender(new TreeReader(manifest), changes, settledBefore, cancellation).Write, cancellation);
+        // Linux sets the times of a file when a write begins, and syncfs(2) does not wait for its end.
+        long Settle()
+        {
+            // Files have the kernel's times, whatever clock the daemon was given.
+            var now = TimeProvider.System.GetUtcNow();
+            if (!StampsMappedWrites(path) || !tryAwaitWrites())
+            {
+                return long.MinValue;
+            }
+
+            SyncFileSystem(root);
+            return (now - StampResolution).ToUnixTimeSeconds();
+        }
     }
 
     /// <summary>Writes the manifest of a tree from its content. It has no stamps, so a sender compares every block.</summary>
@@ -49,7 +59,7 @@ internal sealed class TreeSender
     {
         using var root = OpenRoot(path);
         var output = new TreeWriter(manifest);
-        TreeWalk.Run(root, new TreeSender(null, output, long.MinValue, cancellation).Write, cancellation);
+        TreeWalk.Run(root, new TreeSender(null, output, new(long.MinValue), cancellation).Write, cancellation);
         output.Finish();
     }
 
@@ -95,7 +105,7 @@ internal sealed class TreeSender
         }
 
         var isThere = file is not null && StatOf(file) is { Kind: S_IFREG } stat && stat.Inode == entry.Stamp.Inode;
-        _output.Write(isThere && entry.Stamp.Seconds < _settledBefore ? entry : entry with { Stamp = default });
+        _output.Write(isThere && entry.Stamp.Seconds < _settledBefore.Value ? entry : entry with { Stamp = default });
         if (!isThere)
         {
             return;

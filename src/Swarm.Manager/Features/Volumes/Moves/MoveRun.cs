@@ -94,7 +94,11 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
 
     private async Task RefreshAsync(bool isFinal, CancellationToken cancellation)
     {
-        var result = await new StandbyRun(store, nodes, VolumesOf(store.View), time).PassAsync(isFinal, cancellation);
+        // A move makes the standby the data, so it is compared while the tasks still run.
+        var result = await new StandbyRun(store, nodes, VolumesOf(store.View), time) { Compares = !isFinal }.PassAsync(
+            isFinal,
+            cancellation
+        );
         if (result.Warning.Length > 0)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, result.Warning);

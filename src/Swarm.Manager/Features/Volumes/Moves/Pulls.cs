@@ -16,6 +16,7 @@ internal static class Pulls
             IsFinal = isFinal,
             SourceCopyId = volume.Identity?.CopyId ?? "",
             IsForStandby = volume.Move is null,
+            FreezeLimit = StandbySettings.DefaultFreezeLimit,
         };
 
     internal static VolumePull Of(VolumeMap map, ServiceVolume volume, VolumeOffer offer, OfferedVolume offered, string sourceAddress)

@@ -18,6 +18,9 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
     /// <summary>The last pass of each group, by the standby of its first volume and its settings.</summary>
     private readonly Dictionary<(string CopyId, StandbySettings Settings), Task<Outcome>> _passes = [];
 
+    /// <summary>The last pass that compared. Such passes take long, and must leave room for those of other volumes.</summary>
+    private Task _comparison = Task.CompletedTask;
+
     internal async Task RunAsync(CancellationToken leading)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leading);
@@ -100,14 +103,27 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
             last.Failures > 0 && time.GetElapsedTime(last.EndedAt) < FirstPause * (1 << Math.Min(last.Failures - 1, MaxDoublings));
         if (isDue && !isResting)
         {
-            _passes[key] = PassAsync(group, settings, last.Failures, cancellation);
+            var run = new StandbyRun(store, nodes, group.Volumes, time) { Compares = group.Volumes.Any(IsComparisonDue) };
+            _passes[key] = PassAsync(run, settings, last.Failures, cancellation);
+            if (run.Compares && group.Volumes[0].Standby!.TakenAt is not null)
+            {
+                _comparison = _passes[key];
+            }
         }
     }
 
-    private async Task<Outcome> PassAsync(VolumeGroup group, StandbySettings settings, int failures, CancellationToken cancellation)
+    /// <summary>The first pass reads everything anyway, so it need not wait for its turn.</summary>
+    private bool IsComparisonDue(ServiceVolume volume) =>
+        volume.Standby!.TakenAt is null
+        || (
+            _comparison.IsCompleted
+            && (time.GetUtcNow() - volume.Standby.ComparedAt.GetValueOrDefault()).Duration() >= StandbySettings.ComparisonInterval
+        );
+
+    private async Task<Outcome> PassAsync(StandbyRun run, StandbySettings settings, int failures, CancellationToken cancellation)
     {
         var start = time.GetTimestamp();
-        if (await new StandbyRun(store, nodes, group.Volumes, time).RunAsync(cancellation) is not { } fault)
+        if (await run.RunAsync(cancellation) is not { } fault)
         {
             return new Outcome(0, time.GetTimestamp());
         }

@@ -11,6 +11,9 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
 {
     private readonly DateTimeOffset _begun = time.GetUtcNow();
 
+    /// <inheritdoc cref="StandbyPass.Compares"/>
+    internal required bool Compares { get; init; }
+
     internal static ServiceVolume Failed(ServiceVolume volume, string reason) =>
         volume with
         {
@@ -30,6 +33,7 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
                         Standby = volume.Standby! with
                         {
                             TakenAt = _begun,
+                            ComparedAt = result.HasCompared ? _begun : volume.Standby.ComparedAt,
                             Freeze = result.Freeze,
                             Error = VolumeTexts.Printable(result.Warning),
                         },
@@ -57,9 +61,13 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
                 pulls.Add(await OfferAsync(volume, isFinal, cancellation));
             }
 
-            var progress = await nodes
-                .Of(first.Standby!.NodeId)
-                .RefreshAsync(new StandbyPass { Pulls = [.. pulls], BegunAt = _begun }, cancellation);
+            var pass = new StandbyPass
+            {
+                Pulls = [.. pulls],
+                BegunAt = _begun,
+                Compares = Compares,
+            };
+            var progress = await nodes.Of(first.Standby!.NodeId).RefreshAsync(pass, cancellation);
             if (progress.IsDone)
             {
                 return progress;

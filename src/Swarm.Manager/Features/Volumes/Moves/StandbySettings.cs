@@ -13,6 +13,9 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
 
     internal static readonly TimeSpan DefaultFreezeLimit = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time after which a pass reads both copies whole, and so repairs what the times of files do not show.</summary>
+    internal static readonly TimeSpan ComparisonInterval = TimeSpan.FromDays(1);
+
     private const string Standby = "standby",
         Freeze = "freeze";
 
