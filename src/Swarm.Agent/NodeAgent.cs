@@ -343,6 +343,9 @@ public sealed partial class NodeAgent(
                 Tls = ReferenceEquals(tls, reported) ? null : tls,
                 Conditions = conditions.SequenceEqual(known) ? null : conditions,
                 LocalVolumes = local == sentVolumes ? null : local,
+
+                // Such tasks are conditions, so the others need not be searched at every heartbeat.
+                UnknownBinds = conditions.Any(one => one.Topic == TaskWorker.UnknownTopic) ? [.. _tasks!.UnknownBinds] : [],
             };
             var sent = time.GetTimestamp();
             try

@@ -87,6 +87,8 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         }
     }
 
+    internal IEnumerable<UnknownBind> UnknownBinds => Known().SelectMany(id => Find(id)?.UnknownBinds ?? []);
+
     /// <summary>Whether the managers have told all tasks to stop.</summary>
     internal bool AreAllEnding => Known().All(id => Find(id) is not { IsEnding: false, IsUnknown: false });
 

@@ -1,17 +1,29 @@
 using Swarm.Model;
+using Swarm.Rpc.Dispatch;
 
 namespace Swarm.Agent;
 
 /// <summary>Keeps a task running that recovered managers do not know, because their state may be older than the task.</summary>
 internal sealed partial class TaskWorker
 {
-    private const string UnknownTopic = "unknown task";
+    internal const string UnknownTopic = "unknown task";
 
     private long _recoveries;
     private volatile bool _isUnknown;
     private Task _isolation = System.Threading.Tasks.Task.CompletedTask;
 
     internal bool IsUnknown => _isUnknown;
+
+    internal IEnumerable<UnknownBind> UnknownBinds =>
+        from mount in _isUnknown && _task.Slot > 0 ? _task.Spec.Container.Mounts : []
+        where mount is { Type: MountType.Bind, ReadOnly: false }
+        where _task.Status.Container?.LocalBinds.Split('\n').Contains(mount.Target) == true
+        select new UnknownBind
+        {
+            Service = _task.ServiceName,
+            Slot = _task.Slot,
+            Source = mount.Source,
+        };
 
     /// <summary>A task that the managers assign after all has left its networks, so they must replace it.</summary>
     internal void Assign(SwarmTask assigned)

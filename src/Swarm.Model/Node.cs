@@ -80,6 +80,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(11)]
     public ImmutableArray<LocalVolume> LocalVolumes { get; init; } = [];
 
+    /// <summary>Like <see cref="BindData"/>, for paths that several replicas have shared. They have data, but bind no task.</summary>
+    [Key(12)]
+    public ImmutableArray<string> SharedBinds { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 

@@ -73,6 +73,57 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_standby_is_compared_in_full_when_its_last_comparison_is_a_day_old()
+    {
+        Run(Guarded);
+        Until(() => View.Volumes.All(volume => volume.Standby?.TakenAt is not null));
+        var first = View.Volumes.First().Standby!.ComparedAt!.Value;
+        _world.Run(TimeSpan.FromSeconds(30));
+        Assert.All(View.Volumes, volume => Assert.True(volume.Standby!.TakenAt > first && volume.Standby.ComparedAt == first));
+
+        var aged = View.Volumes.First();
+        Write(aged with { Standby = aged.Standby! with { ComparedAt = first.AddDays(-1) } });
+
+        Until(() => View.Volumes.All(volume => volume.Standby!.ComparedAt > first));
+    }
+
+    [Fact]
+    public void A_volume_moves_to_the_node_on_which_a_restored_bind_mount_was_found()
+    {
+        var container = Db.Task.Container with
+        {
+            Mounts = Db.Task.Container.Mounts.Add(
+                new()
+                {
+                    Type = MountType.Bind,
+                    Source = "/srv/x",
+                    Target = "/x",
+                }
+            ),
+        };
+        var home = Run(Db with { Task = Db.Task with { Container = container } });
+        var other = View.Nodes.First(node => node.Id != home.Id).Id;
+
+        Write(
+            View.Cluster! with
+            {
+                AwaitedData =
+                [
+                    new()
+                    {
+                        Service = "db",
+                        Source = "/srv/x",
+                        Name = "/srv/x",
+                        NodeId = other,
+                    },
+                ],
+            }
+        );
+
+        Until(() => View.Volumes.Single().NodeId == other);
+    }
+
+    [Fact]
     public void A_standby_is_offered_when_the_disk_fails_and_its_node_stays_ready()
     {
         var home = Run(Guarded);

@@ -335,6 +335,7 @@ public sealed partial class VolumeTests
         Run(Db);
 
         Assert.Equal([(home.Id, "current"), ("node3", "diverged")], VolumeStatus.Of(View).Select(one => (one.Node, one.State)));
+        Assert.Contains("local volume data of service db", Assert.Single(Manager.Inventory.Departures.WarningsOf(View, "node3")));
     }
 
     [Fact]

@@ -34,10 +34,12 @@ internal static class GoldenInventory
                 Description = new() { ReportsVolumes = true },
                 Status = new() { WasAwaited = true },
                 LocalVolumes = [new() { Name = "uploads", BackedUpAt = Time }],
+                SharedBinds = ["web.0:/srv/uploads"],
             },
             new ServiceVolume
             {
                 Id = "db~1",
+                Standby = new() { ComparedAt = Time },
                 Backup = new()
                 {
                     At = Time,

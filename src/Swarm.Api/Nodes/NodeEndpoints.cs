@@ -91,7 +91,7 @@ public static class NodeEndpoints
             await Departures.WaitAsync(access.Store, node.Id, access.Time, context.RequestAborted);
         }
 
-        var warnings = Departures.Of(access.Store.View, node.Id).Warnings;
+        var warnings = Departures.WarningsOf(access.Store.View, node.Id);
         await access.Nodes.RemoveAsync(node.Id, force, context.RequestAborted);
         context.Response.Headers[SwarmHeaders.Warning] = SwarmHeaders.Encode(warnings);
         await context.SendEmptyAsync(StatusCodes.Status200OK);

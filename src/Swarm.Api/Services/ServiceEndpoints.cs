@@ -100,12 +100,7 @@ public static class ServiceEndpoints
     )
     {
         var pinned = await access.PinImageAsync(asked, before, context.RequestAborted);
-        string? notKept = null;
-        if (pinned.Task.Container.Image != asked.Task.Container.Image)
-        {
-            notKept = await access.KeepImageAsync(pinned.Task.Container.Image, context.RequestAborted);
-        }
-
+        var notKept = await KeepAsync(asked.Task.Container.Image, pinned.Task.Container.Image, before, access, context.RequestAborted);
         var (spec, warning) = await access.PrepareAsync(WithAuth(pinned, context), before, context.RequestAborted);
         var moved = await MovedTagAsync(spec, before, access, context.RequestAborted);
         string[] warnings =
@@ -113,6 +108,28 @@ public static class ServiceEndpoints
             .. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).Append(notKept).OfType<string>(),
         ];
         return (spec, warnings.Length > 0 ? warnings : null);
+    }
+
+    /// <summary>Lets the managers store an image whose digest they have added. Returns a warning, or <c>null</c>.</summary>
+    private static async Task<string?> KeepAsync(
+        string tag,
+        string image,
+        Model.ServiceSpec? before,
+        ManagerAccess access,
+        CancellationToken cancellation
+    )
+    {
+        if (image == tag)
+        {
+            return null;
+        }
+
+        if (image == before?.Task.Container.Image && !await access.PinsImageAsync(tag, cancellation))
+        {
+            return $"no manager has the tag {tag}, so the service keeps its image. To change it, build it again or name a digest";
+        }
+
+        return await access.KeepImageAsync(image, cancellation);
     }
 
     /// <summary>On Docker, a forced update runs an image that was built again. Here it keeps the digest, and says so.</summary>

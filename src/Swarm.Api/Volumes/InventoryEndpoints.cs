@@ -72,9 +72,11 @@ internal static class InventoryEndpoints
         }
 
         var nodeId = context.QueryString("node") is [_, ..] name ? view.Node(name).Id : null;
+        var data = new DataInventory(view);
         var list = new DataList(
             EntriesOf(view, nodeId),
-            [.. new DataInventory(view).Stranded().Select(item => item.Description).Distinct()],
+            [.. data.Stranded().Select(item => item.Description).Distinct()],
+            [.. data.OutsideImages()],
             now,
             view.Index,
             ClusterRecovery.LastChange(view, DateTimeOffset.MaxValue),
@@ -112,11 +114,16 @@ internal static class InventoryEndpoints
 
     private static async Task ReleaseAsync(HttpContext context, ManagerAccess access)
     {
-        await new InventoryControl(access.Store).ReleaseAsync(
-            context.QueryString("name"),
-            context.QueryString("node"),
-            context.RequestAborted
-        );
+        var (control, name, cancellation) = (new InventoryControl(access.Store), context.QueryString("name"), context.RequestAborted);
+        if (context.QueryString("node") is [_, ..] node)
+        {
+            await control.LocateAsync(name, node, (host, data) => access.Tasks.Paths.HasAsync(host, data, cancellation), cancellation);
+        }
+        else
+        {
+            await control.GiveUpAsync(name, cancellation);
+        }
+
         await context.SendEmptyAsync();
     }
 }

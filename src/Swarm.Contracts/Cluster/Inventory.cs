@@ -7,9 +7,11 @@ namespace Swarm.Api.Wire;
 /// <param name="Index">The last entry of the Raft log that the manager has applied.</param>
 /// <param name="RecoveredState">The last change that the survivor of the last recovery knew.</param>
 /// <param name="Stranded">Describes the needed images and sent files of which no manager has all parts.</param>
+/// <param name="OutsideImages">The images of services that the managers do not store.</param>
 internal sealed record DataList(
     DataEntry[] Data,
     string[] Stranded,
+    string[] OutsideImages,
     DateTimeOffset Now,
     long Index,
     DateTimeOffset? ChangedAt,

@@ -100,6 +100,11 @@ internal sealed class DispatcherTerm
             await UpdateAsync(caller, node => WithVolumes(node, names), cancellation);
         }
 
+        if (UnknownBinds.NewKeys(_store.View, caller.NodeId, request.UnknownBinds) is [_, ..] keys)
+        {
+            await UpdateAsync(caller, node => node with { BindData = [.. node.BindData.Union(keys)] }, cancellation);
+        }
+
         var view = _store.View;
         var period = LivenessLoop.PeriodOf(view);
         var isShorter = period < session.Period;

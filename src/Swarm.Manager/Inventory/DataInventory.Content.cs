@@ -41,6 +41,14 @@ internal sealed partial class DataInventory
                 .Order(StringComparer.Ordinal),
         ];
 
+    /// <summary>Returns the images of services that the managers do not store.</summary>
+    internal IEnumerable<string> OutsideImages()
+    {
+        var stored = OwnManifests.Select(manifest => manifest.Digest).ToHashSet();
+        var images = Services.Select(service => service.Spec.Task.Container.Image).Where(image => !stored.Contains(DigestOf(image)));
+        return images.Select(image => image.Split('@')[0]).Distinct().Order(StringComparer.Ordinal);
+    }
+
     internal IEnumerable<DataItem> Content() => [.. Files(), .. Images(), .. Repositories()];
 
     internal IEnumerable<DataItem> Stranded() =>

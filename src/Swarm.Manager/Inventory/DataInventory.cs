@@ -28,24 +28,25 @@ internal sealed partial class DataInventory(StoreView view)
             select (name, need)
         ).ToLookup(pair => pair.name, pair => pair.need);
 
+    /// <summary>Other data under the name of a recorded volume, by its node. A replica that was scaled away leaves such a copy.</summary>
+    private ILookup<string, LocalVolume> Diverged =>
+        field ??= (
+            from volume in view.Volumes
+            from other in volume.Others
+            where other is { HasDiverged: true, SetAsideAt: null }
+            select (other.NodeId, volume.Name)
+        ).ToLookup(copy => copy.NodeId, copy => new LocalVolume { Name = copy.Name });
+
     private IEnumerable<Service> Services => view.Services.Where(service => !service.PendingDelete);
 
     internal IEnumerable<DataItem> On(string nodeId) => All.Where(item => item.Parts.Any(holders => holders.Contains(nodeId)));
 
     internal List<DataItem> LastCopiesOn(string nodeId) => [.. All.Where(item => item.HasLastCopyOn(view, nodeId))];
 
-    /// <summary>Returns the entries of <see cref="Node.BindData"/>, and those of replicas that share a path and so have no home.</summary>
-    internal IEnumerable<string> BindDataOf(Node node) =>
-        node.BindData.Union(
-            from task in RunningOn(node)
-            where task.Slot > 0
-            from mount in task.Spec.Container.Mounts.Where(BindHome.HoldsData)
-            where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
-            select BindHome.KeyOf(task, mount)
-        );
+    internal IEnumerable<LocalVolume> LocalVolumesOf(Node node) => ReportedBy(node).UnionBy(Diverged[node.Id], volume => volume.Name);
 
     /// <summary>A node of an earlier version reports none, so its tasks must tell.</summary>
-    internal IEnumerable<LocalVolume> LocalVolumesOf(Node node)
+    private IEnumerable<LocalVolume> ReportedBy(Node node)
     {
         if (node.Description.ReportsVolumes)
         {
@@ -145,7 +146,7 @@ internal sealed partial class DataInventory(StoreView view)
 
     private IEnumerable<DataItem> BindMounts() =>
         from node in view.Nodes
-        from key in BindDataOf(node)
+        from key in node.BindData.Union(node.SharedBinds)
         let bind = BindHome.Parse(key)
         let service = view.Services.FindByName(bind.Service)
         where service is { PendingDelete: false }
@@ -160,8 +161,4 @@ internal sealed partial class DataInventory(StoreView view)
                 [node.Id],
             ]
         );
-
-    private IEnumerable<SwarmTask> RunningOn(Node node) =>
-        view.TasksOnNode(node.Id)
-            .Where(task => task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } });
 }

@@ -67,6 +67,8 @@ internal static class Departures
         };
     }
 
+    internal static ImmutableArray<string> WarningsOf(StoreView view, string nodeId) => Of(view, nodeId).Warnings;
+
     /// <summary>Names the first items in one phrase, which is empty if there are none.</summary>
     internal static string Describe(IEnumerable<DataItem> items)
     {

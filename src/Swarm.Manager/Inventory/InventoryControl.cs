@@ -38,38 +38,60 @@ internal sealed class InventoryControl(IObjectStore store)
             cancellation
         );
 
-    /// <summary>Ends the wait for data that a restore has not brought back.</summary>
-    /// <param name="reference">NAME, or NAME@HOST with the host name that the backup has.</param>
-    /// <param name="node">The node that has the data now, or empty to give it up.</param>
-    /// <exception cref="ControlException">404: no task waits for such data.</exception>
-    internal Task ReleaseAsync(string reference, string node, CancellationToken cancellation) =>
+    /// <summary>Lets tasks start without data that a restore has not brought back.</summary>
+    /// <inheritdoc cref="Meant"/>
+    internal Task GiveUpAsync(string reference, CancellationToken cancellation) =>
         UpdateAsync(
+            view => view.Cluster! with { AwaitedData = view.Cluster.AwaitedData.RemoveRange(Meant(view, reference)) },
+            cancellation
+        );
+
+    /// <summary>Records the node on which an operator has put such data.</summary>
+    /// <param name="has">Asks a node whether it has files there. It returns <c>null</c> if the node does not respond.</param>
+    /// <inheritdoc cref="Meant"/>
+    internal async Task LocateAsync(string reference, string node, Func<Node, AwaitedData, Task<bool?>> has, CancellationToken cancellation)
+    {
+        var seen = await store.ReadAsync(cancellation);
+        var meant = Meant(seen, reference);
+        if (meant.Select(data => data.Reference).Distinct().ToList() is { Count: > 1 } several)
+        {
+            throw new ControlException(409, $"several nodes had {reference}: write {string.Join(" or ", several)}");
+        }
+
+        // A backup of an earlier version has only the template of a name, which no node can look for.
+        var host = seen.Node(node);
+        if (!meant[0].Name.Contains("{{", StringComparison.Ordinal) && await has(host, meant[0]) is var isFound and not true)
+        {
+            var obstacle = isFound is null ? "does not respond" : $"has no files in {meant[0].Name}";
+            throw new ControlException(409, $"node {node} {obstacle}: put the files there first, or start without them with --empty");
+        }
+
+        await UpdateAsync(
             view =>
             {
-                var all = view.Cluster!.AwaitedData;
-                var meant = all.Where(data => data.Reference == reference || (data.Name == reference && data.NodeId.Length == 0)).ToList();
-                if (meant.Count == 0)
+                var found = Meant(view, reference);
+                return view.Cluster! with
                 {
-                    throw ControlException.NotFound($"no task waits for {reference}");
-                }
-
-                if (node.Length == 0)
-                {
-                    return view.Cluster with { AwaitedData = all.RemoveRange(meant) };
-                }
-
-                if (meant.Select(data => data.Reference).Distinct().ToList() is { Count: > 1 } several)
-                {
-                    throw new ControlException(409, $"several nodes had {reference}: write {string.Join(" or ", several)}");
-                }
-
-                return view.Cluster with
-                {
-                    AwaitedData = [.. all.Except(meant), .. meant.Select(data => data with { NodeId = view.Node(node).Id })],
+                    AwaitedData = [.. view.Cluster.AwaitedData.Except(found), .. found.Select(data => data with { NodeId = host.Id })],
                 };
             },
             cancellation
         );
+    }
+
+    /// <param name="reference">NAME, or NAME@HOST with the host name that the backup has.</param>
+    /// <exception cref="ControlException">404: no task waits for such data.</exception>
+    private static List<AwaitedData> Meant(StoreView view, string reference)
+    {
+        var all = view.Cluster!.AwaitedData;
+        var meant = all.Where(data => data.Reference == reference || (data.Name == reference && data.NodeId.Length == 0)).ToList();
+        if (meant.Count == 0)
+        {
+            throw ControlException.NotFound($"no task waits for {reference}");
+        }
+
+        return meant;
+    }
 
     private Task<bool> UpdateAsync(Func<StoreView, IStoreObject?> change, CancellationToken cancellation) =>
         store.CommitAsync(

@@ -72,12 +72,16 @@ public sealed partial class RegistryReplication(
     {
         var holders = ImmutableArray.Create(self);
         var others = Ready(view).Where(node => node.Id != self).ToList();
-        var wanted = Math.Min(replicas, others.Count + 1);
+
+        // All managers are suspect for a moment after an election, and at least one of them is part of the quorum.
+        var suspects = view.Nodes.Where(node => node.Id != self && node is { Role: NodeRole.Manager, Status.State: NodeState.Suspect });
+        var wanted = Math.Min(replicas, Math.Max(others.Count, suspects.Any() ? 1 : 0) + 1);
         var known = view.RegistryBlobs.Find(digest)?.Holders ?? [];
         RpcFault? failure = null;
 
         // Managers that already have the blob respond immediately.
-        foreach (var node in others.OrderByDescending(node => known.Contains(node.Id)).ThenBy(node => Distance(node.Id, digest)))
+        var ordered = others.OrderByDescending(node => known.Contains(node.Id)).ThenBy(node => Distance(node.Id, digest));
+        foreach (var node in others.Count > 0 ? ordered : suspects)
         {
             if (holders.Length == wanted)
             {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
@@ -6,13 +7,13 @@ using Swarm.Store;
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Records the <see cref="BindHome"/> of running tasks in their nodes. There it outlives the task, and also the service, so that a stack
-/// which is removed and deployed again finds its data.
+/// Records the <see cref="BindHome"/> of running tasks in their nodes, and the paths that replicas share. There an entry outlives the task,
+/// and also the service, so that a stack which is removed and deployed again finds its data.
 /// </summary>
 internal sealed class BindHomeLoop : ControlLoop
 {
     /// <summary>Beyond it, a node forgets the oldest entries of services that no longer exist.</summary>
-    private const int MaxPerNode = 256;
+    internal const int MaxPerNode = 256;
 
     internal override string Name => "bind mounts";
 
@@ -28,19 +29,24 @@ internal sealed class BindHomeLoop : ControlLoop
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        var homes = Claims(view).DistinctBy(claim => claim.Key).ToList();
+        var homes = Claims(view, BindHome.MountsOf).DistinctBy(claim => claim.Key).ToList();
+        var shared = Claims(view, BindHome.SharedMountsOf).ToLookup(claim => claim.NodeId, claim => claim.Key);
         foreach (var node in view.Nodes)
         {
             var isHere = homes.ToLookup(home => home.NodeId == node.Id, home => home.Key);
-            var entries = node.BindData.Except(isHere[false]).Union(isHere[true]).ToList();
-            var excess = entries
-                .Where(entry => view.Services.FindByName(BindHome.Parse(entry).Service) is null)
-                .Take(entries.Count - MaxPerNode);
-            if (!entries.SequenceEqual(node.BindData) && batch.HasRoom(1))
+            var own = node.BindData.Except(isHere[false]).Union(isHere[true]).ToList();
+            var common = node.SharedBinds.Union(shared[node.Id]).ToList();
+            if (!(own.SequenceEqual(node.BindData) && common.SequenceEqual(node.SharedBinds)) && batch.HasRoom(1))
             {
-                batch.Update(node with { BindData = [.. entries.Except(excess)] });
+                batch.Update(node with { BindData = Bounded(view, own), SharedBinds = Bounded(view, common) });
             }
         }
+    }
+
+    private static ImmutableArray<string> Bounded(StoreView view, List<string> entries)
+    {
+        var unused = entries.Where(entry => view.Services.FindByName(BindHome.Parse(entry).Service) is null);
+        return [.. entries.Except(unused.Take(entries.Count - MaxPerNode))];
     }
 
     private static bool Concerns(StoreChange change) =>
@@ -51,11 +57,14 @@ internal sealed class BindHomeLoop : ControlLoop
             _ => false,
         };
 
-    private static IEnumerable<(string Key, string NodeId)> Claims(StoreView view) =>
+    private static IEnumerable<(string Key, string NodeId)> Claims(
+        StoreView view,
+        Func<ServiceSpec, SwarmTask, IEnumerable<Mount>> mountsOf
+    ) =>
         from service in view.Services.Where(service => BindHome.MayBeIn(service.Spec.Task))
         from task in view.TasksOfService(service.Id).OrderByDescending(task => task.Meta.CreatedAt)
         where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } }
-        from mount in BindHome.MountsOf(service.Spec, task)
+        from mount in mountsOf(service.Spec, task)
         where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
         select (BindHome.KeyOf(task, mount), task.NodeId);
 }

@@ -73,15 +73,18 @@ internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistrySto
         }
     }
 
-    /// <summary>An image of another repository is kept there. Ours is stored again if its holders are gone.</summary>
-    private static bool IsKept(StoreView view, string digest) =>
-        (view.RegistryBlobs.Find(digest)?.Repositories ?? [])
+    /// <summary>An image of another repository is kept there. Ours is stored again if it has too few holders.</summary>
+    private static bool IsKept(StoreView view, string digest)
+    {
+        var wanted = Math.Clamp(RegistryReplication.Ready(view).Count(), 1, RegistryReplication.ReplicasOf(view, OwnRepositories.Images));
+        return (view.RegistryBlobs.Find(digest)?.Repositories ?? [])
             .Select(link => RegistryCatalog.FindManifest(view, link.Repository, digest))
             .OfType<RegistryManifest>()
             .Any(manifest =>
                 manifest.Repository != OwnRepositories.Images
-                || DataInventory.DigestsOf([manifest]).All(part => RegistryReplication.RequestFor(view, part)?.Sources.Length > 0)
+                || DataInventory.DigestsOf([manifest]).All(part => RegistryReplication.RequestFor(view, part)?.Sources.Length >= wanted)
             );
+    }
 
     private async Task StoreAsync(Digest digest, CancellationToken cancellation)
     {

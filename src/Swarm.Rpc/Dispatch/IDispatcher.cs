@@ -229,6 +229,24 @@ public sealed record HeartbeatRequest
     /// <summary>The names for <see cref="Node.LocalVolumes"/>, if they have changed since the last report.</summary>
     [Key(5)]
     public ImmutableArray<string>? LocalVolumes { get; init; }
+
+    /// <summary>Lets recovered managers learn where data is that is later than their state.</summary>
+    [Key(6)]
+    public ImmutableArray<UnknownBind> UnknownBinds { get; init; } = [];
+}
+
+/// <summary>A path on a node's own disk, to which a task writes that the managers do not know.</summary>
+[MessagePackObject]
+public sealed record UnknownBind
+{
+    [Key(0)]
+    public string Service { get; init; } = "";
+
+    [Key(1)]
+    public ulong Slot { get; init; }
+
+    [Key(2)]
+    public string Source { get; init; } = "";
 }
 
 /// <summary>A node's trusted roots and the issuer of its certificate, as in its description.</summary>

@@ -128,6 +128,8 @@ internal static partial class RecordingEngine
             ["secrets" or "configs"] => $"[{string.Join(',', PayloadNames.Select(Payload))}]",
             ["secrets" or "configs", var name] => Payload(name),
             ["services", _, "history"] => """[{"Revision":1,"CreatedAt":"2024-01-01T00:00:00Z","Author":"","Changes":[],"Outcome":""}]""",
+            ["swarm", "data"] =>
+                """{"Data":[{"Kind":"volume","ID":"db~1","Name":"db","NeededBy":[],"Node":"w1","Remains":"nothing","RemainsOn":[]}]}""",
             ["services"] when query.Contains("%3Dnew", StringComparison.Ordinal) => "[]",
             ["services"] when query.Contains("%3Dshop", StringComparison.Ordinal) =>
                 $"[{Service("plain", "shop_web")},{Service("rich", "shop_old")}]",

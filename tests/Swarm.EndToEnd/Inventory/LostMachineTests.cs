@@ -4,6 +4,7 @@ namespace Swarm.EndToEnd.Inventory;
 public sealed class LostMachineTests
 {
     private const string Sleeper = "--detach --no-resolve-image --stop-signal KILL";
+    private const string Later = $"swarm service create {Sleeper} --name later --mount type=bind,src=/srv/later,dst=/v";
 
     [Fact]
     public async Task One_set_restores_a_project_and_nothing_starts_empty()
@@ -19,7 +20,8 @@ public sealed class LostMachineTests
               app: {<<: *box, build: ., volumes: ["./site:/site:ro", "db:/db", "/srv/dumps:/dumps"]}
               kept: {<<: *box, image: busybox, volumes: ["/srv/kept:/v"]}
               lost: {<<: *box, image: busybox, volumes: ["/srv/lost:/v"]}
-              pair: {<<: *box, image: busybox, volumes: ["uploads:/v"], deploy: {<<: *on, replicas: 2}}
+              pair: {<<: *box, image: busybox, volumes: ["uploads:/v", "/srv/both:/b"], deploy: {<<: *on, replicas: 2}}
+              far: {image: registry.invalid/far, deploy: {replicas: 0}}
             volumes: {db: , uploads: }
             END
             swarm stack deploy -c p/compose.yaml --resolve-image never shop; rm -r p
@@ -30,9 +32,14 @@ public sealed class LostMachineTests
             "shop_uploads",
             "/srv/kept",
             "/srv/lost",
+            "/srv/both",
             "/srv/dumps"
         );
+        await lab.RunAsync("swarm service scale shop_pair=0");
         var first = await lab.RunAsync("swarm backup b/ --all --keep 1");
+        Assert.Contains("not saved: bind mount /srv/both@w1", first);
+        Assert.Contains("from their registries: registry.invalid/far", first);
+        await lab.RunAsync("swarm service scale -d shop_pair=2");
         Assert.Contains("not saved: bind mount /srv/lost@w1 of service shop_lost", first);
         Assert.Contains("not saved: local volume shop_uploads@w1", first);
         Assert.Contains("of which 0 were stored now", await lab.RunAsync("swarm backup b/ --all --keep 1"));
@@ -50,8 +57,21 @@ public sealed class LostMachineTests
         await lab.ExpectAsync("swarm exec shop_kept cat /v/f", "survived");
         await lab.ExpectAsync("swarm stack ps --no-trunc shop", "waits for /srv/lost@w1", "waits for shop_uploads@w1");
         await lab.ExpectAsync("swarm node ls", "which was not in the backup");
-        await lab.RunAsync("swarm volume recover /srv/lost --existing --node w1; swarm volume recover shop_uploads@w1 --empty");
+        Assert.Contains("has no files in /srv/lost", (await lab.TryAsync("swarm volume recover /srv/lost --existing --node w1")).Output);
+        await lab.RunAsync(
+            $"""
+            echo copied >{lab.Lab.Paths("w1").Data}/machine/srv/lost/f; swarm volume recover /srv/lost --existing --node w1
+            swarm volume recover shop_uploads@w1 --empty; swarm volume recover /srv/both --empty
+            """
+        );
         await lab.ExpectAsync("swarm service ls --format '{{.Name}} {{.Replicas}}'", "shop_lost 1/1", "shop_pair 2/2");
+
+        // No manager has the tag now.
+        const string image = "swarm service inspect shop_app --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}'";
+        var pinned = await lab.RunAsync(image);
+        var update = await lab.RunAsync($"swarm service update -d --no-resolve-image --image {pinned.Split('@')[0]} shop_app");
+        Assert.Contains("so the service keeps its image", update);
+        Assert.Equal(pinned, await lab.RunAsync(image));
     }
 
     [Fact]
@@ -62,7 +82,7 @@ public sealed class LostMachineTests
         await lab.RunAsync(
             $"""
             printf 'FROM busybox\nRUN echo built >/mark' | swarm build -q -t app -; swarm network create -d overlay net
-            mkdir {lab.Lab.Paths("w1").Data}/machine/srv
+            mkdir -p {lab.Lab.Paths("w1").Data}/machine/srv/later {lab.Lab.Paths("m1").Data}/machine/srv/later
             swarm service create {Sleeper} --name db --replicas 0 --constraint node.role==worker --network net \
                 --mount type=bind,src=/srv,dst=/v app sleep 9000
             swarm service ls; lab kill m1
@@ -76,7 +96,10 @@ public sealed class LostMachineTests
         await lab.ExpectAsync("swarm service ps late", "Complete");
         await lab.RunAsync("swarm service rm late");
         await lab.ExpectAsync("on w1 volume ls -q -f dangling=true", "late");
-        var container = await lab.RunAsync("on w1 ps -q; lab kill m2 m3 >/dev/null");
+        var container = await lab.RunAsync("on w1 ps -q");
+        await lab.RunAsync($"{Later} --constraint node.role==worker busybox sleep 9000");
+        await lab.ExpectAsync("swarm node data w1", "/srv/later");
+        await lab.RunAsync("lab kill m2 m3");
 
         await lab.ExpectAsync("on w1 info", "not connected to a leader");
         await lab.ExpectAsync("on w1 volume prune -af; on w1 volume rm late", "no leader can say");
@@ -88,9 +111,13 @@ public sealed class LostMachineTests
         await lab.ExpectAsync("swarm node ls", "the recovered managers do not know it");
         await lab.RunAsync("lab kill --daemon-only w1; lab restart w1; swarm service scale -d db=1");
         await lab.ExpectAsync("swarm inspect $(swarm service ps -q db)", "to release its volume");
-        Assert.Equal(container, await lab.RunAsync("on w1 ps -q"));
+        Assert.Contains(container, await lab.RunAsync("on w1 ps -q"));
         Assert.DoesNotContain("inet 10.", await lab.RunAsync($"on w1 exec {container} ip addr"));
         await lab.RunAsync($"on w1 stop {container}");
         await lab.ExpectAsync("swarm exec db cat /mark", "built");
+
+        // The manager has fewer tasks, and the same directory.
+        await lab.RunAsync($"{Later} busybox sleep 9000");
+        await lab.ExpectAsync("swarm service ps later --format '{{.Node}}.'", "w1.");
     }
 }

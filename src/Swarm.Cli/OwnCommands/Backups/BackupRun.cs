@@ -75,6 +75,11 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
         }
 
         var name = await StoreAsync(state, info with { Created = cli.Time.GetUtcNow() }, cancellation);
+        if (data?.OutsideImages is [_, ..] images)
+        {
+            await cli.Out.WriteLineAsync($"A restore needs these images from their registries: {string.Join(", ", images)}");
+        }
+
         foreach (var omitted in info.Omitted)
         {
             await cli.Error.WriteLineAsync($"WARNING: not saved: {omitted}");

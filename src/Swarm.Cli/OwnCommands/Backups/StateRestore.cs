@@ -50,7 +50,8 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
     private static IEnumerable<string> LaterBackups(IEnumerable<string> files, IReadOnlyList<BackupName> all) =>
         from own in files.Select(BackupName.TryParse).OfType<BackupName>()
         from later in all.Where(other => other.Volume == own.Volume && other.Series == own.Series && other.Time > own.Time).TakeLast(1)
-        select $"volume {own.Volume} has a later backup from {later.Time:u}. To continue from it: swarm restore LOCATION --name {later} --replace";
+        select $"volume {own.Volume} has a later backup from {later.Time:u}. "
+            + $"To continue from it: swarm restore LOCATION --name {later} --replace";
 
     private static async Task<byte[]> ReadAsync(OpenBackup state, CancellationToken cancellation)
     {

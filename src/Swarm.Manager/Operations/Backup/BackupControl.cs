@@ -107,7 +107,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             from volume in data.View.Volumes
             where volume.NodeId == node.Id && volume.HasData() && !data.OwnersOf(volume).Any()
             select new LocalVolume { Name = volume.Name };
-        return node with { BindData = [.. data.BindDataOf(node)], LocalVolumes = [.. data.LocalVolumesOf(node), .. unowned] };
+        return node with { LocalVolumes = [.. data.LocalVolumesOf(node), .. unowned] };
     }
 
     private static IEnumerable<SwarmTask> CompletionsOf(StoreView view, Service job) =>
@@ -225,7 +225,8 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
 
         foreach (var awaited in data.Awaited().Where(one => backup.Services.Any(one.IsMountedBy)))
         {
-            yield return $"service {awaited.Service} waits for {awaited.Reference}, which is not in the backup. If it is not found, {awaited.Remedy}";
+            yield return $"service {awaited.Service} waits for {awaited.Reference}, which is not in the backup. "
+                + $"If it is not found, {awaited.Remedy}";
         }
     }
 

@@ -1,7 +1,6 @@
 using Swarm.Manager.Images;
 using Swarm.Manager.Loops;
 using Swarm.Model;
-using Swarm.Rpc.Work;
 using Swarm.Store;
 
 namespace Swarm.Manager.Backup;
@@ -56,12 +55,11 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
         }
 
         var named = view.Nodes.Where(node => node.Description.Hostname == data.Hostname && node.Status.State == NodeState.Ready).ToList();
-        MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name], NeedsFiles = true } : new() { Volumes = [data.Name] };
-        if (named is not [var host] || host.Id == data.EmptyNodeId || await paths.AskAsync(host, request, cancellation) is not { } found)
+        if (named is not [var host] || host.Id == data.EmptyNodeId || await paths.HasAsync(host, data, cancellation) is not { } isFound)
         {
             return data with { NodeId = "" };
         }
 
-        return found.WithData.IsEmpty ? data with { NodeId = "", EmptyNodeId = host.Id } : data with { NodeId = host.Id };
+        return isFound ? data with { NodeId = host.Id } : data with { NodeId = "", EmptyNodeId = host.Id };
     }
 }

@@ -15,6 +15,9 @@ internal sealed class RestoredData(StateBackup backup)
     /// <summary>A backup from before the records of volumes and bind mounts has only its specs, so all their mounts count.</summary>
     private bool HasOnlySpecs => backup.Volumes.IsEmpty && !backup.Nodes.Any(node => node.Description.RunsProjects);
 
+    /// <summary>Earlier versions did not record the volumes and paths that replicas share.</summary>
+    private bool HasAllData => backup.Nodes.Any(node => node.Description.ReportsVolumes);
+
     internal IEnumerable<ServiceVolume> Volumes()
     {
         if (!HasOnlySpecs)
@@ -57,29 +60,28 @@ internal sealed class RestoredData(StateBackup backup)
 
     private IEnumerable<AwaitedData> BindMountsOf(Service service)
     {
-        if (HasOnlySpecs)
-        {
-            return BindHome
-                .MountsOf(service.Spec, VolumeMap.Prototype(service, 1))
-                .Select(mount => Awaited(service, mount.Source, mount.Source, null));
-        }
-
-        return from source in SourcesOf(service, DataKind.BindMount)
-            from node in backup.Nodes
-            from bind in node.BindData.Select(BindHome.Parse)
-            where bind.Service == service.Spec.Annotations.Name && bind.Source == source
-            select Awaited(service, source, ServiceNeeds.Expand(service, source, bind.Slot, node), node) with
-            {
-                Slot = bind.Slot,
-            };
+        var task = VolumeMap.Prototype(service, 1);
+        var own = HasOnlySpecs ? BindHome.MountsOf(service.Spec, task) : [];
+        var unrecorded = own.Concat(HasAllData ? [] : BindHome.SharedMountsOf(service.Spec, task));
+        return [.. unrecorded.Select(mount => Awaited(service, mount.Source, mount.Source, null)), .. RecordedBindMountsOf(service)];
     }
+
+    private IEnumerable<AwaitedData> RecordedBindMountsOf(Service service) =>
+        from source in SourcesOf(service, DataKind.BindMount)
+        from node in backup.Nodes
+        from bind in node.BindData.Union(node.SharedBinds).Select(BindHome.Parse)
+        where bind.Service == service.Spec.Annotations.Name && bind.Source == source
+        select Awaited(service, source, ServiceNeeds.Expand(service, source, bind.Slot, node), node) with
+        {
+            Slot = bind.Slot,
+        };
 
     /// <summary>The backup has no record for a volume that only an earlier revision has to itself.</summary>
     private IEnumerable<AwaitedData> LocalVolumesOf(Service service)
     {
         var recorded = Volumes().Select(volume => volume.Name);
         var shared = SourcesOf(service, DataKind.LocalVolume);
-        if (!backup.Nodes.Any(node => node.Description.ReportsVolumes))
+        if (!HasAllData)
         {
             return shared
                 .Where(source => !recorded.Contains(ServiceNeeds.Expand(service, source, 1, new Node())))

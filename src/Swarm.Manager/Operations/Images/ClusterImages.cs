@@ -106,7 +106,19 @@ public sealed class ClusterImages(
 
         // A pulled image may have come from another manager, which may have built a newer one since.
         var other = await FindOnOtherManagersAsync(image, nodeId, cancellation);
-        return other.Reference.Length > 0 && other.Created >= own.Created ? WithImage(spec, other) : spec;
+        if (other.Reference.Length > 0 && other.Created >= own.Created)
+        {
+            return WithImage(spec, other);
+        }
+
+        // The manager with the tag may have been replaced or restored since. No other node could resolve that tag.
+        if (own.Reference.Length == 0 && before is not null && IsKeptAs(image, before.Task.Container.Image))
+        {
+            var container = spec.Task.Container with { Image = before.Task.Container.Image };
+            return WithPlatformsOf(before, spec with { Task = spec.Task with { Container = container } });
+        }
+
+        return spec;
     }
 
     /// <summary>Returns whether <see cref="PinAsync"/> would add a digest to the tag.</summary>
@@ -116,6 +128,16 @@ public sealed class ClusterImages(
         var pinned = await PinAsync(spec, nodeId, before: null, cancellation);
         return pinned.Task.Container.Image != tag;
     }
+
+    /// <summary>
+    /// Returns whether a name with a digest has this tag, and means an image that the managers store. Nodes can resolve a tag that names
+    /// its registry.
+    /// </summary>
+    private bool IsKeptAs(string tag, string pinned) =>
+        pinned.Split('@') is [var name, var digest]
+        && !(name.Split('/') is [var host, _, ..] && host.AsSpan().ContainsAny('.', ':'))
+        && (name == tag || name == $"{tag}:latest")
+        && RegistryCatalog.FindManifest(store.View, OwnRepositories.Images, digest) is not null;
 
     private static ServiceSpec WithImage(ServiceSpec spec, FindImageResponse image) =>
         spec with

@@ -24,8 +24,14 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
         );
     }
 
-    /// <summary>Returns <c>null</c> if the node does not respond.</summary>
-    internal async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
+    /// <summary>Returns whether a node has files there, or <c>null</c> if it does not respond.</summary>
+    internal async Task<bool?> HasAsync(Node node, AwaitedData data, CancellationToken cancellation)
+    {
+        MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name], NeedsFiles = true } : new() { Volumes = [data.Name] };
+        return !(await AskAsync(node, request, cancellation))?.WithData.IsEmpty;
+    }
+
+    private async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
     {
         if (node.Status.State != NodeState.Ready)
         {

@@ -5,8 +5,10 @@ internal sealed class AwaitedDataFilter : INodeFilter
 {
     public bool AppliesTo(TaskNeeds needs) => !needs.Awaited.IsEmpty;
 
-    public bool Accepts(TaskNeeds needs, NodeInfo node) =>
-        needs.Awaited.GroupBy(data => data.Source).All(copies => copies.Any(data => data.NodeId == node.Id));
+    public bool Accepts(TaskNeeds needs, NodeInfo node) => IsOn(node.Id, needs.Awaited);
 
     public string Explain(int nodes) => nodes == 1 ? "missing data on 1 node" : $"missing data on {nodes} nodes";
+
+    internal static bool IsOn(string nodeId, IEnumerable<Model.AwaitedData> awaited) =>
+        awaited.GroupBy(data => data.Source).All(copies => copies.Any(data => data.NodeId == nodeId));
 }

@@ -47,10 +47,11 @@ internal sealed record BindHome(Node Node, string Source)
 
     /// <summary>Returns the writable bind mounts that a task has to itself within its service.</summary>
     internal static IEnumerable<Mount> MountsOf(ServiceSpec service, SwarmTask task) =>
-        from mount in task.Spec.Container.Mounts.Where(HoldsData)
-        where service.Mode == ServiceMode.Replicated && service.Annotations.Labels.GetValueOrDefault(VolumeLabel.Name) is null or ""
-        where service.Replicas <= 1 || IsPerSlot(mount)
-        select mount;
+        DataMountsOf(service, task).Where(mount => service.Replicas <= 1 || IsPerSlot(mount));
+
+    /// <summary>Returns those that several replicas share, which have data on each of their nodes.</summary>
+    internal static IEnumerable<Mount> SharedMountsOf(ServiceSpec service, SwarmTask task) =>
+        DataMountsOf(service, task).Except(MountsOf(service, task));
 
     /// <summary>Returns the entry for <see cref="Node.BindData"/>. A single replica may have any slot.</summary>
     internal static string KeyOf(SwarmTask task, Mount mount) => $"{task.ServiceName}.{(IsPerSlot(mount) ? task.Slot : 0)}:{mount.Source}";
@@ -65,6 +66,11 @@ internal sealed record BindHome(Node Node, string Source)
     internal string Explain() =>
         $"the task's data is in {Source} on node {Node.Description.Hostname}. "
         + "To leave that node, copy the data, and constrain the service to the new one";
+
+    private static IEnumerable<Mount> DataMountsOf(ServiceSpec service, SwarmTask task) =>
+        from mount in task.Spec.Container.Mounts.Where(HoldsData)
+        where service.Mode == ServiceMode.Replicated && service.Annotations.Labels.GetValueOrDefault(VolumeLabel.Name) is null or ""
+        select mount;
 
     private static bool IsPerSlot(Mount mount) => mount.Source.Contains(".Task.Slot", StringComparison.Ordinal);
 

@@ -135,6 +135,8 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             },
         };
 
-    private static bool MayStay(SwarmTask user, Node node) =>
-        node.Spec.Availability != NodeAvailability.Drain && FilterPipeline.OfPlacement(user).Accepts(new NodeInfo(node));
+    private bool MayStay(SwarmTask user, Node node) =>
+        node.Spec.Availability != NodeAvailability.Drain
+        && FilterPipeline.OfPlacement(user).Accepts(new NodeInfo(node))
+        && AwaitedDataFilter.IsOn(node.Id, TaskNeeds.AwaitedBy(map.View, user).Where(data => data.NodeId.Length > 0));
 }
