@@ -60,10 +60,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     public void Slots_serve_the_revision_that_the_user_expects() => SimulateAll(Scenario.Pairs);
 
     /// <summary>
-    /// 412: each restart of a crashing task changed the order of its successor. 662: the successor of a silent task crashed, and its
-    /// restart policy allows no other.
+    /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
+    /// of its successor. 662: the successor of a silent task crashed, and its restart policy allows no other.
     /// </summary>
     [Theory]
+    [InlineData(57)]
     [InlineData(412)]
     [InlineData(662)]
     public void Previously_failing_seeds_with_mishaps_succeed(int seed) => Simulate(seed, Scenario.Mishaps);

@@ -74,9 +74,13 @@ internal static class Aftermath
         );
     }
 
-    /// <summary>An update has no deadline while all tasks are on nodes that are down or paused, and cannot leave them.</summary>
+    /// <summary>
+    /// An update has no deadline while all tasks are on nodes that are down or paused, and cannot leave them. The constraints of this
+    /// workload are typing errors, which no node's return repairs.
+    /// </summary>
     private static bool AwaitsAbsentNodes(StoreView view, Service service) =>
-        view.TasksOfService(service.Id)
+        service.Spec.Task.Placement.Constraints.IsEmpty
+        && view.TasksOfService(service.Id)
             .Where(task => task.DesiredState <= TaskState.Running)
             .Select(task => view.Nodes.Find(task.NodeId))
             .OfType<Node>()

@@ -111,6 +111,39 @@ public sealed class UpdateEndTests : MishapTest
         AssertServing(1, Next);
     }
 
+    [Theory]
+    [InlineData(false, "update paused due to a task that did not start within 30s: waiting for a node: no suitable node")]
+    [InlineData(true, "update is waiting for node node1, which is down or paused")]
+    public void An_absent_node_that_the_update_excludes_is_awaited_only_for_its_data(bool hasVolume, string message)
+    {
+        var data = new Mount
+        {
+            Type = MountType.Volume,
+            Source = "data",
+            Target = "/data",
+        };
+        var task = Web.Task with { Container = Web.Task.Container with { Mounts = hasVolume ? [data] : [] } };
+        var spec = Operator.WithConstraint(Web with { Replicas = 1, Task = task }, "node.id==node1");
+        Deploy(Operator.WithLabel(spec, "swarm.update.timeout", "30s"));
+        Begin(Outage.Cut, Workers[0]);
+        Run(10);
+        Update(spec => Operator.WithConstraint(spec, hasVolume ? "node.id==node2" : "node.id==typo"));
+        Run(120);
+        Assert.StartsWith(message, Status.Message);
+    }
+
+    [Fact]
+    public void A_mistyped_constraint_is_rolled_back_although_the_only_task_is_on_a_paused_node()
+    {
+        Deploy(Operator.WithLabel(Web, "swarm.update.timeout", "30s") with { Replicas = 1, Update = RollsBack });
+        User.Set(Home, NodeAvailability.Pause);
+        Update(spec => Operator.WithConstraint(spec, "node.id==typo"));
+        Run(60);
+        Assert.Equal(UpdateState.RollbackCompleted, Status.State);
+        Assert.EndsWith("none meets node.id==typo", Status.Message);
+        AssertUntouched();
+    }
+
     [Fact]
     public void A_program_that_always_ends_is_updated_after_a_bad_version_and_with_a_long_delay()
     {

@@ -1,5 +1,6 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Orchestration;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -64,10 +65,12 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             return new(move.Reason, move.Text);
         }
 
+        // The return of a node helps only if it may run the new revision, or has the data.
         if (
             slot.Progress == SlotProgress.Unavailable
             && pass.View.Nodes.Find(holder.NodeId) is { } home
             && (!NodeHealth.TakesTasks(home) || NodeHealth.IsSick(home))
+            && (GlobalSlots.NodesOf(pass.Service.Spec.Task)(home) || pass.Volumes.Of(holder).Count > 0)
         )
         {
             var trouble = NodeHealth.IsSick(home) ? "whose disk has failed" : "which is down or paused";
