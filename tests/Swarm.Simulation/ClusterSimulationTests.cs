@@ -61,12 +61,17 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
     /// <summary>
     /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
-    /// of its successor. 662: the successor of a silent task crashed, and its restart policy allows no other.
+    /// of its successor. 662: the successor of a silent task crashed, and its restart policy allows no other. 975: an update without
+    /// a node had no deadline once all tasks had ended. 2624: a task lost its secret before it could follow a completed update. 3306: a
+    /// rebalance that had completed stopped tasks.
     /// </summary>
     [Theory]
     [InlineData(57)]
     [InlineData(412)]
     [InlineData(662)]
+    [InlineData(975)]
+    [InlineData(2624)]
+    [InlineData(3306)]
     public void Previously_failing_seeds_with_mishaps_succeed(int seed) => Simulate(seed, Scenario.Mishaps);
 
     /// <summary>

@@ -55,6 +55,19 @@ public sealed class SlotClassifierTests
         Assert.Equal(UpdateState.Completed, _cluster.Service.UpdateStatus!.State);
     }
 
+    [Fact]
+    public void Rebalance_that_found_no_node_is_in_progress_again_when_there_is_one()
+    {
+        _cluster.Create(new ServiceSpec());
+
+        Array.ForEach("pause relocate act wait act".Split(' '), name => Event(name)());
+        Assert.Equal(UpdateState.Completed, _cluster.Service.UpdateStatus!.State);
+
+        _cluster.Loops.Node("node1");
+        _cluster.Loops.Settle();
+        Assert.Equal("rebalance in progress", _cluster.Service.UpdateStatus!.Message);
+    }
+
     private DateTimeOffset Now => _cluster.Loops.Time.GetUtcNow();
 
     private Action Event(string name) =>
@@ -65,6 +78,7 @@ public sealed class SlotClassifierTests
             "wait" => () => _cluster.Loops.Time.Advance(TimeSpan.FromMinutes(5)),
             "crash" => () => _cluster.Loops.Report(_cluster.Running.Single(), TaskState.Failed),
             "update" => () => _cluster.Update(spec => spec with { Task = new() { ForceUpdate = 1 } }),
+            "relocate" => () => _cluster.Loops.Write(change => change.Update(_cluster.Running.Single() with { IsRelocating = true })),
             "exclude" => () =>
                 _cluster.Update(spec => spec with { Task = new() { Placement = new() { Constraints = ["node.id==other"] } } }),
             "suspect" => () => Change(node => node with { Status = new() { State = NodeState.Suspect } }),

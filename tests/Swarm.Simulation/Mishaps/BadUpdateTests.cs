@@ -229,6 +229,20 @@ public sealed class BadUpdateTests : MishapTest
     }
 
     [Fact]
+    public void A_task_that_a_completed_update_has_passed_over_keeps_its_secret_unless_its_node_is_down()
+    {
+        Deploy(User.WithSecret(Web with { Mode = ServiceMode.Global }, "old"));
+        User.Set(Workers[0], NodeAvailability.Pause);
+        Update(spec => User.WithSecret(spec, "new"));
+        Run(60);
+        Assert.Equal(UpdateState.Completed, Status.State);
+        Assert.Throws<ControlException>(() => User.RemoveSecret("old"));
+        Begin(Outage.Power, Workers[0]);
+        Run(10);
+        User.RemoveSecret("old");
+    }
+
+    [Fact]
     public void Old_tasks_keep_their_port_and_their_name_until_they_are_replaced()
     {
         var network = new Network

@@ -145,6 +145,21 @@ public sealed class UpdateEndTests : MishapTest
     }
 
     [Fact]
+    public void A_mistyped_constraint_keeps_its_deadline_when_all_tasks_have_ended_for_good()
+    {
+        var task = Web.Task with { Restart = new() { Condition = RestartCondition.None } };
+        Deploy(Operator.WithLabel(Web, "swarm.update.timeout", "30s") with { Mode = ServiceMode.Global, Task = task });
+        Update(spec => Operator.WithConstraint(spec, "node.id==typo"));
+        Run(5);
+        Serving.ForEach(Crash);
+        Run(60);
+        Assert.StartsWith(
+            "update paused due to a task that did not start within 30s: waiting for a node: no suitable node",
+            Status.Message
+        );
+    }
+
+    [Fact]
     public void A_program_that_always_ends_is_updated_after_a_bad_version_and_with_a_long_delay()
     {
         User.Create(

@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
@@ -23,8 +24,10 @@ internal static class RollbackNeeds
         var (update, drift) = (new UpdateTerms(service), new SpecDrift(view, service));
         var specs = view.TasksOfService(service.Id)
             .Where(task => task.DesiredState <= TaskState.Running && drift.HasDrifted(task))
-            .Where(task => service.Update?.Phase != UpdatePhase.Completed || update.HasFailedIn(SlotKey.Of(task, service.Spec.Mode)))
+            .Where(task => !IsGivenUp(task) || update.HasFailedIn(SlotKey.Of(task, service.Spec.Mode)))
             .Select(task => task.Spec);
         return update.IsUnfinished && service.PreviousSpec is { } previous ? specs.Append(Slots.TaskFactory.SpecOf(previous)) : specs;
+
+        bool IsGivenUp(SwarmTask task) => service.Update?.Phase == UpdatePhase.Completed && NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
     }
 }

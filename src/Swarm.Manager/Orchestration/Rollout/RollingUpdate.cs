@@ -38,7 +38,8 @@ internal static class RollingUpdate
 
         var isMoving =
             service.Update is null or { Phase: UpdatePhase.Completed }
-            && held.Any(slot => slot is { Holder.IsRelocating: true, Successor: null } && pass.Serves(slot.Holder));
+            && held.Where(slot => slot.Successor is not { } next || !pass.IsUnplaceable(next))
+                .Any(slot => slot.Holder!.IsRelocating && pass.Serves(slot.Holder));
         return isMoving ? Start(service, new() { Kind = UpdateKind.Rebalance, From = service.History.Current }, pass.Now) : null;
     }
 

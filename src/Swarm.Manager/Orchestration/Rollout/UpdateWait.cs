@@ -14,6 +14,11 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
     /// <summary>The update can take its next step, or only waits for its delay or its monitor period.</summary>
     internal static readonly UpdateWait None = new(UpdateObstacle.None, "");
 
+    private static readonly UpdateWait AllExcluded = new(
+        UpdateObstacle.Placement,
+        "waiting for a node: no suitable node (scheduling constraints or platforms not satisfied on any available node)"
+    );
+
     /// <summary>These waits say nothing about the new revision, so they have no deadline. A copy fails by its own limits.</summary>
     internal static bool IsOpenEnded(UpdateObstacle reason) => reason is UpdateObstacle.VolumeMove or UpdateObstacle.Node;
 
@@ -44,7 +49,8 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
 
         // An update that has reached no slot at all has not succeeded.
         var open = outdated.Concat(pass.Update.IsOnTrial ? with[SlotProgress.Unavailable] : []);
-        return open.Select(slot => For(pass, slot)).FirstOrDefault(None);
+        var lacksNode = pass.Update.IsOnTrial && slots.Exists(slot => GlobalSlots.IsExcluded(pass, slot.Slot.Key));
+        return open.Select(slot => For(pass, slot)).FirstOrDefault(lacksNode ? AllExcluded : None);
     }
 
     /// <summary>Returns when the update last took a step. Each report on a new task is one, unless it keeps being restarted.</summary>
@@ -79,10 +85,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
 
         if (slot.Condition == SlotCondition.Excluded)
         {
-            return new(
-                UpdateObstacle.Placement,
-                "waiting for a node: no suitable node (scheduling constraints or platforms not satisfied on any available node)"
-            );
+            return AllExcluded;
         }
 
         var (node, error) = (pass.Volumes.NameOfNode(task.NodeId), task.Status.Error);
