@@ -60,14 +60,9 @@ internal static class RollingUpdate
     internal static Service? Review(ServicePass pass, List<SlotState> slots)
     {
         var (update, history) = (pass.Service.Update, pass.Service.History);
-        if (update?.Phase == UpdatePhase.Holding)
-        {
-            return null;
-        }
-
         if (pass.Update.IsActive)
         {
-            return Continue(pass, slots, update!);
+            return update!.Phase == UpdatePhase.Holding ? null : Continue(pass, slots, update);
         }
 
         if (pass.Update.IsUnfinished && RevisionVerdict.HasRecovered(pass, slots))

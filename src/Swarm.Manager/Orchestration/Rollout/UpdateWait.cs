@@ -14,11 +14,6 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
     /// <summary>The update can take its next step, or only waits for its delay or its monitor period.</summary>
     internal static readonly UpdateWait None = new(UpdateObstacle.None, "");
 
-    private static readonly UpdateWait AllExcluded = new(
-        UpdateObstacle.Placement,
-        "waiting for a node: no suitable node (scheduling constraints or platforms not satisfied on any available node)"
-    );
-
     /// <summary>These waits say nothing about the new revision, so they have no deadline. A copy fails by its own limits.</summary>
     internal static bool IsOpenEnded(UpdateObstacle reason) => reason is UpdateObstacle.VolumeMove or UpdateObstacle.Node;
 
@@ -47,10 +42,15 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             return new(UpdateObstacle.Retry, $"waiting for new tasks that run: {failed} of {slots.Count} have failed");
         }
 
+        if (pass.Update.IsOnTrial && slots.Exists(slot => GlobalSlots.IsExcluded(pass, slot.Slot.Key)))
+        {
+            const string unmet = "scheduling constraints or platforms not satisfied on any available node";
+            return new(UpdateObstacle.Placement, $"waiting for a node: no suitable node ({unmet})");
+        }
+
         // An update that has reached no slot at all has not succeeded.
         var open = outdated.Concat(pass.Update.IsOnTrial ? with[SlotProgress.Unavailable] : []);
-        var lacksNode = pass.Update.IsOnTrial && slots.Exists(slot => GlobalSlots.IsExcluded(pass, slot.Slot.Key));
-        return open.Select(slot => For(pass, slot)).FirstOrDefault(lacksNode ? AllExcluded : None);
+        return open.Select(slot => For(pass, slot)).FirstOrDefault(None);
     }
 
     /// <summary>Returns when the update last took a step. Each report on a new task is one, unless it keeps being restarted.</summary>
@@ -81,11 +81,6 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
         {
             var trouble = NodeHealth.IsSick(home) ? "whose disk has failed" : "which is down or paused";
             return new(UpdateObstacle.Node, $"waiting for node {pass.Volumes.NameOfNode(home.Id)}, {trouble}");
-        }
-
-        if (slot.Condition == SlotCondition.Excluded)
-        {
-            return AllExcluded;
         }
 
         var (node, error) = (pass.Volumes.NameOfNode(task.NodeId), task.Status.Error);
