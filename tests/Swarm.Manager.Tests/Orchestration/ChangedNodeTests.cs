@@ -1,3 +1,5 @@
+using Swarm.Manager.Reaping;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;
@@ -125,6 +127,43 @@ public sealed class ChangedNodeTests
         Shrink(cluster, 600);
         cluster.Pass(Deadline);
         Assert.Equal(oldest.Order(), cluster.Running.Select(task => task.Id).Order());
+    }
+
+    [Theory]
+    [InlineData("1 a Running Running, 2 a Assigned Running", "1")]
+    [InlineData("1 a Running Shutdown, 2 a Running Running", "")]
+    [InlineData("1 a Pending Running, 2 a Running Running", "")]
+    [InlineData("1 a Failed Running, 2 a Running Running", "")]
+    public void Only_tasks_that_are_on_the_node_and_stay_there_make_a_newer_one_surplus(string tasks, string surplus)
+    {
+        var view = new StoredTasks(new ReapingLoop(), Reserving(600), tasks).Loops.View;
+        var overcommitted = new OvercommittedNodes();
+        overcommitted.Begin(view);
+        Assert.Equal(surplus, string.Concat(view.Tasks.Where(overcommitted.IsSurplus).Select(task => task.Id)));
+    }
+
+    [Theory]
+    [InlineData("gpu=one gpu=two", false)]
+    [InlineData("gpu=two", true)]
+    [InlineData("gpu=two disk=one", true)]
+    public void Task_leaves_a_node_that_has_lost_the_very_device_that_it_was_given(string devices, bool leaves)
+    {
+        var cluster = new ServiceCluster(nodes: 1);
+        Equip("gpu=one");
+        cluster.Create(new() { Task = new() { Reservations = new() { Generic = [new() { Kind = "gpu", Value = 1 }] } } });
+        var task = cluster.Running.Single();
+        Equip(devices);
+        cluster.Pass(Deadline);
+        Assert.Equal(leaves, cluster.Running.All(running => running.Id != task.Id));
+
+        void Equip(string names)
+        {
+            var generic = names
+                .Split(' ')
+                .Select(name => name.Split('='))
+                .Select(pair => new GenericResource { Kind = pair[0], NamedValue = pair[1] });
+            cluster.Loops.Node("node0", node => node with { Description = new() { Resources = new() { Generic = [.. generic] } } });
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Swarm.Manager.Orchestration;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;
@@ -8,6 +9,7 @@ public sealed class SlotChoiceTests
 {
     [Theory]
     [InlineData(2, "1 a Running Running, 2 a Running Running, 3 b Running Running", "1")]
+    [InlineData(1, "1 a Running Running, 1 b Assigned Ready, 2 b Running Running", "1 2")]
     [InlineData(1, "1 drained Running Running, 2 a Running Running", "0")]
     [InlineData(1, "1 down Running Running, 2 drained Running Running", "0")]
     public void Scaling_down_keeps_the_tasks_that_serve_stay_and_are_spread(ulong replicas, string tasks, string removed)
@@ -120,6 +122,10 @@ public sealed class SlotChoiceTests
     [InlineData("1 down Running Running, 1 down Running Running", "0 new1Ready")]
     [InlineData("1 down Running Running, 1 drained Failed Running", "0 1")]
     [InlineData("1 drained Running Running, 1 a Assigned Running", "0 1")]
+    [InlineData("1 a Failed Shutdown, 1 drained Assigned Running", "new1Ready")]
+    [InlineData("1 a Orphaned Running", "new1Running")]
+    [InlineData("1 b Running Shutdown, 1 a Orphaned Running", "new1Ready")]
+    [InlineData("1 removed Running Running", "new1Running")]
     [InlineData("1 a Complete Running", "")]
     [InlineData("1 a Failed Running", "new1Ready")]
     public void A_slot_keeps_the_task_that_serves_or_can(string tasks, string live)
@@ -150,4 +156,106 @@ public sealed class SlotChoiceTests
         stored.Loops.Time.Advance(TimeSpan.FromSeconds(seconds));
         Assert.Equal(live, stored.After(task => task.DesiredState <= TaskState.Running));
     }
+
+    [Theory]
+    [InlineData("1 removed Running Running")]
+    [InlineData("1 a Orphaned Running")]
+    [InlineData("1 a Failed Running")]
+    public void A_replacement_that_need_not_wait_takes_one_commit(string tasks)
+    {
+        var stored = Stored(new() { Task = new() { Restart = new() { Delay = TimeSpan.Zero } } }, tasks);
+        Assert.Equal("new1Running", stored.After(task => task is { DesiredState: TaskState.Running, DelayedSince: null }));
+        Assert.Single(stored.Loops.View.Tasks.DistinctBy(task => task.Meta.Version));
+    }
+
+    [Theory]
+    [InlineData("1 down Running Running, 2 a Starting Running", false, true)]
+    [InlineData("1 down Running Running, 2 a Running Running", false, false)]
+    [InlineData("1 down Running Running, 2 a Running Running", true, true)]
+    [InlineData("1 a Failed Running, 2 a Starting Running", false, false)]
+    public void A_replacement_is_provisional_if_most_nodes_or_all_tasks_are_lost(string tasks, bool isAwaited, bool isProvisional)
+    {
+        var stored = Stored(new() { Replicas = 2 }, tasks);
+        stored.Loops.Node("down", node => node with { Status = node.Status with { IsAwaited = isAwaited } });
+        Assert.Equal(isProvisional ? "new1Ready" : "", stored.After(task => task.IsProvisional));
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void A_provisional_task_passes_that_on_only_when_it_is_being_moved(bool isProvisional, bool isRelocating, bool passesOn)
+    {
+        var stored = Stored(new(), "1 a Failed Running");
+        stored.Change("0", task => task with { IsProvisional = isProvisional, IsRelocating = isRelocating });
+        Assert.Equal(passesOn ? "new1Ready" : "", stored.After(task => task is { IsProvisional: true, DesiredState: TaskState.Ready }));
+    }
+
+    [Fact]
+    public void A_successor_that_was_withdrawn_does_not_revive_a_slot_without_restarts()
+    {
+        var spec = new ServiceSpec { Task = new() { Restart = new() { Condition = RestartCondition.None } } };
+        var stored = Stored(spec, "1 a Failed Running, 1 b Assigned Running");
+        Assert.Equal("1", stored.After(task => task.IsWithdrawn));
+        stored.Change("1", task => task with { Status = new() { State = TaskState.Shutdown } });
+        Assert.Equal("", stored.After(task => task.DesiredState <= TaskState.Running));
+    }
+
+    [Theory]
+    [InlineData("-", "")]
+    [InlineData("a", "")]
+    [InlineData("b", "1")]
+    public void After_a_rejection_only_a_task_on_another_node_skips_the_delay(string node, string started)
+    {
+        var stored = Stored(new(), $"1 a Rejected Shutdown, 1 {node} Pending Ready");
+        stored.Change("1", task => task with { Restarts = 1 });
+        Assert.Equal(started, stored.After(task => task.DesiredState == TaskState.Running));
+    }
+
+    [Fact]
+    public void A_job_restarts_its_tasks_by_its_latest_policy()
+    {
+        var stored = Stored(new() { Mode = ServiceMode.ReplicatedJob, TotalCompletions = 1 }, "1 a Failed Running");
+        stored.Change("0", task => task with { Spec = new() { Restart = new() { Condition = RestartCondition.None } } });
+        Assert.Equal("new1Ready", stored.After(task => task.DesiredState <= TaskState.Running));
+    }
+
+    [Theory]
+    [InlineData("node.id==a", "0")]
+    [InlineData("node.id==b", "")]
+    public void A_task_that_was_just_assigned_gets_new_constraints_only_if_its_node_meets_them(string constraint, string renumbered)
+    {
+        var stored = Stored(new(), "1 a Assigned Running");
+        stored.Loops.Settle();
+        var spec = new ServiceSpec { Task = new() { Placement = new() { Constraints = [constraint] } } };
+        stored.Loops.Write(change => change.Update(Revisions.Change(stored.Loops.View.Services.Single(), spec, author: "", default)));
+        Assert.Equal(renumbered, stored.After(task => task is { Id: "0", Revision: 2 }));
+    }
+
+    [Fact]
+    public void A_task_that_was_just_assigned_leaves_a_node_that_no_longer_suits_it()
+    {
+        var stored = Stored(new() { Task = new() { Placement = new() { Constraints = ["node.id==b"] } } }, "1 a Assigned Running");
+        Assert.Equal("new1Ready", stored.After(task => task.DesiredState <= TaskState.Running));
+    }
+
+    [Fact]
+    public void A_drain_gives_a_late_successor_its_own_time_to_find_a_node()
+    {
+        var stored = Stored(new() { Replicas = 2 }, "1 drained Running Running, 1 - Pending Ready, 2 a Running Running");
+        stored.Loops.Node("drained", node => node with { DrainedAt = stored.Loops.Time.GetUtcNow().AddMinutes(-1) });
+        stored.Change("1", task => task with { Status = task.Status with { Error = "no suitable node" } });
+        Assert.Equal("", stored.After(task => task.DesiredState == TaskState.Shutdown));
+        stored.Loops.Time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal("0", stored.After(task => task.DesiredState == TaskState.Shutdown));
+    }
+
+    [Fact]
+    public void Scaling_down_gives_its_reason_also_to_a_task_that_waits() =>
+        Assert.Equal(
+            "0",
+            Stored(new() { Replicas = 0 }, "1 a Ready Ready").After(task => task.Status.Error == "the service was scaled down")
+        );
+
+    private static StoredTasks Stored(ServiceSpec spec, string tasks) => new(new OrchestrationLoop(new Random(1)), spec, tasks);
 }

@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
@@ -23,25 +24,31 @@ public sealed class SlotClassifierTests
     [InlineData(ServiceMode.Replicated, "down act", "Silent Unavailable")]
     [InlineData(ServiceMode.Replicated, "blackout", "Awaited Unavailable")]
     [InlineData(ServiceMode.Replicated, "blackout drain", "Silent Starting")]
+    [InlineData(ServiceMode.Replicated, "blackout drain wait", "Evicted Updated")]
     [InlineData(ServiceMode.Replicated, "blackout wait", "Silent Starting")]
     [InlineData(ServiceMode.Replicated, "drain", "Leaving Updated")]
     [InlineData(ServiceMode.Replicated, "drain wait", "Evicted Updated")]
+    [InlineData(ServiceMode.Replicated, "crash act drain", "Evicted Starting")]
+    [InlineData(ServiceMode.Replicated, "crash act wait act start drain", "Evicted Starting")]
     [InlineData(ServiceMode.ReplicatedJob, "drain", "Held Updated")]
+    [InlineData(ServiceMode.Global, "down", "Steady Unavailable")]
+    [InlineData(ServiceMode.Global, "pause", "Steady Updated")]
     [InlineData(ServiceMode.Global, "down update", "Steady Unavailable")]
     [InlineData(ServiceMode.Global, "pause update", "Steady Unavailable")]
     [InlineData(ServiceMode.Global, "exclude", "Excluded Outdated")]
     public void Slot_has_one_condition_and_one_progress(ServiceMode mode, string events, string expected)
     {
-        _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
-        Array.ForEach(events.Split(' '), name => Event(name)());
-
-        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now, _ =>
-        { });
-        var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
-
+        var state = After(mode, events);
         Assert.Equal(expected, $"{state.Condition} {state.Progress}");
-        Assert.False(pass.HasActed);
     }
+
+    [Theory]
+    [InlineData("update act", "replaced by an update")]
+    [InlineData("update run rollback", "replaced by a rollback")]
+    [InlineData("relocate", "moved by a rebalance")]
+    [InlineData("down drain", "was drained")]
+    public void Task_that_is_to_leave_says_why(string events, string reason) =>
+        Assert.EndsWith(reason, After(ServiceMode.Replicated, events).Reason);
 
     [Fact]
     public void Trial_of_a_new_task_does_not_end_while_its_node_is_silent()
@@ -70,6 +77,18 @@ public sealed class SlotClassifierTests
 
     private DateTimeOffset Now => _cluster.Loops.Time.GetUtcNow();
 
+    private SlotState After(ServiceMode mode, string events)
+    {
+        _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
+        Array.ForEach(events.Split(' '), name => Event(name)());
+
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now, _ =>
+        { });
+        var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
+        Assert.False(pass.HasActed);
+        return state;
+    }
+
     private Action Event(string name) =>
         name switch
         {
@@ -78,6 +97,11 @@ public sealed class SlotClassifierTests
             "wait" => () => _cluster.Loops.Time.Advance(TimeSpan.FromMinutes(5)),
             "crash" => () => _cluster.Loops.Report(_cluster.Running.Single(), TaskState.Failed),
             "update" => () => _cluster.Update(spec => spec with { Task = new() { ForceUpdate = 1 } }),
+            "start" => () => _cluster.Loops.Report(_cluster.Live.Single(), TaskState.Starting),
+            "rollback" => () =>
+                _cluster.Loops.Write(change =>
+                    change.Update(Revisions.Return(_cluster.Service, _cluster.Service.PreviousSpec!, new() { To = 1 }, Now))
+                ),
             "relocate" => () => _cluster.Loops.Write(change => change.Update(_cluster.Running.Single() with { IsRelocating = true })),
             "exclude" => () =>
                 _cluster.Update(spec => spec with { Task = new() { Placement = new() { Constraints = ["node.id==other"] } } }),

@@ -44,6 +44,9 @@ internal sealed class StoredTasks
 
     internal LoopDriver Loops { get; }
 
+    internal void Change(string id, Func<SwarmTask, SwarmTask> change) =>
+        Loops.Write(write => write.Update(change(Loops.View.Tasks.Find(id)!)));
+
     /// <summary>Returns the ids of the tasks that match afterwards. A new task appears as its slot and desired state.</summary>
     internal string After(Func<SwarmTask, bool> matches)
     {

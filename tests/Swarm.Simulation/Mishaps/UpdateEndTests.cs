@@ -116,20 +116,21 @@ public sealed class UpdateEndTests : MishapTest
     [InlineData(true, "update is waiting for node node1, which is down or paused")]
     public void An_absent_node_that_the_update_excludes_is_awaited_only_for_its_data(bool hasVolume, string message)
     {
-        var data = new Mount
-        {
-            Type = MountType.Volume,
-            Source = "data",
-            Target = "/data",
-        };
-        var task = Web.Task with { Container = Web.Task.Container with { Mounts = hasVolume ? [data] : [] } };
-        var spec = Operator.WithConstraint(Web with { Replicas = 1, Task = task }, "node.id==node1");
-        Deploy(Operator.WithLabel(spec, "swarm.update.timeout", "30s"));
+        DeployOnFirstWorker(hasVolume);
         Begin(Outage.Cut, Workers[0]);
         Run(10);
         Update(spec => Operator.WithConstraint(spec, hasVolume ? "node.id==node2" : "node.id==typo"));
         Run(120);
         Assert.StartsWith(message, Status.Message);
+    }
+
+    [Fact]
+    public void An_update_waits_for_the_copy_of_a_volume_while_the_old_task_serves()
+    {
+        DeployOnFirstWorker(hasVolume: true);
+        Update(spec => Operator.WithConstraint(spec, "node.id==node2"));
+        Assert.True(World.Run(TimeSpan.FromSeconds(30), () => Service.Update?.Wait == UpdateObstacle.VolumeMove));
+        Assert.Equal(TaskState.Running, Assert.Single(Tasks).DesiredState);
     }
 
     [Fact]
@@ -229,5 +230,18 @@ public sealed class UpdateEndTests : MishapTest
         Run(30);
         AssertServing(1, Images.Slow);
         Assert.Equal(UpdateState.RollbackCompleted, Status.State);
+    }
+
+    private void DeployOnFirstWorker(bool hasVolume)
+    {
+        var data = new Mount
+        {
+            Type = MountType.Volume,
+            Source = "data",
+            Target = "/data",
+        };
+        var task = Web.Task with { Container = Web.Task.Container with { Mounts = hasVolume ? [data] : [] } };
+        var spec = Operator.WithConstraint(Web with { Replicas = 1, Task = task }, "node.id==node1");
+        Deploy(Operator.WithLabel(spec, "swarm.update.timeout", "30s"));
     }
 }

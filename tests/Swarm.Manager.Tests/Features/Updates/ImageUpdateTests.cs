@@ -78,6 +78,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
         await PassAsync(6, 6, Interval, Interval);
         Assert.Equal([Image(1), Image(1), Image(1)], _cluster.Running.Select(task => task.Spec.Container.Image));
         Assert.Equal([ImageUpdateState.RolledBack], States);
+        Assert.Equal(1, _cluster.Service.History.Current);
         Assert.Matches("^rollback completed: update rolled back .*: exit 1$", _cluster.Service.UpdateStatus!.Message);
         Assert.Equal(TagOutcome.Blocked, _follower.StateOf(_cluster.Service).Outcome);
 
@@ -126,6 +127,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
             [(Image(1), 9, 4), (Image(1), 9, 4)],
             _cluster.Running.Select(task => (task.Spec.Container.Image, task.Spec.PidsLimit, task.Revision))
         );
+        Assert.NotNull(_cluster.Service.PreviousSpec);
     }
 
     [Fact]
