@@ -52,7 +52,7 @@ internal static class UpdateFailure
             .SelectMany(slot => slot.Slot.Holders)
             .Where(task => task.DesiredState == TaskState.Shutdown && !NodeHealth.EndedByItself(task) && pass.IsStale(task))
             .Select(task => task.Meta.UpdatedAt + (pass.IsStopped(task) ? TimeSpan.Zero : StuckTasks.GraceOf(task)));
-        var timeout = AutomaticOf(pass)?.Timeout ?? Deadlines.OfUpdate(pass.Service.Spec);
+        var timeout = Deadlines.OfUpdate(pass.Service.Spec);
         if (
             wait == UpdateWait.None
             || UpdateWait.IsOpenEnded(wait.Reason)

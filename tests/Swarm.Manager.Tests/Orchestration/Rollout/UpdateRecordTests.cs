@@ -82,6 +82,15 @@ public sealed class UpdateRecordTests
     }
 
     [Fact]
+    public void An_automatic_update_has_the_deadline_of_any_other()
+    {
+        Begin(new() { Parallelism = 1 });
+        _cluster.Loops.Write(change => change.Update(ImageHistory.Add(_cluster.Service, new() { Timeout = TimeSpan.FromMinutes(1) })));
+        Wait(600);
+        Assert.Equal(UpdateState.Updating, _cluster.Service.UpdateStatus!.State);
+    }
+
+    [Fact]
     public void The_start_period_of_a_health_check_extends_the_deadline()
     {
         var container = new ContainerSpec { Healthcheck = new() { StartPeriod = TimeSpan.FromMinutes(2) } };
