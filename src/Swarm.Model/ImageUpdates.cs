@@ -53,7 +53,7 @@ public sealed record ImageUpdate : VersionedRecord
     [Key(5)]
     public string Message { get; init; } = "";
 
-    /// <summary>Time that a new task may take until it runs.</summary>
+    /// <summary>Time that a new task may take until it runs. Only earlier versions read it here, and not in the spec.</summary>
     [Key(6)]
     public TimeSpan Timeout { get; init; }
 

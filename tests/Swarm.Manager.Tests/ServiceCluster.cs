@@ -59,6 +59,10 @@ internal sealed class ServiceCluster
         Loops.Write(transaction => transaction.Update(Revisions.Change(service, change(service.Spec), author: "", Loops.Time.GetUtcNow())));
     }
 
+    /// <summary>Begins a pass whose changes are not committed.</summary>
+    internal Slots.ServicePass NewPass() =>
+        new(Loops.View, Service, new(100), new(new Random(1)), new(), default, Loops.Time.GetUtcNow(), _ => { });
+
     /// <summary>Catches up before and after the given time.</summary>
     internal void Pass(TimeSpan time)
     {

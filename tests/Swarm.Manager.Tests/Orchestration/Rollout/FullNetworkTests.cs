@@ -1,3 +1,4 @@
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Rollout;
@@ -60,6 +61,18 @@ public sealed class FullNetworkTests
         Update(task => task with { Networks = [.. task.Networks, new() { Target = "b" }] });
         Assert.Equal(4, Old);
         Assert.StartsWith("update is waiting for a free address", _cluster.Service.UpdateStatus!.Message);
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("no free address", true)]
+    public void A_successor_needs_the_address_of_its_predecessor_only_after_the_allocator_has_tried(string error, bool needs)
+    {
+        var successor = new SwarmTask
+        {
+            Status = new() { State = TaskState.New, Error = error },
+        };
+        Assert.Equal(needs, AddressGate.NeedsAddressOfHolder(_cluster.NewPass(), successor));
     }
 
     private void Update(Func<TaskSpec, TaskSpec> change)

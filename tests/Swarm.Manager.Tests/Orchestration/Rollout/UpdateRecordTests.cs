@@ -1,3 +1,4 @@
+using Swarm.Manager.Orchestration;
 using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Model;
@@ -88,6 +89,41 @@ public sealed class UpdateRecordTests
         _cluster.Loops.Write(change => change.Update(ImageHistory.Add(_cluster.Service, new() { Timeout = TimeSpan.FromMinutes(1) })));
         Wait(600);
         Assert.Equal(UpdateState.Updating, _cluster.Service.UpdateStatus!.State);
+    }
+
+    [Fact]
+    public void A_rollback_during_an_automatic_update_keeps_its_own_failure_action()
+    {
+        Begin(new() { Parallelism = 1 });
+        var service = ImageHistory.Add(_cluster.Service, new());
+        var spec = service.Spec with
+        {
+            Rollback = new() { Parallelism = 1, FailureAction = FailureAction.Continue },
+        };
+        _cluster.Loops.Write(change =>
+            change.Update((service with { Spec = spec }).With(service.Update! with { Kind = UpdateKind.Rollback }))
+        );
+        Report(New[0], new() { State = TaskState.Rejected });
+        Assert.Equal((UpdatePhase.Running, 1), (_cluster.Service.Update!.Phase, _cluster.Service.Update.FailedSlots.Length));
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_task_does_not_stop_for_a_successor_that_the_same_pass_has_withdrawn(bool isWithdrawn, bool stops)
+    {
+        Begin(new() { Parallelism = 1 });
+        _cluster.Loops.Write(change => change.Update(New[0] with { Status = new() { State = TaskState.Ready } }));
+        var pass = _cluster.NewPass();
+        ReplicatedSlots.Apply(pass);
+        if (isWithdrawn)
+        {
+            pass.Withdraw(New[0], StopReasons.NotNeeded);
+        }
+
+        SlotRules.Apply(pass, pass.Kept.ConvertAll(slot => SlotClassifier.Classify(pass, slot)));
+
+        Assert.Equal(stops, pass.IsTouched(_cluster.Running.Single(task => task.Slot == New[0].Slot)));
     }
 
     [Fact]
