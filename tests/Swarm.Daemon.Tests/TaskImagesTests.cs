@@ -13,6 +13,7 @@ public sealed class TaskImagesTests
     [InlineData("""{"CleansUp":true,"Needed":[],"Pulled":{"ID":[]}}""", true)]
     [InlineData("""{"CleansUp":true,"Needed":[],"Pulled":{}}""", true)]
     [InlineData("""{"CleansUp":true,"Pulled":{"ID":["app:latest"]}}""", true)]
+    [InlineData("""{"CleansUp":true,"Needed":[],"Pulled":{"ID":["app:latest"]},"Used":["ID"]}""", false)]
     [InlineData("damaged", true)]
     public async Task Only_an_image_that_was_pulled_for_a_task_and_is_neither_needed_nor_newly_tagged_is_removed(string file, bool stays)
     {

@@ -165,6 +165,14 @@ public sealed partial class VolumeTransferTests
     }
 
     [Fact]
+    public void A_ledger_with_the_volumes_that_tasks_have_used_is_read()
+    {
+        File.WriteAllText(_folder["target/service-volumes.json"], """{"IsMember":true,"Expected":{},"Removed":[],"Used":["wal"]}""");
+
+        Assert.Equal(["wal"], Open("target").Ledger.Current.Used!);
+    }
+
+    [Fact]
     public void A_volume_that_was_removed_is_not_missing()
     {
         var id = Assert.Single(_source.Copies()).Id;

@@ -1,0 +1,26 @@
+using Swarm.EndToEnd.Inventory;
+
+namespace Swarm.EndToEnd.Released;
+
+/// <summary>Restores the first format of a set with blobs. Its stack has a built image, large sent files and no replica.</summary>
+public sealed class ReleasedSetTests
+{
+    [Fact]
+    public async Task Set_with_a_built_image_and_sent_files_is_restored()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 1, workers: 1);
+
+        await lab.RunAsync($"swarm restore {AppContext.BaseDirectory}/Released/b26a02a2/ --all");
+
+        await lab.ExpectAsync(
+            """
+            image=$(swarm service inspect shop_app --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}')
+            on w1 cp $(on w1 create -q $image):/mark - | tar -xO
+            """,
+            "built on a manager"
+        );
+        await lab.RunAsync("swarm service update -d --image busybox --args 'sleep 9000' --stop-signal KILL --replicas 1 shop_app");
+        await lab.ExpectAsync("swarm exec shop_app md5sum /site/large", "0ae7692d52b7036d6d63226cbfa7c0a9");
+    }
+}
