@@ -10,7 +10,7 @@ internal static class GlobalJob
 {
     internal static void Apply(ServicePass pass)
     {
-        var isEligible = GlobalSlots.NodesOf(pass.Service.Spec.Task);
+        var isEligible = EligibleNodes.Of(pass.Service.Spec.Task);
         var progress = JobSlots.Sort(pass);
         foreach (var slot in progress.Active)
         {

@@ -1,6 +1,5 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Rollout;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
@@ -14,7 +13,7 @@ internal static class GlobalSlots
 {
     internal static void Apply(ServicePass pass)
     {
-        var isEligible = NodesOf(pass.Service.Spec.Task);
+        var isEligible = EligibleNodes.Of(pass.Service.Spec.Task);
         foreach (var slot in pass.Slots.Values.Where(slot => slot.Holder is not null || SlotRules.IsExhausted(pass, slot)))
         {
             if (pass.View.Nodes.Find(slot.Key.NodeId) is { } node && (isEligible(node) || Stays(pass, node, slot)))
@@ -29,7 +28,7 @@ internal static class GlobalSlots
 
         var model = SlotRevision.OfNew(pass);
         var taken = pass.Kept.Select(slot => slot.Key.NodeId).ToHashSet();
-        var hasEarlier = model is null ? _ => false : NodesOf(model.Spec);
+        var hasEarlier = model is null ? _ => false : EligibleNodes.Of(model.Spec);
 
         // A node that only the current revision accepts gets that one, as far as the update may still take slots.
         var room = model is null ? long.MaxValue : Canary.RoomOf(pass);
@@ -41,18 +40,6 @@ internal static class GlobalSlots
             }
         }
     }
-
-    /// <summary>Returns a predicate for the nodes on which tasks with this spec should run.</summary>
-    internal static Func<Node, bool> NodesOf(TaskSpec spec)
-    {
-        var constraints = Constraint.Parse(spec.Placement.Constraints, out _) ?? [];
-        return node =>
-            !NodeHealth.IsDrained(node) && constraints.All(one => one.IsSatisfiedBy(node)) && PlatformFilter.Accepts(spec.Placement, node);
-    }
-
-    /// <summary>Returns whether the slot is that of a node on which the current spec should not run.</summary>
-    internal static bool IsExcluded(ServicePass pass, SlotKey slot) =>
-        pass.View.Nodes.Find(slot.NodeId) is { } node && !NodesOf(pass.Service.Spec.Task)(node);
 
     internal static bool MayStart(ServicePass pass, Node node) =>
         NodeHealth.TakesTasks(node)

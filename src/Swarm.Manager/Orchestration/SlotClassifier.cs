@@ -131,7 +131,7 @@ internal static class SlotClassifier
             return (SlotCondition.Steady, StopReasons.Superseded);
         }
 
-        if (GlobalSlots.IsExcluded(pass, slot.Key))
+        if (EligibleNodes.Exclude(pass, slot.Key))
         {
             return (SlotCondition.Excluded, StopReasons.Excluded);
         }

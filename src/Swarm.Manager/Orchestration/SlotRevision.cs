@@ -40,7 +40,7 @@ internal static class SlotRevision
 
         // An update takes at once a slot that would stay empty, and one whose data has moved to a node for the new revision.
         var isGiven = !pass.Update.IsUnfinished || !pass.MayRestart(slot, last) || MoveGate.Stops(pass, last);
-        var isKept = !isGiven || pass.Update.IsConfined || pass.Update.HasFailedIn(slot.Key) || GlobalSlots.IsExcluded(pass, slot.Key);
+        var isKept = !isGiven || pass.Update.IsConfined || pass.Update.HasFailedIn(slot.Key) || EligibleNodes.Exclude(pass, slot.Key);
         return pass.HasDrifted(last) && isKept ? last : null;
     }
 

@@ -1,6 +1,5 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Orchestration;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -42,7 +41,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             return new(UpdateObstacle.Retry, $"waiting for new tasks that run: {failed} of {slots.Count} have failed");
         }
 
-        if (pass.Update.IsOnTrial && slots.Exists(slot => GlobalSlots.IsExcluded(pass, slot.Slot.Key)))
+        if (pass.Update.IsOnTrial && slots.Exists(slot => EligibleNodes.Exclude(pass, slot.Slot.Key)))
         {
             const string unmet = "scheduling constraints or platforms not satisfied on any available node";
             return new(UpdateObstacle.Placement, $"waiting for a node: no suitable node ({unmet})");
@@ -76,7 +75,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             slot.Progress == SlotProgress.Unavailable
             && pass.View.Nodes.Find(holder.NodeId) is { } home
             && (!NodeHealth.TakesTasks(home) || NodeHealth.IsSick(home))
-            && (GlobalSlots.NodesOf(pass.Service.Spec.Task)(home) || pass.Volumes.Of(holder).Count > 0)
+            && (EligibleNodes.Of(pass.Service.Spec.Task)(home) || pass.Volumes.Of(holder).Count > 0)
         )
         {
             var trouble = NodeHealth.IsSick(home) ? "whose disk has failed" : "which is down or paused";
