@@ -88,9 +88,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_previously_failing_seed_with_volumes_succeeds() => Simulate(342, Scenario.Volumes);
 
-    /// <summary>A restore switched to its copy on a node that had just been removed.</summary>
-    [Fact]
-    public void A_previously_failing_seed_with_an_operator_succeeds() => Simulate(816, Scenario.Operators);
+    /// <summary>A restore switched to its copy on a node that had just been removed (816), or had gone down (917).</summary>
+    [Theory]
+    [InlineData(816)]
+    [InlineData(917)]
+    public void Previously_failing_seeds_with_an_operator_succeed(int seed) => Simulate(seed, Scenario.Operators);
 
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));

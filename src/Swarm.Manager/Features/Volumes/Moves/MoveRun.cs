@@ -59,10 +59,10 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
                 await CopyRestAsync(usesStandby, cancellation);
             }
 
-            // The removal of a node also ends the wait for its tasks.
-            if (store.View.Nodes.Find(move.TargetNodeId) is null)
+            // The loss of a node also ends the wait for its tasks.
+            if (NodeHealth.IsLost(store.View.Nodes.Find(move.TargetNodeId)))
             {
-                throw new RpcFault(RpcStatus.NotFound, "the node with the new copy was removed");
+                throw new RpcFault(RpcStatus.NotFound, "the node with the new copy is down or was removed");
             }
 
             await UpdateAsync(volume => MoveSteps.Switch(volume, CopyIdOf(volume, usesStandby)), cancellation);
