@@ -151,6 +151,13 @@ internal sealed partial class TaskWorker
             throw new TaskFailedException("the node restarted while the task ran") { IsExitUnknown = true };
         }
 
+        // The task of `service run` arrives before it may start. Otherwise an earlier daemon has had it, and its client's streams.
+        var isNew = found is null && _task is { DesiredState: not TaskState.Running, Status.State: <= TaskState.Assigned };
+        if (_task.Run is not null && !isNew)
+        {
+            throw new TaskFailedException("the node restarted, and the command lost its client") { IsExitUnknown = true };
+        }
+
         if (found is { Running: true })
         {
             await BecomeHealthyAsync(found.Container, cancellation);

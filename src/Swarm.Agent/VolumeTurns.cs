@@ -79,5 +79,6 @@ internal sealed class VolumeTurns
     /// <summary>A service that was removed and created again has another id, and may number its only replica differently.</summary>
     private static bool IsSameReplica(SwarmTask one, SwarmTask other) =>
         one.ServiceName == other.ServiceName
+        && (one.Run, other.Run) is (null, null)
         && (one.Slot == other.Slot || one.ServiceId != other.ServiceId || !one.ExclusiveVolumes.IsEmpty);
 }

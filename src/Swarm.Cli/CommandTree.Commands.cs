@@ -181,6 +181,7 @@ internal sealed partial class CommandTree
                 new("ps", ServiceCommands.Tasks),
                 new(["rm", "remove"], ServiceCommands.Remove),
                 new("rollback", RevisionCommands.Rollback),
+                new("run", ServiceRunCommand.Create),
                 new("scale", Services.UpdateCommand.ScaleServices),
                 new("update", Services.UpdateCommand.Create),
             ],

@@ -162,6 +162,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node reports its <see cref="Node.LocalVolumes"/>.</summary>
     [Key(14)]
     public bool ReportsVolumes { get; init; }
+
+    /// <summary>Whether the node knows `service run`, and `cp` for tasks.</summary>
+    [Key(15)]
+    public bool RunsCommands { get; init; }
 }
 
 [MessagePackObject]

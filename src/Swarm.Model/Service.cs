@@ -60,6 +60,10 @@ public sealed record Service : VersionedRecord, IStoreObject
     [Key(13)]
     public ServiceUpdate? Update { get; init; }
 
+    /// <summary>Set if this is the temporary job of `service run`.</summary>
+    [Key(14)]
+    public RunOrigin? Run { get; init; }
+
     /// <summary>A service being removed releases its name immediately.</summary>
     [IgnoreMember]
     public string? UniqueName => PendingDelete ? null : Spec.Annotations.Name;

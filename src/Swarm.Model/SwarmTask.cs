@@ -144,6 +144,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(26)]
     public long? Recoveries { get; init; }
 
+    /// <summary>Set for the task of `service run`. It has its origin's <see cref="ServiceName"/>, under which data is recorded.</summary>
+    [Key(27)]
+    public RunOrigin? Run { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 

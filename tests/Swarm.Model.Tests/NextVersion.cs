@@ -58,9 +58,12 @@ public sealed record Service : VersionedRecord
     public ServiceUpdate? Update { get; init; }
 
     [Key(14)]
-    public string Owner { get; init; } = "nobody";
+    public RunOrigin? Run { get; init; }
 
     [Key(15)]
+    public string Owner { get; init; } = "nobody";
+
+    [Key(16)]
     public ImmutableSortedDictionary<string, long> Budget { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
 }

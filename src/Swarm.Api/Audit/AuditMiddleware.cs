@@ -67,7 +67,7 @@ internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, str
     [GeneratedRegex("^/v[0-9.]+(?=/)", LikeRoutes)]
     private static partial Regex Version();
 
-    [GeneratedRegex(@"^/(containers/.+/(export|archive|attach/ws)|images/(.+/)?get|swarm/unlockkey)\z", LikeRoutes)]
+    [GeneratedRegex(@"^/(containers/.+/(export|archive|attach/ws)|tasks/.+/archive|images/(.+/)?get|swarm/unlockkey)\z", LikeRoutes)]
     private static partial Regex ReadsEverything();
 
     [GeneratedRegex(@"^/((containers|exec|tasks/exec)/[^/]+/(resize|wait)|swarm/stack/(check|paths))\z", LikeRoutes)]

@@ -11,7 +11,7 @@ namespace Swarm.Api.Containers;
 /// <summary>The endpoints of <c>docker cp</c>, <c>docker diff</c> and <c>docker export</c>.</summary>
 internal static class ContainerFileEndpoints
 {
-    private const string StatHeader = "X-Docker-Container-Path-Stat",
+    internal const string StatHeader = "X-Docker-Container-Path-Stat",
         Archive = "application/x-tar";
 
     public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine)

@@ -41,6 +41,7 @@ public sealed record ClusterApi(
         TaskEndpoints.Map(routes, Access);
         TaskLogEndpoints.Map(routes, Access, Time);
         TaskExecEndpoints.Map(routes, Access);
+        TaskFileEndpoints.Map(routes, Access);
         SecretEndpoints.Map(routes, Access);
         ClusterRegistryEndpoints.Map(routes, Access);
         ProxyEndpoints.Map(routes, Access, Time);

@@ -29,6 +29,7 @@ public static class TaskExecEndpoints
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {
         var execs = new ConcurrentDictionary<string, TaskExec>(StringComparer.Ordinal);
+        routes.MapPost("/services/{id}/run", new ServiceRunEndpoint(access, execs).RunAsync);
         routes.MapPost("/tasks/{id}/exec", context => CreateAsync(context, access, execs));
         routes.MapPost("/tasks/exec/{id}/start", context => StartAsync(context, Get(context, execs), access.Time));
         routes.MapPost("/tasks/exec/{id}/resize", async context =>

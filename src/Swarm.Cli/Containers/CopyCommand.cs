@@ -49,7 +49,7 @@ internal static class CopyCommand
     /// <returns>The bytes of the archive; null if it went to the standard output.</returns>
     private static async Task<long?> DownloadAsync(
         Invocation call,
-        string container,
+        string name,
         string path,
         string target,
         bool keepsOwners,
@@ -66,6 +66,8 @@ internal static class CopyCommand
         {
             target = Linux.OutputFile.Resolve(target);
         }
+
+        var container = await CopyTarget.FindAsync(call, name, isWritten: false);
 
         // The copy of a link's target has the link's name. A relative path starts at the container's root.
         var named = path.StartsWith('/') ? path : "/" + path;
@@ -114,12 +116,13 @@ internal static class CopyCommand
     private static async Task<long?> UploadAsync(
         Invocation call,
         string source,
-        string container,
+        string name,
         string path,
         bool keepsOwners,
         bool followsLink
     )
     {
+        var container = await CopyTarget.FindAsync(call, name, isWritten: true);
         var target = await StatAsync(call, container, path);
         if (target is { IsLink: true })
         {
@@ -132,7 +135,7 @@ internal static class CopyCommand
         {
             if (target is not { IsFolder: true })
             {
-                throw new CommandException($"destination \"{container}:{path}\" must be a directory");
+                throw new CommandException($"destination \"{name}:{path}\" must be a directory");
             }
 
             await PutAsync(call, container, query.Add("path", path), new StreamContent(call.Session.Streams.Input));
@@ -162,18 +165,17 @@ internal static class CopyCommand
         return content.Written;
     }
 
-    private static async Task PutAsync(Invocation call, string container, QueryString query, HttpContent content)
+    private static async Task PutAsync(Invocation call, CopyTarget container, QueryString query, HttpContent content)
     {
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
-        var path = $"/containers/{ApiPath.Segments(container)}/archive{query}";
+        var path = $"{container.Route}{query}";
         using var response = await call.Session.Engine.RequestAsync(HttpMethod.Put, path, call.Cancellation, content);
     }
 
-    private static string ArchivePath(string container, string path) =>
-        $"/containers/{ApiPath.Segments(container)}/archive{new QueryString().Add("path", path)}";
+    private static string ArchivePath(CopyTarget container, string path) => $"{container.Route}{new QueryString().Add("path", path)}";
 
     /// <summary>Returns null if the path does not exist.</summary>
-    private static async Task<Stat?> StatAsync(Invocation call, string container, string path)
+    private static async Task<Stat?> StatAsync(Invocation call, CopyTarget container, string path)
     {
         try
         {

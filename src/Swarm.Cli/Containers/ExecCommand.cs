@@ -111,7 +111,7 @@ internal static class ExecCommand
         }
     }
 
-    private static async Task<bool> IsNameOfServiceOnlyAsync(EngineClient engine, string name, CancellationToken cancellation)
+    internal static async Task<bool> IsNameOfServiceOnlyAsync(EngineClient engine, string name, CancellationToken cancellation)
     {
         if (await engine.ContainersAsync(all: true, cancellation, KeyValuePair.Create("name", $"^/?{name}$")) is [_, ..])
         {

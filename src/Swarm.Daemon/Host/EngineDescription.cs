@@ -23,6 +23,7 @@ internal static class EngineDescription
             },
             EngineVersion = ProgramVersion.Current.Text,
             SharesImages = true,
+            RunsCommands = true,
             RunsProjects = true,
             ReportsVolumes = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Swarm.Api.Http;
+using Swarm.Engine.Containers;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Daemon;
@@ -17,8 +18,18 @@ internal sealed class ExecStream : ConnectionStream
     /// <summary>Output of the process.</summary>
     internal ChannelReader<byte[]> Output => _output.Reader;
 
-    /// <summary>Marks the end of the output.</summary>
-    internal void Complete() => _output.Writer.TryComplete();
+    /// <summary>Runs the session on this stream, and then ends the output. Returns true if the client detached.</summary>
+    internal async Task<bool> RunAsync(AttachSession session, CancellationToken cancellation)
+    {
+        try
+        {
+            return await session.RunAsync(this, cancellation);
+        }
+        finally
+        {
+            _output.Writer.TryComplete();
+        }
+    }
 
     /// <summary>Forwards the client's messages until it disconnects or is cancelled.</summary>
     /// <param name="hasInput">The process has a standard input. Otherwise only terminal sizes are forwarded.</param>

@@ -168,6 +168,16 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
         }
 
         var container = Find(command.TaskId);
+        if (command.IsMainProcess)
+        {
+            await foreach (var output in new MainProcess(engine, container).RelayAsync(command.Stdin, inputs, linked))
+            {
+                yield return output;
+            }
+
+            yield break;
+        }
+
         var exec = ConvertErrors(() => engine.Execs.Create(container, RequestOf(command)));
         var (session, error) = await StartAsync(exec, command, linked.Token);
         if (session is null)
@@ -178,7 +188,7 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
 
         var stream = new ExecStream();
         var feeding = stream.FeedAsync(inputs, command.Stdin, size => ResizeAsync(exec, size, linked.Token), linked.Token);
-        var running = RunAsync(session, stream, linked.Token);
+        var running = stream.RunAsync(session, linked.Token);
         try
         {
             // Report the start immediately.
@@ -207,24 +217,17 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
         }
     }
 
+    public IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
+        NodeIdentity caller,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => new TaskArchive(engine, Find).ServeAsync(input, cancellation);
+
     private async Task ResizeAsync(ExecProcess exec, TerminalSize size, CancellationToken cancellation)
     {
         if (exec.ExitCode is null)
         {
             await engine.Execs.ResizeAsync(exec, (ushort)size.Rows, (ushort)size.Columns, cancellation);
-        }
-    }
-
-    /// <summary>Returns true if the client detached.</summary>
-    private static async Task<bool> RunAsync(AttachSession session, ExecStream stream, CancellationToken cancellation)
-    {
-        try
-        {
-            return await session.RunAsync(stream, cancellation);
-        }
-        finally
-        {
-            stream.Complete();
         }
     }
 

@@ -52,6 +52,7 @@ internal static class TaskContainer
             User = container.User,
             Tty = container.Tty,
             OpenStdin = container.OpenStdin,
+            StdinOnce = task.Run is not null,
             Labels = Labels(task),
             StopSignal = container.StopSignal,
             StopTimeout = container.StopGracePeriod is { } grace ? (int)Math.Ceiling(grace.TotalSeconds) : null,
@@ -69,6 +70,7 @@ internal static class TaskContainer
             NetworkingConfig = Networks(task),
             HostConfig = new HostConfig
             {
+                ConsoleSize = task.Run?.ConsoleSize is [var rows, var columns] ? [rows, columns] : null,
                 NetworkMode = NetworkMode(task),
                 PortBindings = PortBindings(task),
                 Mounts = [.. container.Mounts.Select(m => Mount(m, template))],

@@ -85,6 +85,11 @@ public sealed class ServiceControl(
             view =>
             {
                 var service = OlderServices.Adopted(view.Service(idOrName));
+                if (service.Run is not null)
+                {
+                    throw ControlException.FailedPrecondition($"{service.UniqueName} is a command of `service run`, and cannot be updated");
+                }
+
                 var spec = WithAuth(
                     ServiceNetworks.Resolve(view, asked, localNetwork),
                     fromPrevious
@@ -220,7 +225,15 @@ public sealed class ServiceControl(
             view =>
             {
                 var service = view.Service(idOrName) with { PendingDelete = true };
-                return (new StoreTransaction().Update(service), service);
+                var transaction = new StoreTransaction().Update(service);
+
+                // Its commands would keep its networks and secrets in use.
+                foreach (var run in view.Services.Where(other => other.Run?.ServiceId == service.Id))
+                {
+                    transaction.Update(run with { PendingDelete = true });
+                }
+
+                return (transaction, service);
             },
             nameTaken: null,
             cancellation

@@ -70,6 +70,12 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
 
         _termStart ??= now;
         var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _termStart.Value, now, wait => MarkWithin(key, wait));
+        if (service.Run is not null)
+        {
+            SingleRun.Apply(pass);
+            return;
+        }
+
         if (service.Job is { IsHeld: true })
         {
             JobSlots.StopAll(pass);

@@ -23,9 +23,9 @@ public sealed class TaskTemplate
         {
             ["Service"] = new Dictionary<string, object>
             {
-                ["ID"] = task.ServiceId,
+                ["ID"] = task.Run?.ServiceId ?? task.ServiceId,
                 ["Name"] = task.ServiceName,
-                ["Labels"] = task.ServiceLabels,
+                ["Labels"] = task.Run?.Annotations.Labels ?? task.ServiceLabels,
             },
             ["Node"] = new Dictionary<string, object>
             {
@@ -77,6 +77,9 @@ public sealed class TaskTemplate
         var template = Template.Parse(Template.TextOf(payload.Data), PayloadFunctions.Contains);
         return Encoding.UTF8.GetBytes(Execute(template, functions));
     }
+
+    /// <summary>Returns the template that expands to this very text.</summary>
+    internal static string Quote(string text) => text.Replace("{{", "{{`{{`}}", StringComparison.Ordinal);
 
     private string Execute(Template template, Dictionary<string, TemplateFunction>? functions)
     {

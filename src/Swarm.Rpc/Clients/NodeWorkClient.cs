@@ -87,4 +87,12 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
     /// <inheritdoc/>
     public Task<MountSources> PathsAsync(string address, string nodeId, MountSourcesRequest request, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, RpcMethods.Paths, request, RpcLimits.CallTimeout, cancellation);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
+        string address,
+        string nodeId,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => channels.DuplexAsync(address, RpcMethods.Archive, input, RpcLimits.CallTimeout, nodeId, cancellation);
 }

@@ -124,6 +124,12 @@ internal sealed partial class RpcCalls(
                 )
             )
             .AddMethod(
+                RpcMethods.Archive,
+                Duplex(RpcMethods.Archive, CallPolicy.Manager, (caller, input, cancellation) =>
+                    Available(services().Work).ArchiveAsync(caller, input, cancellation)
+                )
+            )
+            .AddMethod(
                 RpcMethods.Networks,
                 Streaming(RpcMethods.Networks, CallPolicy.Manager, (caller, request, cancellation) =>
                     Available(services().Work).NetworksAsync(caller, request, cancellation)

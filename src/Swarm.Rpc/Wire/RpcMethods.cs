@@ -120,6 +120,14 @@ internal static class RpcMethods
         Marshallers.Of<ExecOutput>()
     );
 
+    internal static readonly Method<ArchiveInput, ArchiveOutput> Archive = new(
+        MethodType.DuplexStreaming,
+        "swarm.NodeWork",
+        "Archive",
+        Marshallers.Of<ArchiveInput>(),
+        Marshallers.Of<ArchiveOutput>()
+    );
+
     internal static readonly Method<NetworkStateRequest, NetworkState> Networks = new(
         MethodType.ServerStreaming,
         "swarm.NodeWork",

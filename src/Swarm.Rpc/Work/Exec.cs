@@ -65,6 +65,10 @@ public sealed record ExecCommand
     /// <summary>Whether the command, and all that it has started in its terminal, is killed when the call ends.</summary>
     [Key(12)]
     public bool EndsWithClient { get; init; }
+
+    /// <summary>Whether the call runs nothing, but attaches to the container, which has not started. It ends with the call.</summary>
+    [Key(13)]
+    public bool IsMainProcess { get; init; }
 }
 
 [MessagePackObject]

@@ -23,6 +23,13 @@ public interface INodeWork
     /// <exception cref="RpcFault">As for <see cref="LogsAsync"/>, or the command cannot be run.</exception>
     IAsyncEnumerable<ExecOutput> ExecAsync(NodeIdentity caller, IAsyncEnumerable<ExecInput> input, CancellationToken cancellation);
 
+    /// <summary>Describes, reads or writes files in a task's container.</summary>
+    IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
+        NodeIdentity caller,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this node does not copy the files of tasks");
+
     /// <summary>Returns the state of each requested network on this node, in the order of the request.</summary>
     IAsyncEnumerable<NetworkState> NetworksAsync(NodeIdentity caller, NetworkStateRequest request, CancellationToken cancellation);
 
@@ -69,6 +76,14 @@ public interface INodeWorkClient
         IAsyncEnumerable<ExecInput> input,
         CancellationToken cancellation
     );
+
+    /// <inheritdoc cref="INodeWork.ArchiveAsync"/>
+    IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
+        string address,
+        string nodeId,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this client does not copy the files of tasks");
 
     /// <inheritdoc cref="INodeWork.NetworksAsync"/>
     IAsyncEnumerable<NetworkState> NetworksAsync(

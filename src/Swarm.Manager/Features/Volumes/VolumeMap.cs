@@ -30,7 +30,8 @@ internal sealed class VolumeMap(StoreView view)
         new()
         {
             ServiceId = service.Id,
-            ServiceName = service.Spec.Annotations.Name,
+            ServiceName = (service.Run?.Annotations ?? service.Spec.Annotations).Name,
+            Run = service.Run,
             ServiceLabels = service.Spec.Annotations.Labels,
             Slot = slot,
             Spec = service.Spec.Task,
@@ -41,7 +42,9 @@ internal sealed class VolumeMap(StoreView view)
     internal static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal();
 
     internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task) =>
-        NamedVolume.MayBeIn(task.Spec) && View.Services.Find(task.ServiceId) is { } service ? ClaimsOf(service.Spec, task) : [];
+        NamedVolume.MayBeIn(task.Spec) && View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is { } service
+            ? ClaimsOf(service.Spec, task)
+            : [];
 
     internal IEnumerable<ServiceVolume> Named(string name) =>
         (_byName ??= View.Volumes.ToLookup(volume => volume.Name, StringComparer.Ordinal))[name];

@@ -26,7 +26,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
     {
         var view = await store.ReadAsync(cancellation);
         var cluster = view.Cluster ?? throw new NoLeaderException();
-        var services = view.Services.Where(service => !service.PendingDelete).ToList();
+        var services = view.Services.Where(service => service is { PendingDelete: false, Run: null }).ToList();
         var data = new DataInventory(view);
         var bytes = Codec.Serialize(
             new StateBackup

@@ -21,6 +21,8 @@ public sealed class TaskExec
     private readonly Channel<TerminalSize> _sizes = Channel.CreateBounded<TerminalSize>(
         new BoundedChannelOptions(MaxSizes) { FullMode = BoundedChannelFullMode.DropOldest }
     );
+    private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly INodeWorkClient _client;
     private readonly string _address;
     private int _claimed;
@@ -46,7 +48,12 @@ public sealed class TaskExec
     /// <summary>Process id on the task's node, or 0 before the start.</summary>
     public int Pid => _pid;
 
-    public bool IsEnded { get; private set; }
+    public bool IsEnded => Ended.IsCompleted;
+
+    /// <summary>Completes when the client's streams have reached the node.</summary>
+    internal Task Connected => _connected.Task;
+
+    internal Task Ended => _ended.Task;
 
     /// <summary>Returns true on the first call, which entitles the caller to start the command.</summary>
     public bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;
@@ -70,6 +77,7 @@ public sealed class TaskExec
             {
                 (_pid, _isRunning) = (output.Pid, output.ExitCode is null);
                 _exitCode = output.ExitCode ?? -1;
+                _connected.TrySetResult();
                 if (output.Bytes.Length > 0)
                 {
                     await client.WriteAsync(output.Bytes, linked.Token);
@@ -83,7 +91,7 @@ public sealed class TaskExec
         finally
         {
             _isRunning = false;
-            IsEnded = true;
+            _ended.TrySetResult();
             await linked.CancelAsync();
         }
     }
@@ -136,6 +144,7 @@ public sealed class TaskExec
             Stderr = Command.Stderr,
             DetachKeys = Command.DetachKeys,
             EndsWithClient = Command.EndsWithClient,
+            IsMainProcess = Command.IsMainProcess,
             Size = Command.Size is { } size ? new TerminalSize { Rows = size.Rows, Columns = size.Columns } : null,
         };
 }

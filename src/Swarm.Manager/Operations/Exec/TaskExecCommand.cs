@@ -21,4 +21,7 @@ public sealed record TaskExecCommand
 
     /// <summary>Rows and columns of the terminal, or <c>null</c> if unknown.</summary>
     public (int Rows, int Columns)? Size { get; init; }
+
+    /// <inheritdoc cref="Rpc.Work.ExecCommand.IsMainProcess"/>
+    internal bool IsMainProcess { get; init; }
 }

@@ -29,14 +29,8 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
         }
 
         var view = await store.ReadAsync(cancellation);
-        var task = Find(view, target);
-        var node = view.Nodes.Find(task.NodeId) ?? throw ControlException.NotFound($"node {task.NodeId} not found");
-        if (node.Status.State == NodeState.Down)
-        {
-            throw new ControlException(409, $"task {task.Name} is on node {node.Description.Hostname}, which is down");
-        }
-
-        return new TaskExec(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes)), task, AddressOf(node), client, command);
+        var task = Running(view, target)[0];
+        return New(task, NodeOf(view, task), command);
     }
 
     /// <summary>Returns the host:port at which managers connect to a node.</summary>
@@ -45,19 +39,62 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
             ? node.Status.RpcAddress
             : string.Create(CultureInfo.InvariantCulture, $"{node.Status.Address}:{Rpc.RpcLimits.DefaultPort}");
 
-    private static SwarmTask Find(StoreView view, string target)
+    /// <summary>Prepares the streams of a task that has not started.</summary>
+    internal TaskExec OfMainProcess(SwarmTask task)
+    {
+        var (node, container) = (NodeOf(store.View, task), task.Spec.Container);
+        RequireUpgraded(node);
+        var command = new TaskExecCommand
+        {
+            Arguments = [.. container.Command.Concat(container.Args).DefaultIfEmpty("")],
+            Tty = container.Tty,
+            Stdin = container.OpenStdin,
+            IsMainProcess = true,
+        };
+        return New(task, node, command);
+    }
+
+    internal static void RequireUpgraded(Node node)
+    {
+        if (!node.Description.RunsCommands)
+        {
+            throw new ControlException(409, $"node {node.Description.Hostname} has an older version, which does not know this command");
+        }
+    }
+
+    /// <exception cref="ControlException">The node was removed or is down.</exception>
+    internal static Node NodeOf(StoreView view, SwarmTask task)
+    {
+        var node = view.Nodes.Find(task.NodeId) ?? throw ControlException.NotFound($"node {task.NodeId} not found");
+        if (node.Status.State == NodeState.Down)
+        {
+            throw new ControlException(409, $"task {task.Name} is on node {node.Description.Hostname}, which is down");
+        }
+
+        return node;
+    }
+
+    /// <summary>Returns the running tasks that a target names, with those on lost nodes last.</summary>
+    /// <exception cref="ControlException">There is none.</exception>
+    internal static List<SwarmTask> Running(StoreView view, string target)
     {
         var tasks = Candidates(view, target);
-        return tasks
-            .Where(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running)
-            .MinBy(task => NodeHealth.IsLost(view.Nodes.Find(task.NodeId)))
-            ?? throw new ControlException(
+        var running = tasks.FindAll(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running);
+        if (running.Count == 0)
+        {
+            throw new ControlException(
                 409,
                 tasks is [var only]
                     ? $"task {only.Name} is not running: it is {only.Status.State.ToString().ToLowerInvariant()}"
                     : $"no task of {target} is running"
             );
+        }
+
+        return [.. running.OrderBy(task => NodeHealth.IsLost(view.Nodes.Find(task.NodeId)))];
     }
+
+    private TaskExec New(SwarmTask task, Node node, TaskExecCommand command) =>
+        new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes)), task, AddressOf(node), client, command);
 
     private static List<SwarmTask> Candidates(StoreView view, string target)
     {

@@ -32,6 +32,8 @@ public sealed class NodeTaskAccess(
 
     public TaskExecs Execs => new(store, client);
 
+    internal TaskArchives Archives => new(store, client);
+
     public Checkups.ClusterCheckup Checkup => new(store, client, time);
 
     public Monitoring.ClusterAudit Audit => new(store, client);

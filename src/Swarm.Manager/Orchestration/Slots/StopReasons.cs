@@ -16,6 +16,7 @@ internal static class StopReasons
     internal const string NextRun = "the job was started again";
     internal const string RunEnded = "the run of the job was ended";
     internal const string CompletedElsewhere = "another task has completed its work";
+    internal const string NotStarted = "it did not start in time";
     internal const string NotNeeded = "the earlier task was kept";
     internal const string Superseded = "another task took its place";
 

@@ -15,7 +15,7 @@ internal static class DataRisks
     private const string Consent = $"If this is intended, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
 
     internal static IEnumerable<Condition> Of(StoreView view) =>
-        view.Services.Where(service => !service.PendingDelete).SelectMany(service => Of(view, service.Spec));
+        view.Services.Where(service => service is { PendingDelete: false, Run: null }).SelectMany(service => Of(view, service.Spec));
 
     internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {

@@ -1,0 +1,89 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Requests;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Runs;
+
+/// <summary>Where a command of `service run` finds the data of its service.</summary>
+/// <param name="Node"><c>null</c> leaves the choice to the scheduler, which also locates volumes that have no record yet.</param>
+internal sealed record RunPlace(ulong Slot, Node? Node)
+{
+    /// <exception cref="ControlException">409: the data is out of reach, or its node is unknown.</exception>
+    internal static RunPlace Of(StoreView view, Service service)
+    {
+        var filters = FilterPipeline.OfPlacement(VolumeMap.Prototype(service, 1));
+        var allowed = view.Nodes.Where(node => filters.Accepts(new NodeInfo(node))).ToDictionary(node => node.Id);
+        var latest = view.TasksOfService(service.Id)
+            .Where(task => task.Status.Container is not null && allowed.ContainsKey(task.NodeId))
+            .OrderByDescending(task => task.Status.IsUp && VolumeMap.IsActive(task) && NodeHealth.TakesTasks(allowed[task.NodeId]))
+            .ThenBy(task => task.Slot)
+            .ThenByDescending(task => task.Meta.CreatedAt)
+            .FirstOrDefault();
+        var slot = service.Spec.Mode.IsPerNode() ? 0 : latest?.Slot ?? 1;
+        var (model, last) = (VolumeMap.Prototype(service, slot), allowed.GetValueOrDefault(latest?.NodeId ?? ""));
+        return new(slot, NodeOf(new VolumeMap(view), service.Spec, model, [.. allowed.Values], last));
+    }
+
+    private static Node? NodeOf(VolumeMap map, ServiceSpec spec, SwarmTask model, List<Node> allowed, Node? last)
+    {
+        if (map.Of(model).FirstOrDefault(volume => volume.HasData()) is { } located)
+        {
+            return Reachable(map.View.Nodes.Find(located.NodeId), $"volume {located.Name}");
+        }
+
+        if (model.Spec.Container.Mounts.Where(BindHome.HoldsData).ToList() is [var bind, ..] binds)
+        {
+            var own = BindHome.MountsOf(spec, model).Select(mount => BindHome.KeyOf(model, mount)).ToList();
+            var home = allowed.Find(node => own.Exists(node.BindData.Contains))
+                ?? last
+                ?? allowed.Find(node => binds.Exists(mount => node.SharedBinds.Contains(BindHome.KeyOf(model, mount))));
+            if (home is not null)
+            {
+                return Reachable(home, bind.Source);
+            }
+
+            if (own.Count > 0 && allowed.Count > 1)
+            {
+                throw new ControlException(
+                    409,
+                    $"no task of {model.ServiceName} has shown which node has the data in {bind.Source}. "
+                        + $"Name it: swarm service update --constraint-add node.hostname==NODE {model.ServiceName}"
+                );
+            }
+        }
+
+        if (last is null || map.ClaimsOf(model).Any(claim => map.Find(model, claim.Name) is not { IsUnbound: true }))
+        {
+            return null;
+        }
+
+        if (NamedVolume.Of(model).FirstOrDefault() is { } shared)
+        {
+            return Reachable(last, $"volume {shared.Name}");
+        }
+
+        return NodeHealth.TakesTasks(last) ? last : null;
+    }
+
+    /// <summary>Refuses also where the service itself would fail over, because the command would succeed on empty data.</summary>
+    private static Node Reachable(Node? node, string data)
+    {
+        if (node is not null && NodeHealth.TakesTasks(node))
+        {
+            return node;
+        }
+
+        var name = node?.Description.Hostname;
+        var place = node switch
+        {
+            null => "a node that was removed",
+            { Status.State: not NodeState.Ready } => $"node {name}, which is not ready",
+            _ => $"node {name}, which takes no tasks: swarm node update --availability active {name}",
+        };
+        throw new ControlException(409, $"the command needs {data} on {place}");
+    }
+}
