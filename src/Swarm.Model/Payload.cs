@@ -19,6 +19,9 @@ public interface IPayload : IStoreObject
 [MessagePackObject]
 public sealed record Secret : VersionedRecord, IPayload
 {
+    /// <summary>The data must have fewer bytes than this, as in Docker.</summary>
+    internal const int SizeLimit = 500 * 1024;
+
     [Key(0)]
     public string Id { get; init; } = "";
 
@@ -51,6 +54,9 @@ public sealed record Secret : VersionedRecord, IPayload
 [MessagePackObject]
 public sealed record Config : VersionedRecord, IPayload
 {
+    /// <summary>The data must have fewer bytes than this, as in Docker.</summary>
+    internal const int SizeLimit = 1000 * 1024;
+
     [Key(0)]
     public string Id { get; init; } = "";
 

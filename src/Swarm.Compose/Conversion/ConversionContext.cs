@@ -9,6 +9,7 @@ internal sealed class ConversionContext(ComposeProject project)
 
     private readonly List<string> _problems = [];
     private readonly HashSet<string> _networks = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Kind, string Name), string> _names = [];
     private readonly HashSet<string> _warned = [.. project.Warnings];
 
     /// <summary>Pays for what services take from files, variables and the top-level elements.</summary>
@@ -78,6 +79,22 @@ internal sealed class ConversionContext(ComposeProject project)
     /// <summary>Returns the name in the cluster: the key with the stack's name as its prefix.</summary>
     internal string Scoped(string key) => $"{Stack}_{key}";
 
+    /// <summary>Compose allows dots in the names of services and networks, and a cluster does not.</summary>
+    internal string WithoutDots(string name) => Meaning is null ? name : name.Replace('.', '-');
+
+    /// <summary>Returns the cluster's name for a service or network of the file.</summary>
+    /// <exception cref="ComposeException">Another name of that kind leads to the same.</exception>
+    internal string ClaimName(string kind, string written, Section section)
+    {
+        var name = WithoutDots(written);
+        if (!_names.TryAdd((kind, name), written) && _names[(kind, name)] != written)
+        {
+            throw section.Error($"{_names[(kind, name)]} and {written} would both be the {kind} {name} in the cluster: rename one");
+        }
+
+        return name;
+    }
+
     /// <summary>Returns the name of an entry in the cluster and whether it is external.</summary>
     internal (string Name, bool IsExternal) NameOf(string key, Section section)
     {
@@ -98,7 +115,7 @@ internal sealed class ConversionContext(ComposeProject project)
         _networks.Add(key);
         if (Find("networks", key) is { } network)
         {
-            var name = NameOf(key, network).Name;
+            var name = ClaimName("network", NameOf(key, network).Name, network);
             Budget.AddText(name.Length, from.At);
             return name;
         }

@@ -29,7 +29,7 @@ internal static class Dependencies
                 }
 
                 return new ServiceDependency(
-                    context.Scoped(one.Name),
+                    context.Scoped(context.WithoutDots(one.Name)),
                     (DependencyCondition)Array.IndexOf(DependencyLabel.Conditions, condition),
                     isOptional
                 );

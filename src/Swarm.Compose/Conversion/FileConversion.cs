@@ -11,10 +11,6 @@ namespace Swarm.Compose.Conversion;
 /// </summary>
 internal static class FileConversion
 {
-    /// <summary>Maximum sizes of a secret and a config in the cluster. Larger files are not read completely.</summary>
-    private const int MaxSecretBytes = 500 * 1024,
-        MaxConfigBytes = 1000 * 1024;
-
     /// <summary>r--r--r--.</summary>
     private const uint DefaultMode = 0b100_100_100;
 
@@ -85,29 +81,27 @@ internal static class FileConversion
             throw section.Error($"exactly one of file, {(kind == "configs" ? "content, " : "")}environment and external: true is required");
         }
 
-        return new StackFile(
-            key,
-            name,
-            path is not null
-                ? Load(path, kind == "secrets" ? MaxSecretBytes : MaxConfigBytes, section, context)
-                : Encoding.UTF8.GetBytes(content ?? Variable(variable!, section, context)),
-            labels,
-            templating
-        );
+        var limit = kind == "secrets" ? Model.Secret.SizeLimit : Model.Config.SizeLimit;
+        var data = path is null
+            ? Encoding.UTF8.GetBytes(content ?? Variable(variable!, section, context))
+            : Load(path, limit, section, context);
+        if (data.Length >= limit)
+        {
+            throw section.Error($"{path ?? variable ?? "content"} is larger than {limit - 1} bytes");
+        }
+
+        return new StackFile(key, name, data, labels, templating);
     }
 
+    /// <summary>Does not read a file to its end once it has reached the limit.</summary>
     private static byte[] Load(string path, int limit, Section section, ConversionContext context)
     {
         context.Budget.Open(section.At);
-        var buffer = ArrayPool<byte>.Shared.Rent(limit + 1);
+        var buffer = ArrayPool<byte>.Shared.Rent(limit);
         try
         {
             using var file = File.OpenRead(ComposePaths.Absolute(context.Folder, path));
-            var length = file.ReadAtLeast(buffer, limit + 1, throwOnEndOfStream: false);
-            if (length > limit)
-            {
-                throw section.Error($"{path} is larger than {limit} bytes");
-            }
+            var length = file.ReadAtLeast(buffer, limit, throwOnEndOfStream: false);
 
             // A character takes two bytes.
             context.Budget.AddText(length / 2, section.At);

@@ -43,6 +43,7 @@ internal static class NetworkConversion
     private static StackNetwork One(string key, Section section, ConversionContext context)
     {
         var (name, isExternal) = context.NameOf(key, section);
+        name = context.WithoutDots(name);
 
         // `bridge` spells out Compose's default, which connects all containers of a project.
         var isBridge = context.Meaning is not null && section.Text("driver") == "bridge";

@@ -85,7 +85,7 @@ internal static class ServiceConversion
 
         var spec = new ServiceSpec
         {
-            Name = context.Scoped(key),
+            Name = context.Scoped(context.ClaimName("service", key, section)),
             Labels = labels,
             Mode = deployment.Mode,
             TaskTemplate = new TaskSpec
@@ -102,7 +102,7 @@ internal static class ServiceConversion
             EndpointSpec = new EndpointSpec { Mode = deployment.EndpointMode, Ports = ports.Ports },
         };
         section.End();
-        return new StackService(key, spec)
+        return new StackService(key, context.Meaning is null ? spec : LiteralVariables.Quote(spec, section, context.Budget))
         {
             IsImpliedJob = runsOnce,
             CanBeBuilt = section.Has("build") && context.Builds?.Exists(build => build.Image == image) == false,

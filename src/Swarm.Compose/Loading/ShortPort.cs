@@ -79,7 +79,17 @@ internal static class ShortPort
             2 => Port(ends[1], whole),
             _ => throw Invalid(whole),
         };
-        return last >= first && last - first < MaxRange ? [.. Enumerable.Range(first, last - first + 1)] : throw Invalid(whole);
+        if (last < first)
+        {
+            throw Invalid(whole);
+        }
+
+        if (last - first >= MaxRange)
+        {
+            throw new FormatException($"'{whole}' exceeds the limit of {MaxRange} ports in a range: split it");
+        }
+
+        return [.. Enumerable.Range(first, last - first + 1)];
     }
 
     private static int Port(string text, string whole) =>

@@ -19,6 +19,9 @@ internal sealed class YamlTree
     /// <summary>YAML sets this limit for ordinary keys. A key is part of the path of every value below it.</summary>
     private const int MaxKey = 1024;
 
+    /// <summary>The file is read again for each string that <see cref="QuotedLines"/> indents, up to this many characters in all.</summary>
+    private const int MaxReread = 4 << 20;
+
     private const string MergeKey = "<<";
     private readonly string _file;
     private readonly Parser _parser;
@@ -34,19 +37,28 @@ internal sealed class YamlTree
     internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text, ComposeBudget? budget = null)
     {
         var content = text.ReadToEnd();
-        var scanner = new Scanner(new StringReader(content));
-        try
+        var note = "";
+        for (long left = MaxReread; ; left -= content.Length)
         {
-            return new YamlTree(file, new Parser(scanner), budget ?? new ComposeBudget()).Documents();
-        }
-        catch (YamlException e)
-        {
-            throw new ComposeException($"{file}:{LineOf(e, scanner)}: {e.Message}{HintFor(content)}", e);
-        }
-        catch (Exception e) when (e is InvalidOperationException or ArgumentException)
-        {
-            // The scanner fails in this way for some brackets that are not closed.
-            throw new ComposeException($"{file}:{scanner.CurrentPosition.Line}: invalid YAML", e);
+            var scanner = new Scanner(new StringReader(content));
+            try
+            {
+                return new YamlTree(file, new Parser(new SteadyScanner(scanner)), budget ?? new ComposeBudget()).Documents();
+            }
+            catch (SyntaxErrorException e) when (QuotedLines.Indent(content, e, left) is { } indented)
+            {
+                // If its closing quote was forgotten, the error comes on a later line.
+                (content, note) = (indented, $" (the quote in line {e.Start.Line} is not closed in that line)");
+            }
+            catch (YamlException e)
+            {
+                throw new ComposeException($"{file}:{LineOf(e, scanner)}: {e.Message}{HintFor(content)}{note}", e);
+            }
+            catch (Exception e) when (e is InvalidOperationException or ArgumentException)
+            {
+                // The scanner fails in this way for some brackets that are not closed.
+                throw new ComposeException($"{file}:{scanner.CurrentPosition.Line}: invalid YAML{note}", e);
+            }
         }
     }
 

@@ -88,18 +88,7 @@ internal static class ContainerValidation
     internal static void CheckTemplates(ServiceSpec spec)
     {
         var container = spec.Task.Container;
-        var task = new SwarmTask
-        {
-            Id = "id",
-            ServiceId = "id",
-            ServiceName = spec.Annotations.Name,
-            ServiceLabels = spec.Annotations.Labels,
-            NodeId = "id",
-            Slot = 1,
-            Name = "name",
-            Spec = spec.Task,
-        };
-        var template = new TaskTemplate(task, new NodeDescription());
+        var template = TaskTemplate.OfSample(spec.Annotations);
         foreach (
             var (what, text) in container
                 .Env.Select(one => ("env", one))

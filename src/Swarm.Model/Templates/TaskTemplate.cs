@@ -78,6 +78,22 @@ public sealed class TaskTemplate
         return Encoding.UTF8.GetBytes(Execute(template, functions));
     }
 
+    /// <summary>Returns an instance with which to test the templates of a service that has no task yet.</summary>
+    internal static TaskTemplate OfSample(Annotations service) =>
+        new(
+            new SwarmTask
+            {
+                Id = "id",
+                ServiceId = "id",
+                ServiceName = service.Name,
+                ServiceLabels = service.Labels,
+                NodeId = "id",
+                Slot = 1,
+                Name = "name",
+            },
+            new NodeDescription()
+        );
+
     /// <summary>Returns the template that expands to this very text.</summary>
     internal static string Quote(string text) => text.Replace("{{", "{{`{{`}}", StringComparison.Ordinal);
 

@@ -23,7 +23,7 @@ public sealed record PayloadKind(
 {
     public static readonly PayloadKind Secret = new(
         "secret",
-        500 * 1024,
+        Model.Secret.SizeLimit,
         static view => view.Secrets,
         static (view, id) => view.Secrets.Find(id),
         static (view, name) => view.Secrets.FindByName(name),
@@ -40,7 +40,7 @@ public sealed record PayloadKind(
 
     public static readonly PayloadKind Config = new(
         "config",
-        1000 * 1024,
+        Model.Config.SizeLimit,
         static view => view.Configs,
         static (view, id) => view.Configs.Find(id),
         static (view, name) => view.Configs.FindByName(name),
