@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Agent;
 
 /// <summary>Shortens what a failed task has printed to one line for its status, which many commands show.</summary>
@@ -6,26 +8,26 @@ internal static class FailureOutput
     private const int MaxLines = 3,
         MaxLength = 300;
 
-    /// <summary>Shorter parts of a secret, such as a brace, would hide ordinary text.</summary>
-    private const int MinPart = 4;
-
     private const StringSplitOptions Trimmed = StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
 
-    /// <param name="secrets">Texts to hide. A secret may be a file of settings, so its words are hidden, too.</param>
-    internal static string Of(string output, IEnumerable<string> secrets)
+    internal static string Of(string output, SwarmTask task, TaskObstacle obstacle)
     {
-        var hidden = secrets.SelectMany(secret =>
-            secret
-                .Split([' ', '\t', '\n', '=', ':', '@', '"', '\'', ','], Trimmed)
-                .Where(part => part.Length >= MinPart)
-                .Append(secret.Trim())
-        );
-        foreach (var part in hidden.Where(part => part.Length > 0).Distinct().OrderByDescending(part => part.Length))
+        var line = string.Join(" | ", output.Split('\n', Trimmed).TakeLast(MaxLines));
+
+        // A task without a service was found as a container, and may have any secret.
+        if (line.Length == 0 || task.ServiceId.Length == 0)
         {
-            output = output.Replace(part, "***", StringComparison.Ordinal);
+            return "";
         }
 
-        var line = string.Join(" | ", output.Split('\n', Trimmed).TakeLast(MaxLines));
+        // No masking finds every form in which a program prints a secret. The files of a project are sent as secrets too.
+        if (!task.Spec.Container.Secrets.IsEmpty)
+        {
+            return obstacle == TaskObstacle.Unhealthy
+                ? "for the health check's output, run `swarm inspect` for the container on its node"
+                : $"for its output, run `swarm service logs {task.ServiceName}`";
+        }
+
         return line.Length <= MaxLength ? line : "..." + string.Concat(line.EnumerateRunes().TakeLast(MaxLength));
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 
@@ -85,18 +84,6 @@ internal sealed class SecretStore
             }
 
             await changed.WaitAsync(cancellation);
-        }
-    }
-
-    /// <summary>Returns the values of a task's secrets as text, or <c>null</c> if one of them is not known.</summary>
-    internal List<string>? TextsOf(SwarmTask task)
-    {
-        var references = task.Spec.Container.Secrets;
-        lock (_lock)
-        {
-            return references.All(one => _secrets.ContainsKey(one.Id))
-                ? [.. references.Select(one => Encoding.UTF8.GetString(_secrets[one.Id].Data.AsSpan()))]
-                : null;
         }
     }
 

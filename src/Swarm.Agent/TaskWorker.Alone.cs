@@ -29,7 +29,7 @@ internal sealed partial class TaskWorker
             var cause = new Model.TaskStatus
             {
                 Error = $"status {exit.Container.ExitCode}",
-                Output = await OutputAsync(!exit.Succeeded),
+                Output = await OutputAsync(!exit.Succeeded && _task.Spec.Container.Secrets.IsEmpty, exit.Obstacle),
             }.Cause;
             var message = $"started again by its node without a leader (restart {restarts}) after {cause}";
             exit = await RunAgainAsync(secrets, message, daemonStopping, cancellation);

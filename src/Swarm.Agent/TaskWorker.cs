@@ -127,7 +127,7 @@ internal sealed partial class TaskWorker
                 DiskFull.Text(error),
                 ended ?? (error as TaskFailedException)?.Container,
                 error is TaskFailedException { IsExitUnknown: true },
-                await OutputAsync(failed && error is not TaskFailedException { IsExitUnknown: true }),
+                await OutputAsync(failed && error is not TaskFailedException { IsExitUnknown: true }, ObstacleOf(error)),
                 !failed && DiskFull.IsCauseOf(error) ? TaskObstacle.DiskFull : ObstacleOf(error)
             );
         }
@@ -178,7 +178,7 @@ internal sealed partial class TaskWorker
                 : $"task: non-zero exit ({exit.Container.ExitCode})",
             exit.Container,
             exit.IsExitUnknown,
-            await OutputAsync(!exit.Succeeded && !exit.IsExitUnknown),
+            await OutputAsync(!exit.Succeeded && !exit.IsExitUnknown, exit.Obstacle),
             exit.Obstacle
         );
     }
@@ -306,14 +306,14 @@ internal sealed partial class TaskWorker
     }
 
     /// <summary>Is not cancelled, because an order to stop must not turn a failure into a shutdown.</summary>
-    private async Task<string> OutputAsync(bool hasFailed)
+    private async Task<string> OutputAsync(bool hasFailed, TaskObstacle obstacle)
     {
-        if (!hasFailed || _context.Secrets.TextsOf(_task) is not { } secrets)
+        if (!hasFailed)
         {
             return "";
         }
 
-        return FailureOutput.Of(await _context.Executor.LastOutputAsync(_task, CancellationToken.None), secrets);
+        return FailureOutput.Of(await _context.Executor.LastOutputAsync(_task, CancellationToken.None), _task, obstacle);
     }
 
     private void Report(

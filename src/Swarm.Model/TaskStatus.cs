@@ -33,7 +33,7 @@ public sealed record TaskStatus : VersionedRecord
     [Key(6)]
     public bool IsExitUnknown { get; init; }
 
-    /// <summary>The last lines of a task that has failed, or of its health check. One short line without the task's secrets.</summary>
+    /// <summary>The last lines of a task that has failed, or of its health check. If it has secrets, where to read them.</summary>
     [Key(7)]
     public string Output { get; init; } = "";
 

@@ -1,15 +1,24 @@
+using Swarm.Model;
+
 namespace Swarm.Agent.Tests;
 
 public sealed class FailureOutputTests
 {
-    [Theory]
-    [InlineData("a\nb\r\n\nc\nd\n", "", "b | c | d")]
-    [InlineData("wrong pin 123", "123\n", "wrong pin ***")]
-    [InlineData("login with hunter22 failed {", "{\n\"key\": \"hunter22\"\n}", "login with *** failed {")]
-    public void Last_lines_are_joined_without_secrets(string output, string secret, string expected) =>
-        Assert.Equal(expected, FailureOutput.Of(output, [secret]));
+    private static readonly SwarmTask Plain = new() { ServiceId = "id", ServiceName = "web" };
 
     [Fact]
-    public void Secret_is_hidden_before_the_line_is_cut() =>
-        Assert.DoesNotContain("22", FailureOutput.Of("hunter22" + new string('x', 298), ["hunter22"]), StringComparison.Ordinal);
+    public void Last_lines_are_joined() => Assert.Equal("b | c | d", FailureOutput.Of("a\nb\r\n\nc\nd\n", Plain, TaskObstacle.None));
+
+    [Theory]
+    [InlineData("Password=hunter22", "for its output, run `swarm service logs web`")]
+    [InlineData("\n", "")]
+    public void Task_with_a_secret_points_to_its_log_if_that_has_something(string output, string expected)
+    {
+        var task = Plain with { Spec = new() { Container = new() { Secrets = [new()] } } };
+
+        Assert.Equal(expected, FailureOutput.Of(output, task, TaskObstacle.None));
+    }
+
+    [Fact]
+    public void Task_whose_spec_is_unknown_shows_nothing() => Assert.Empty(FailureOutput.Of("hunter22", new(), TaskObstacle.None));
 }

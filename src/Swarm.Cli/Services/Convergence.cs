@@ -124,7 +124,7 @@ internal sealed class Convergence(Session session)
         if (!quiet)
         {
             var line = $"overall progress: {progress.Done} out of {progress.Wanted} tasks{progress.Unit}";
-            await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line);
+            await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line, cancellation);
         }
 
         if (
@@ -171,7 +171,12 @@ internal sealed class Convergence(Session session)
             .Select(TaskErrors.Of)
             .LastOrDefault();
 
-    private async System.Threading.Tasks.Task PrintAsync(PendingService waited, IReadOnlyList<WireTask> tasks, string line)
+    private async System.Threading.Tasks.Task PrintAsync(
+        PendingService waited,
+        IReadOnlyList<WireTask> tasks,
+        string line,
+        CancellationToken cancellation
+    )
     {
         if (line != waited.Printed)
         {
@@ -183,11 +188,12 @@ internal sealed class Convergence(Session session)
         var troubled = tasks.Where(task =>
             task.Status?.State is "failed" or "rejected" || task.DesiredState is not ("shutdown" or "remove")
         );
-        foreach (var error in troubled.Select(TaskErrors.Of).OfType<string>())
+        foreach (var task in troubled)
         {
-            if (waited.Errors.Count < MaxErrors && waited.Errors.Add(error))
+            if (TaskErrors.Of(task) is { } error && waited.Errors.Count < MaxErrors && waited.Errors.Add(error))
             {
                 await session.Out.WriteLineAsync($"  {error}");
+                await WithheldOutput.ShowAsync(session, task, cancellation);
             }
         }
     }

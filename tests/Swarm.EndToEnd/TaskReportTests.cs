@@ -1,0 +1,32 @@
+namespace Swarm.EndToEnd;
+
+/// <summary>What the cluster stores about the doings of a task.</summary>
+public sealed class TaskReportTests : TranscriptTest
+{
+    [Fact]
+    public async Task Output_of_a_task_with_secrets_or_sent_files_is_only_where_its_error_points()
+    {
+        await ExpectAsync(
+            "0 1 1 1",
+            """
+            echo 'Server=db;Password=hunter22;Database=shop' >pw
+            cat >compose.yaml <<'END'
+            x-box: &box {image: busybox, stop_signal: SIGKILL, deploy: {restart_policy: {condition: none}}}
+            services:
+              secret: {<<: *box, secrets: [pw], command: [cut, "-d;", -f2, /run/secrets/pw, /none]}
+              sent: {<<: *box, volumes: ["./pw:/pw:ro"], command: cat /pw /none}
+              sick: {<<: *box, secrets: [pw], command: sleep 99, healthcheck: {test: cat /run/secrets/pw /none, interval: 1s, retries: 1}}
+            secrets: {pw: {file: pw}}
+            END
+            deploy; wait_for '[ $(swarm stack ps shop 2>&1 | tee errors | grep -c "output, run") = 3 ]'
+            (swarm service ls; swarm stack ps --no-trunc shop; swarm inspect $(swarm stack ps -q shop)) 2>&1 | grep -c hunter22
+            grep -o 'swarm service logs [a-z_]*' errors | while read -r remedy; do $remedy 2>&1 | grep -c hunter22; done
+            for n in m1 w1; do on $n inspect $(on $n ps -aq -f name=sick); done 2>&1 | grep -c -m1 hunter22
+            """
+        );
+        const string waiting =
+            "swarm service create --no-resolve-image --restart-condition none --secret pw busybox cat /run/secrets/pw /none";
+        await ExpectAsync("0", $"swarm secret create pw pw >log; {waiting} 2>&1 | grep -c hunter22");
+        await ExpectAsync("1", $"script -qec '{waiting}' log | grep -c hunter22");
+    }
+}
