@@ -63,7 +63,12 @@ internal static partial class NodeDaemon
                 time,
                 loggers
             );
-            listen = listen with { Audit = engine.Tasks.Audit, NameOf = id => NameOf(membership.Store?.View, id) };
+            listen = listen with
+            {
+                Audit = engine.Tasks.Audit,
+                NameOf = id => NameOf(membership.Store?.View, id),
+                OwnerOfProcess = pid => ProcessOwner.Of(engine.Engine, pid),
+            };
             await using var api = ApiServer.Create(listen, loggers, routes => Map(routes, options, engine, membership, time));
             await using var signals = new DaemonSignals(
                 () => Reload(configuration, engine, levels, logger),

@@ -41,6 +41,14 @@ public sealed class ErrorTests
         "rpc error: code = InvalidArgument desc = invalid memory value 1024: Must be at least 4MiB"
     )]
     [InlineData(
+        """
+            {"TaskTemplate":{"ContainerSpec":{"Image":"b"},
+             "Resources":{"Reservations":{"GenericResources":[{"NamedResourceSpec":{"Kind":"gpu","Value":"a"}}]}}}}
+            """,
+        400,
+        "rpc error: code = InvalidArgument desc = invalid argument for resource gpu"
+    )]
+    [InlineData(
         "{\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"b\"},\"RestartPolicy\":{\"Condition\":\"maybe\"}}}",
         400,
         "invalid RestartCondition: \"maybe\""

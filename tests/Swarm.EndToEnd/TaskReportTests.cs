@@ -29,4 +29,18 @@ public sealed class TaskReportTests : TranscriptTest
         await ExpectAsync("0", $"swarm secret create pw pw >log; {waiting} 2>&1 | grep -c hunter22");
         await ExpectAsync("1", $"script -qec '{waiting}' log | grep -c hunter22");
     }
+
+    [Fact]
+    public Task Audit_trail_names_a_task_that_uses_the_socket() =>
+        ExpectAsync(
+            @".* task tool\.1\.\w+ +socket, pid \d+ +ok +POST /volumes/create name=made",
+            """
+            curl=$(command -v curl); mkdir root; cp -L --parents $curl $(ldd $curl | grep -o '/[^ ]*') root
+            tar -C root -c . | swarm import - curl >log
+            create --name tool --mode replicated-job --constraint node.role==manager \
+                --mount type=bind,src=${DOCKER_HOST#unix://},dst=/api.sock,ro \
+                curl $curl --unix-socket /api.sock -H Content-Type:application/json -d '{"Name":"made"}' http://localhost/volumes/create
+            wait_for 'swarm audit | grep name=made'; cat seen
+            """
+        );
 }

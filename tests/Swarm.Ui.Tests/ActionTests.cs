@@ -29,6 +29,19 @@ public sealed class ActionTests : IAsyncLifetime
         Assert.Equal("KEY=first-value", Web.Spec.Task.Container.Env.Single());
     }
 
+    [Theory]
+    [InlineData("PASSWORD: hunter22")]
+    [InlineData("PASSWORD hunter22==")]
+    public void A_reader_sees_only_the_name_of_a_mistyped_variable(string variable)
+    {
+        var spec = new ServiceSpec { Task = new() { Container = new() { Env = [variable] } } };
+
+        var text = Pages.ServiceSettings.Of(_page.Store.View, spec, isReadOnly: true).ToString();
+
+        Assert.Contains("PASSWORD", text);
+        Assert.DoesNotContain("hunter22", text);
+    }
+
     [Fact]
     public async Task History_names_the_session_and_leads_back_to_any_revision()
     {

@@ -19,19 +19,30 @@ internal static class ApiClient
     /// <summary>The login UID of a process that no login has started.</summary>
     private const string NoLogin = "4294967295";
 
-    internal static (string Who, string From) Describe(HttpContext context)
+    /// <summary>Returns the caller of a request that the audit trail records.</summary>
+    internal static Caller Describe(HttpContext context) => context.Features.Get<Caller>() ?? Find(context, static _ => null);
+
+    /// <summary>Finds the caller, and keeps it for <see cref="Describe(HttpContext)"/>.</summary>
+    internal static Caller Identify(HttpContext context, Func<long, string?> ownerOf)
+    {
+        var caller = Find(context, ownerOf);
+        context.Features.Set(caller);
+        return caller;
+    }
+
+    private static Caller Find(HttpContext context, Func<long, string?> ownerOf)
     {
         if (context.Features.Get<IConnectionSocketFeature>()?.Socket is { AddressFamily: AddressFamily.Unix } socket)
         {
-            return Describe(socket);
+            return Describe(socket, ownerOf);
         }
 
         var name = context.Connection.ClientCertificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
-        return (name is null ? "anonymous" : $"certificate {name}", ClientAddress.Text(context.Connection.RemoteIpAddress));
+        return new(name is null ? "anonymous" : $"certificate {name}", ClientAddress.Text(context.Connection.RemoteIpAddress));
     }
 
     /// <summary>Also names the user who has logged in, if sudo or su has changed it since.</summary>
-    private static (string Who, string From) Describe(Socket socket)
+    private static Caller Describe(Socket socket, Func<long, string?> ownerOf)
     {
         // struct ucred of unix(7): the process, its user and its group.
         Span<uint> peer = stackalloc uint[3];
@@ -41,16 +52,18 @@ internal static class ApiClient
         }
         catch (ObjectDisposedException)
         {
-            return ("unknown", "socket, already closed");
+            return new("unknown", "socket, already closed");
         }
 
         var (pid, uid) = (peer[0], peer[1].ToString(CultureInfo.InvariantCulture));
         var login = ProcessFile.Text(pid, "loginuid") ?? NoLogin;
         var via = login == NoLogin || login == uid ? "" : $", logged in as {NameOf(login)}";
-        return ($"user {NameOf(uid)}{via}", $"socket, pid {pid}");
+        return new(ownerOf(pid) ?? $"user {NameOf(uid)}{via}", $"socket, pid {pid}");
     }
 
     private static string NameOf(string uid) =>
         OptionalFile.Lines("/etc/passwd").Select(line => line.Split(':')).FirstOrDefault(user => user.ElementAtOrDefault(2) == uid)?[0]
         ?? uid;
+
+    internal sealed record Caller(string Who, string From);
 }

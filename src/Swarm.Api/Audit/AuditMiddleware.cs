@@ -11,7 +11,8 @@ namespace Swarm.Api.Audit;
 /// one if the daemon is killed.
 /// </summary>
 /// <param name="nameOf">Returns the name of the object with an ID, or <c>null</c>.</param>
-internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, string?> nameOf)
+/// <param name="ownerOf">Describes the task or container that has a process.</param>
+internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, string?> nameOf, Func<long, string?> ownerOf)
 {
     private const RegexOptions LikeRoutes = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
 
@@ -27,7 +28,7 @@ internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, str
         var details = new RequestDetails(context.Request.Query);
         details.Add("name", path.Split('/') is [_, _, var id, ..] ? nameOf(id) : null);
         context.Features.Set(details);
-        var (who, from) = ApiClient.Describe(context);
+        var (who, from) = ApiClient.Identify(context, ownerOf);
         var topic = OfEngine().IsMatch(path) ? AuditTopic.Engine : AuditTopic.Cluster;
         var begun = trail.Add(
             topic,

@@ -76,7 +76,7 @@ public sealed class ApiServer : IAsyncDisposable
             application.UseMiddleware(FormParameters.InvokeAsync);
         }
 
-        application.UseMiddleware(new AuditMiddleware(options.Audit, options.NameOf).InvokeAsync);
+        application.UseMiddleware(new AuditMiddleware(options.Audit, options.NameOf, options.OwnerOfProcess).InvokeAsync);
         application.UseMiddleware(new ErrorMiddleware(loggers.CreateLogger<ErrorMiddleware>()).InvokeAsync);
         if (options.Authorization.Count > 0)
         {

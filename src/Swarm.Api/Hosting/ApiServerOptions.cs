@@ -35,6 +35,9 @@ public sealed record ApiServerOptions
     /// <summary>Returns the name of the object with an ID, or <c>null</c>, for the audit trail.</summary>
     public Func<string, string?> NameOf { get; init; } = static _ => null;
 
+    /// <summary>Describes the task or container that has a process, for the audit trail. Returns <c>null</c> if there is none.</summary>
+    public Func<long, string?> OwnerOfProcess { get; init; } = static _ => null;
+
     /// <summary>Whether anybody may call the endpoints, as those of the metrics. No client is then trusted.</summary>
     public bool IsPublic { get; init; }
 

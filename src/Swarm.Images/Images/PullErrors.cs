@@ -5,7 +5,7 @@ namespace Swarm.Engine.Images;
 /// <summary>Translates errors of a registry into the status and text that Docker returns for a pull.</summary>
 internal static class PullErrors
 {
-    /// <param name="auth">Credentials of the client, or <c>null</c> if it sent none.</param>
+    /// <param name="auth">The client's header. Docker's client sends one also without a login.</param>
     internal static EngineException Explain(RegistryException e, ImageReference reference, string? auth) =>
         e.Fault switch
         {
@@ -14,7 +14,8 @@ internal static class PullErrors
             ),
 
             // Docker Hub responds UNAUTHORIZED to anonymous requests for missing repositories.
-            RegistryFault.Unauthorized when auth is null or "" && e.Message.StartsWith("unauthorized", StringComparison.Ordinal) =>
+            RegistryFault.Unauthorized
+                when RegistryAuth.Parse(auth) is null && e.Message.StartsWith("unauthorized", StringComparison.Ordinal) =>
                 EngineException.NotFound(
                     $"pull access denied for {reference.FamiliarName}, repository does not exist or may require 'docker "
                         + "login': denied: requested access to the resource is denied"

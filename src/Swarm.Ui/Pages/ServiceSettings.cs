@@ -63,13 +63,17 @@ internal static class ServiceSettings
         let source = $"{Word(mount.Type)} {mount.Source}".TrimEnd()
         select $"{source} at {mount.Target}{(mount.ReadOnly ? ", read-only" : "")}";
 
+    /// <summary>A mistyped variable, such as "PASSWORD: x", has its value before any equals sign.</summary>
+    private static string NameOf(string variable) =>
+        string.Concat(variable.TakeWhile(letter => char.IsLetterOrDigit(letter) || letter is '_' or '.' or '-'));
+
     private static Setting[] Read(StoreView view, ServiceSpec spec, bool isReadOnly)
     {
         var (task, container) = (spec.Task, spec.Task.Container);
         return
         [
             new("Command", Command([.. container.Command, .. container.Args])),
-            new("Variables", container.Env.Select(variable => isReadOnly ? variable.Split('=')[0] : variable)),
+            new("Variables", container.Env.Select(variable => isReadOnly ? NameOf(variable) : variable)),
             new("User", container.User),
             new("Health check", Command([.. container.Healthcheck?.Test ?? []])),
             new("Mounts", MountsOf(container.Mounts)),
