@@ -30,7 +30,7 @@ internal sealed class VolumeTurns
     /// <summary>Registers a task that is about to start, or returns the one that it must wait for.</summary>
     internal TaskWorker? TryEnter(TaskWorker worker)
     {
-        if (worker.Task.Spec.Container.Mounts.IsDefaultOrEmpty)
+        if (worker.Task.Spec.Container.Mounts.IsDefaultOrEmpty && !worker.Task.ServiceLabels.ContainsKey(StackName.Label))
         {
             return null;
         }
@@ -39,7 +39,9 @@ internal sealed class VolumeTurns
         lock (_lock)
         {
             var predecessor = _users.Find(other =>
-                HoldsDataOf(other, worker.Task) || worker.Task.ExclusiveVolumes.Any(name => Precedes(other, worker.Task, name))
+                HoldsDataOf(other, worker.Task)
+                || HandsOver(other, worker.Task)
+                || worker.Task.ExclusiveVolumes.Any(name => Precedes(other, worker.Task, name))
             );
             if (predecessor is null)
             {
@@ -62,13 +64,27 @@ internal sealed class VolumeTurns
     private static bool HoldsDataOf(TaskWorker other, SwarmTask task) =>
         other is { IsUnknown: true, Task.Status.State: <= TaskState.Running } && WrittenBy(other.Task).Intersect(WrittenBy(task)).Any();
 
+    /// <summary>An ending task passes on its anonymous volumes, and its paths to a service that takes its place in the stack.</summary>
+    private static bool HandsOver(TaskWorker other, SwarmTask task)
+    {
+        if (!other.IsEnding || StackName.Of(task.ServiceLabels) is not [_, ..] stack || stack != StackName.Of(other.Task.ServiceLabels))
+        {
+            return false;
+        }
+
+        return other.Task.ServiceId == task.ServiceId
+            ? KeptVolumes.Inherits(task, other.Task)
+            : PathsOf(other.Task).Intersect(PathsOf(task)).Any(path => !MountPaths.IsOfSystem(path));
+    }
+
+    private static IEnumerable<string> PathsOf(SwarmTask task) =>
+        task.Spec.Container.Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: false }).Select(mount => mount.Source);
+
     /// <summary>Paths count only within a service, because unrelated ones mount the same sockets and files of the system.</summary>
     private static IEnumerable<string> WrittenBy(SwarmTask task) =>
         [
             .. NamedVolume.Of(task).Where(volume => !volume.Mount.ReadOnly).Select(volume => volume.Name),
-            .. task
-                .Spec.Container.Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: false })
-                .Select(mount => $"{task.ServiceName}:{mount.Source}"),
+            .. PathsOf(task).Select(path => $"{task.ServiceName}:{path}"),
         ];
 
     /// <summary>Other services may share the volume. A task without a spec was found as a container, and may mount anything.</summary>

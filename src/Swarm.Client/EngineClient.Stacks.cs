@@ -12,6 +12,15 @@ public sealed partial class EngineClient
         TryPostAsync("/swarm/stack/paths", Json(request, StackJson.Default.StackPathsRequest), StackJson.Default.StackPaths, cancellation);
 
     /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
+    internal Task<StackRecords?> StackRecordsAsync(StackRecordsRequest request, CancellationToken cancellation) =>
+        TryPostAsync(
+            "/swarm/stack/records",
+            Json(request, StackJson.Default.StackRecordsRequest),
+            StackJson.Default.StackRecords,
+            cancellation
+        );
+
+    /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
     internal Task<StackCheck?> CheckStackAsync(StackSteps steps, CancellationToken cancellation) =>
         TryPostAsync("/swarm/stack/check", Json(steps, StackJson.Default.StackSteps), StackJson.Default.StackCheck, cancellation);
 

@@ -138,14 +138,14 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         await steps.CleanUpAsync(cancellation);
         containers.RestartWanted();
         var taskFiles = new TaskFiles(new PrivateFolders(Path.Combine(options.ExecRoot, "task-files"), options.Ids));
-        var projects = new ProjectFiles(Path.Combine(options.DataRoot, "project-files"), containers, peers, options.Ids);
+        var projects = new ProjectFiles(Path.Combine(options.DataRoot, "project-files"), containers, peers, options.Ids, time);
         var withContainer = containers
             .Containers.Select(container => TaskContainer.TaskIdOf(container.Record))
             .OfType<string>()
             .ToHashSet();
         taskFiles.Sweep(withContainer);
         projects.Sweep(withContainer);
-        var survey = new MountSurvey(containers, engineOptions.DockerPaths!);
+        var survey = new MountSurvey(containers, engineOptions.DockerPaths!, projects);
         var networks = new NodeOverlays(bridge, attachments);
         var images = new NodeImages(
             local.Images,

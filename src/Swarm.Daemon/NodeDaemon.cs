@@ -100,7 +100,7 @@ internal static partial class NodeDaemon
             FreezeConditions.Follow(engine.Engine.VolumeMoments, engine.Tasks.Conditions);
             var unknownFiles = new UnknownFiles(options.DataRoot, options.ExecRoot, engine.Engine, engine.Tasks.Conditions, time);
             background.Run("unknown files", unknownFiles.WatchAsync);
-            background.Run("files of projects", cancellation => engine.Projects.WatchAsync(engine.Tasks.Conditions, time, cancellation));
+            background.Run("files of projects", cancellation => engine.Projects.WatchAsync(engine.Tasks.Conditions, cancellation));
             var failed = await WaitForStopAsync(stop, fatal.Task);
             supervisor.Stopping();
             var shutdown = new MachineShutdown(supervisor, time, logger);

@@ -52,12 +52,15 @@ public static partial class MountNamespace
     public static void BindFile(string source, string target) => Mount(source, target, Bind);
 
     /// <summary>Mounts a virtual file system such as tmpfs, with options in the format of mount(8).</summary>
-    public static void MountNew(string type, string source, string target, string options)
+    public static void MountNew(string type, string source, string target, string options) =>
+        MountNew(type, source, target, options, runsPrograms: false);
+
+    internal static void MountNew(string type, string source, string target, string options, bool runsPrograms)
     {
         var data = Marshal.StringToCoTaskMemUTF8(options);
         try
         {
-            if (mount(source, target, type, NoSuid | NoDevices | NoExec, data) != 0)
+            if (mount(source, target, type, NoSuid | NoDevices | (runsPrograms ? 0 : NoExec), data) != 0)
             {
                 throw LinuxError.Last("mount " + target);
             }

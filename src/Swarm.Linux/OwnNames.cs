@@ -45,6 +45,9 @@ internal static partial class OwnNames
     /// <summary>Matches the id of a task, or the name of a build step.</summary>
     public static bool IsPrivateFolder(string path) => Matches(PrivateFolder, path);
 
+    /// <summary>Matches SERVICE.TIME.TASK.N, a copy of sent files that its task has changed.</summary>
+    public static bool IsChangedCopy(string path) => Matches(ChangedCopy, path);
+
     public static bool IsSandbox(string path) => Matches(Sandbox, path);
 
     public static bool IsAttachment(string path) => Matches(Attachment, path);
@@ -81,6 +84,9 @@ internal static partial class OwnNames
 
     [GeneratedRegex($@"^({ClusterId}|{Unique})\z")]
     private static partial Regex PrivateFolder { get; }
+
+    [GeneratedRegex($@"^[^.]+\.[0-9]{{1,11}}\.{ClusterId}\.[0-9]+\z")]
+    private static partial Regex ChangedCopy { get; }
 
     [GeneratedRegex($@"^{Hash}\.json{MaybeTemporary}\z")]
     private static partial Regex Sandbox { get; }

@@ -86,6 +86,10 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(18)]
     public DateTimeOffset? RecoveredState { get; init; }
 
+    /// <summary>The services of stacks that were removed and had data. The newest comes last.</summary>
+    [Key(19)]
+    public ImmutableArray<RemovedService> RemovedServices { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

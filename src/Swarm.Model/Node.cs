@@ -84,6 +84,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(12)]
     public ImmutableArray<string> SharedBinds { get; init; } = [];
 
+    /// <summary>The anonymous volumes on this node that outlive their tasks.</summary>
+    [Key(13)]
+    public ImmutableArray<KeptVolumes> KeptVolumes { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -166,6 +170,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node knows `service run`, and `cp` for tasks.</summary>
     [Key(15)]
     public bool RunsCommands { get; init; }
+
+    /// <summary>Whether the node acts on the kinds of mounts, keeps anonymous volumes, and reads archives in chunks.</summary>
+    [Key(16)]
+    public bool KnowsKinds { get; init; }
 }
 
 [MessagePackObject]

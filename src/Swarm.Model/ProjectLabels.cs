@@ -18,7 +18,22 @@ internal static class ProjectLabels
     /// <summary>Of a container: its host ports that have an address, as TARGET/PROTOCOL=ADDRESS, separated by commas.</summary>
     internal const string Ports = "swarm.stack.ports";
 
-    /// <summary>The limit for the archive of one path, which the client, a manager and the node each hold in memory.</summary>
+    /// <summary>Of a secret: a salted hash of its content.</summary>
+    internal const string Mark = "swarm.stack.mark";
+
+    /// <summary>Of a service: its <see cref="MountRecord"/>s.</summary>
+    internal const string Kinds = "swarm.stack.kinds";
+
+    /// <summary>Of a service whose tasks pass their anonymous volumes on to their successors.</summary>
+    internal const string KeepsVolumes = "swarm.stack.volumes";
+
+    /// <summary>Of such a volume: the name of its service.</summary>
+    internal const string Anonymous = "swarm.stack.anonymous";
+
+    /// <summary>Of a service: the host name of the node on which its project is kept together.</summary>
+    internal const string Node = "swarm.stack.node";
+
+    /// <summary>The limit for the archive of one path, which the client holds in memory.</summary>
     internal const int MaxArchiveBytes = 100_000_000;
 
     /// <summary>Returns whether a task needs a node that has <see cref="NodeDescription.RunsProjects"/>.</summary>

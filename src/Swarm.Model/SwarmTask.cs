@@ -148,6 +148,14 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(27)]
     public RunOrigin? Run { get; init; }
 
+    /// <summary>The anonymous volumes of its predecessors on its node, like <see cref="KeptVolumes.Mounts"/>.</summary>
+    [Key(28)]
+    public string InheritedVolumes { get; init; } = "";
+
+    /// <summary>Whether a task with volumes got its node during an update or rollback. It fails if its files cannot arrive.</summary>
+    [Key(29)]
+    public bool NeedsItsFiles { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 

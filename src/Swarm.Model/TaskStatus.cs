@@ -78,4 +78,8 @@ public sealed record ContainerStatus : VersionedRecord
     /// <summary>While it runs: the targets of its anonymous volumes, one in each line.</summary>
     [Key(4)]
     public string AnonymousVolumes { get; init; } = "";
+
+    /// <summary>Once it has started: its anonymous volumes, like <see cref="KeptVolumes.Mounts"/>.</summary>
+    [Key(5)]
+    public string AnonymousMounts { get; init; } = "";
 }

@@ -6,7 +6,7 @@ public static class VolumeLabel
     public const string Name = "swarm.volume";
 
     internal const string Shared = "shared";
-    private const string Disposable = "disposable";
+    internal const string Disposable = "disposable";
 
     public static bool IsDisposable(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Disposable;
 

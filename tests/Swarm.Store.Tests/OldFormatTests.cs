@@ -78,6 +78,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("inventory.snapshot"))), GoldenInventory.All);
 
     [Fact]
+    public void Records_of_the_first_kinds_of_mounts_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("kinds.snapshot"))), GoldenKinds.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -6,6 +6,7 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
+using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
 
@@ -40,6 +41,17 @@ internal static class RevisionEndpoints
         ];
     }
 
+    /// <summary>Refuses a rollback that cannot restore the files of a project.</summary>
+    internal static async Task CheckFilesAsync(HttpContext context, ManagerAccess access, int? revision)
+    {
+        var service = OlderServices.Adopted((await access.ReadAsync(context.RequestAborted)).Service(context.RouteString("id")));
+        var target = RollbackTarget.Of(service, revision);
+        if (Model.ProjectLabels.AreIn(target.Task))
+        {
+            await access.Tasks.Paths.CheckRollbackAsync(service, target, context.RequestAborted);
+        }
+    }
+
     private static string OutcomeOf(Model.RevisionState state) =>
         state switch
         {
@@ -62,6 +74,7 @@ internal static class RevisionEndpoints
             throw EngineException.BadRequest($"invalid revision '{text}': not a number of the service's history");
         }
 
+        await CheckFilesAsync(context, access, revision);
         await access.Services.RollbackAsync(context.RouteString("id"), context.QueryVersion("service"), revision, context.RequestAborted);
         await context.WriteJsonAsync(new ServiceUpdateResponse(), SwarmJson.Default.ServiceUpdateResponse);
     }

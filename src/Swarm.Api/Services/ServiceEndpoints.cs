@@ -232,6 +232,7 @@ public static class ServiceEndpoints
 
                 break;
             case "previous":
+                await RevisionEndpoints.CheckFilesAsync(context, access, revision: null);
                 await control.RollbackAsync(id, version, context.RequestAborted);
                 break;
             case var other:

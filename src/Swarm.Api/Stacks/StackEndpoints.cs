@@ -6,6 +6,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
 using Swarm.Engine;
+using Swarm.Manager.Images;
 
 namespace Swarm.Api.Stacks;
 
@@ -15,6 +16,12 @@ internal static class StackEndpoints
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks)
     {
         routes.MapPost("/swarm/stack/paths", context => PathsAsync(context, access));
+        routes.MapPost("/swarm/stack/records", async context =>
+        {
+            var asked = await context.ReadJsonAsync(StackJson.Default.StackRecordsRequest);
+            var inventory = new StackInventory(await access.ReadAsync(context.RequestAborted), asked?.Name ?? "");
+            await context.WriteJsonAsync(inventory.Describe(asked?.Sources ?? [], access.NodeId), StackJson.Default.StackRecords);
+        });
         routes.MapPost("/swarm/stack/check", async context =>
         {
             var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps)
@@ -29,10 +36,11 @@ internal static class StackEndpoints
         var asked = await context.ReadJsonAsync(StackJson.Default.StackPathsRequest);
         var volumes = asked?.Volumes ?? [];
         var view = await access.ReadAsync(context.RequestAborted);
-        var nodes =
-            from answer in await access.Tasks.Paths.AskAsync(asked?.Paths ?? [], volumes, context.RequestAborted)
-            orderby answer.Node
-            select new PathsOfNode(answer.Node, answer.HasAnswered, answer.Existing, answer.WithData, answer.OfDocker);
+        var contents = (asked?.Contents ?? [])
+            .Where(content => content?.Source is not null)
+            .Select(content => (content.Source, content.Names));
+        var answers = await access.Tasks.Paths.AskAsync(asked?.Paths ?? [], volumes, contents, context.RequestAborted);
+        var nodes = answers.Select(Write).OrderBy(node => node.Name, StringComparer.Ordinal);
         var recorded = view.Volumes.Where(volume => volume.NodeId.Length > 0).Select(volume => volume.Name).Intersect(volumes);
         var lost =
             from secret in view.Secrets
@@ -43,4 +51,14 @@ internal static class StackEndpoints
 
         bool IsReadyManager(string id) => view.Nodes.Find(id) is { Role: Model.NodeRole.Manager, Status.State: Model.NodeState.Ready };
     }
+
+    private static PathsOfNode Write(ClusterPaths.Answer answer) =>
+        new(
+            answer.Node,
+            answer.HasAnswered,
+            answer.Existing,
+            answer.WithData,
+            answer.OfDocker,
+            [.. answer.Contents.Select(one => new ContentAnswer(one.Source, one.IsWritten, one.IsEmpty, one.Version, one.Mark, one.Extra))]
+        );
 }

@@ -7,6 +7,7 @@ using Swarm.Api.Services;
 using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Control;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
 using Swarm.Store;
 
@@ -66,8 +67,8 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         string[] warnings = [.. ServiceEndpoints.WarningsOf(view, spec, before?.Spec)];
         if (before is null)
         {
-            await control.CreateAsync(spec, cancellation);
-            _check.Services.Add(new(spec.Annotations.Name, [], ReplacesTasks: false, warnings));
+            var created = await control.CreateAsync(spec, cancellation);
+            _check.Services.Add(new(spec.Annotations.Name, [], ReplacesTasks: false, warnings, LeftBehindBy(created, new())));
             return;
         }
 
@@ -77,8 +78,16 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         var replaces = after.Job is null
             ? view.TasksOfService(before.Id).Any(task => task.DesiredState <= Model.TaskState.Running && !freshness.IsUpToDate(task))
             : after.Job.Iteration != before.Job?.Iteration;
-        _check.Services.Add(new(spec.Annotations.Name, [.. Differences(JsonOf(before), JsonOf(after), "")], replaces, warnings));
+        var leaves = LeftBehindBy(after, before.Spec.Task.Placement);
+        _check.Services.Add(new(spec.Annotations.Name, [.. Differences(JsonOf(before), JsonOf(after), "")], replaces, warnings, leaves));
     }
+
+    private LeftData[] LeftBehindBy(Model.Service service, Model.Placement before) =>
+        [
+            .. new DataInventory(copy.Store.View)
+                .LeftBehindBy(service, before)
+                .Select(data => new LeftData(data.Source, Model.TerminalText.Printable(data.Description))),
+        ];
 
     /// <summary>An older leader would give such a task to an older node.</summary>
     private static void RequireNewManagers(StoreView view, Model.ServiceSpec spec)

@@ -75,5 +75,5 @@ public static class VolumeEndpoints
 
     /// <summary>Under Compose, such data is a directory of the project, which no prune touches.</summary>
     private static bool IsProjectData(ContainerEngine engine, VolumeRecord volume) =>
-        volume.Labels.ContainsKey(Model.ProjectLabels.Path) && new SentFiles(engine.Volumes.DataPath(volume.Name)).IsWritten;
+        volume.Labels.ContainsKey(Model.ProjectLabels.Path) && !new SentFiles(engine.Volumes.DataPath(volume.Name)).IsEmpty;
 }

@@ -2,8 +2,50 @@ using System.Text.Json.Serialization;
 
 namespace Swarm.Api.Wire;
 
-/// <summary>The body of POST /swarm/stack/paths: sources of bind mounts, and names of volumes.</summary>
-internal sealed record StackPathsRequest(string[]? Paths, string[]? Volumes);
+/// <summary>The body of POST /swarm/stack/paths: sources of bind mounts, and volumes as NAME or NAME/SUBPATH.</summary>
+internal sealed record StackPathsRequest(string[]? Paths, string[]? Volumes, ContentQuestion[]? Contents = null);
+
+/// <param name="Source">A volume, an absolute path, or SERVICE:TARGET for the copies of a service's tasks.</param>
+/// <param name="Names">The hashes of the names of the client's files, if the nodes are to compare theirs with them.</param>
+internal sealed record ContentQuestion(string Source, byte[]? Names = null);
+
+/// <param name="Version">The id of the secret whose files the source got.</param>
+/// <param name="Mark">The hash of that secret's content, if the node has it.</param>
+/// <param name="Extra">The first file that the client lacks.</param>
+internal sealed record ContentAnswer(
+    string Source,
+    bool IsWritten,
+    bool IsEmpty,
+    string Version,
+    string? Mark = null,
+    string? Extra = null
+);
+
+/// <summary>The body of POST /swarm/stack/records: a stack, and the volumes and paths that it is to mount.</summary>
+internal sealed record StackRecordsRequest(string? Name, string[]? Sources);
+
+/// <summary>What the managers know about the data of a stack. Nodes are named by their host names.</summary>
+/// <param name="Removed">The mounts and labels of its removed services, newest first.</param>
+/// <param name="Data">Where the sources of the request, and those of its present and removed services, have data.</param>
+/// <param name="Placed">The nodes of its tasks.</param>
+/// <param name="Nodes">The nodes that take tasks. The manager that responds comes first.</param>
+/// <param name="OlderNodes">The nodes that know no kinds of mounts.</param>
+internal sealed record StackRecords(
+    ServiceSpec[] Removed,
+    StoredSource[] Data,
+    AnonymousVolume[] Anonymous,
+    PlacedService[] Placed,
+    string[] Nodes,
+    string[] OlderNodes,
+    bool WaitsForVolumes
+);
+
+/// <param name="Writers">The services that can write to it.</param>
+internal sealed record StoredSource(string Source, string[] Nodes, string[] Writers);
+
+internal sealed record AnonymousVolume(string Service, string Target, string Name);
+
+internal sealed record PlacedService(string Service, string Node);
 
 /// <param name="Recorded">The volumes of the request for which the cluster knows a node with data.</param>
 /// <param name="LostSecrets">The ids of secrets whose archive no manager has.</param>
@@ -11,7 +53,14 @@ internal sealed record StackPaths(PathsOfNode[] Nodes, string[] Recorded, string
 
 /// <param name="WithData">Paths that are more than an empty directory, and volumes to which a task has written.</param>
 /// <param name="OfDocker">Paths that belong to a Docker engine on that machine.</param>
-internal sealed record PathsOfNode(string Name, bool HasAnswered, string[] Existing, string[] WithData, string[] OfDocker);
+internal sealed record PathsOfNode(
+    string Name,
+    bool HasAnswered,
+    string[] Existing,
+    string[] WithData,
+    string[] OfDocker,
+    ContentAnswer[]? Contents = null
+);
 
 /// <summary>The body of POST /swarm/stack/check: the steps of a deployment, in their order.</summary>
 /// <param name="Removed">Ids of services.</param>
@@ -29,11 +78,17 @@ internal sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChang
 internal sealed record StackRefusal(string Kind, string Name, string Message);
 
 /// <param name="Fields">The paths of the fields that change, without their values.</param>
-internal sealed record ServiceChange(string Name, string[] Fields, bool ReplacesTasks, string[] Warnings);
+/// <param name="Leaves">The data that cannot follow the tasks to their new nodes.</param>
+internal sealed record ServiceChange(string Name, string[] Fields, bool ReplacesTasks, string[] Warnings, LeftData[]? Leaves = null);
+
+/// <param name="Source">A volume or a path.</param>
+internal sealed record LeftData(string Source, string Description);
 
 [JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StackPathsRequest))]
 [JsonSerializable(typeof(StackPaths))]
+[JsonSerializable(typeof(StackRecordsRequest))]
+[JsonSerializable(typeof(StackRecords))]
 [JsonSerializable(typeof(StackSteps))]
 [JsonSerializable(typeof(StackCheck))]
 internal sealed partial class StackJson : JsonSerializerContext;

@@ -26,6 +26,7 @@ internal static class EngineDescription
             RunsCommands = true,
             RunsProjects = true,
             ReportsVolumes = true,
+            KnowsKinds = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

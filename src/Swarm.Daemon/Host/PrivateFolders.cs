@@ -7,8 +7,7 @@ namespace Swarm.Daemon;
 
 /// <summary>
 /// Stores files that must never reach a disk and are mounted into containers. Each owner's files are on a separate
-/// tmpfs, which remains until it is removed, even while no daemon runs. The kernel keeps it out of swap if it can
-/// (Linux 6.4).
+/// tmpfs, which remains until it is removed, even while no daemon runs.
 /// </summary>
 /// <param name="root">Directory used only for this purpose. It may or may not survive a reboot.</param>
 /// <param name="ids">Maps users of containers to users of this host.</param>
@@ -57,15 +56,7 @@ internal sealed class PrivateFolders(string root, IdMap ids)
             return;
         }
 
-        if (
-            FileIdentity.Of(folder) is { } own
-            && FileIdentity.Of(root) is { } parent
-            && (own.DeviceMajor, own.DeviceMinor) != (parent.DeviceMajor, parent.DeviceMinor)
-        )
-        {
-            MountNamespace.DetachLazy(folder);
-        }
-
+        MemoryFolder.Unmount(folder);
         Directory.Delete(folder);
     }
 
@@ -76,15 +67,7 @@ internal sealed class PrivateFolders(string root, IdMap ids)
             CultureInfo.InvariantCulture,
             $"mode=700,uid={ids.Root.Uid},gid={ids.Root.Gid},size={size + PageSize},nr_inodes={files + 1}"
         );
-        try
-        {
-            MountNamespace.MountNew("tmpfs", "tmpfs", folder, options + ",noswap");
-        }
-        catch (IOException e) when (e.HResult == LinuxError.Invalid)
-        {
-            // Older kernels reject the unknown option.
-            MountNamespace.MountNew("tmpfs", "tmpfs", folder, options);
-        }
+        MemoryFolder.Mount(folder, options, runsPrograms: false);
     }
 
     private string Write(string folder, int number, PrivateContent content)

@@ -50,6 +50,7 @@ internal sealed class ContainerExecutor(
         {
             var template = new TaskTemplate(task, description);
             var privateFiles = files.Write(task, secrets, template);
+            var copies = await projects.PrepareAsync(task, secrets, cancellation);
             if (Find(task.Id) is not null)
             {
                 return;
@@ -64,8 +65,9 @@ internal sealed class ContainerExecutor(
             }
 
             progress("creating");
-            var copies = await projects.PrepareAsync(task, secrets, cancellation);
-            request = request with { HostConfig = request.HostConfig! with { Mounts = [.. request.HostConfig.Mounts!, .. copies] } };
+            var ofImage = images.Find(task.Spec.Container.Image)?.Config.Volumes ?? [];
+            var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], ofImage, engine.Volumes);
+            request = request with { HostConfig = request.HostConfig with { Mounts = mounts } };
             await engine.CreateAsync(task.Name, request, cancellation, privateFiles: privateFiles);
         }
         catch (Exception e) when (e is EngineException or TemplateException)
@@ -163,6 +165,7 @@ internal sealed class ContainerExecutor(
         }
 
         files.Remove(task.Id);
+        projects.Release(task.Id, task.ServiceName);
         return ExitOf(container);
     }
 
@@ -175,7 +178,7 @@ internal sealed class ContainerExecutor(
         }
 
         files.Remove(task.Id);
-        projects.Release(task);
+        projects.Release(task.Id, task.ServiceName);
         return container is null ? null : StatusOf(container);
     }
 
@@ -235,7 +238,7 @@ internal sealed class ContainerExecutor(
         }
 
         files.Remove(taskId);
-        projects.Remove(taskId);
+        projects.Release(taskId);
     }
 
     public Task<IReadOnlyList<RecoveredTask>> ListAsync(CancellationToken cancellation) =>
@@ -272,7 +275,13 @@ internal sealed class ContainerExecutor(
             LocalBinds = survey.LocalBindsOf(container),
             AnonymousVolumes = string.Join(
                 '\n',
-                container.Record.Mounts.Where(mount => mount.Anonymous && container.State.IsRunning).Select(mount => mount.Destination)
+                AnonymousVolumes.Of(container.Record).Where(_ => container.State.IsRunning).Select(mount => mount.Destination)
+            ),
+            AnonymousMounts = KeptVolumes.Format(
+                AnonymousVolumes
+                    .Of(container.Record)
+                    .Where(_ => container.State.StartedAt is not null)
+                    .Select(mount => (mount.Name, mount.Destination))
             ),
         };
 

@@ -132,8 +132,12 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
     {
         var service = container.Name.TrimStart('/').Split('.')[0];
         var asked = container.HostConfig.Mounts ?? [];
-        var ofImage = container.Mounts.Where(mount => mount.Anonymous && !asked.Any(one => one.Target?.TrimEnd('/') == mount.Destination));
-        foreach (var named in container.Mounts.Where(mount => mount is { Kind: MountKind.Volume, Anonymous: false }))
+        var anonymous = AnonymousVolumes.Of(container).ToList();
+        var ofImage = anonymous.Where(mount =>
+            container.Config.Volumes?.Keys.Any(target => target.TrimEnd('/') == mount.Destination) == true
+            && !(mount.Anonymous && asked.Any(one => one.Target?.TrimEnd('/') == mount.Destination))
+        );
+        foreach (var named in container.Mounts.Except(anonymous).Where(mount => mount.Kind == MountKind.Volume))
         {
             if (
                 ofImage.FirstOrDefault(mount => mount.Destination.StartsWith(named.Destination + "/", StringComparison.Ordinal)) is
@@ -144,7 +148,7 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
                     Topic,
                     $"{service} {inner.Destination}",
                     $"the image of service {service} has its own volume at {inner.Destination}, "
-                        + $"so those files are not in volume {named.Name}, and are deleted with the task",
+                        + $"so those files are not in volume {named.Name}, and are neither moved nor backed up with it",
                     $"copy them out of the running container, and then mount a named volume at {inner.Destination}"
                 );
             }

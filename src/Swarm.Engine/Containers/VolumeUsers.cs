@@ -100,14 +100,16 @@ public sealed class VolumeUsers
     internal void EndCreation(string id) => _creating.TryRemove(id, out _);
 
     /// <summary>
-    /// Removes a container's anonymous volumes, except those that another container also has (`--volumes-from`).
+    /// Removes a container's anonymous volumes, except those that another container also has (`--volumes-from`), or a service keeps.
     /// </summary>
     internal void RemoveAnonymous(ContainerRecord record)
     {
         foreach (var mount in record.Mounts.Where(m => m is { Kind: MountKind.Volume, Anonymous: true }))
         {
-            _volumes.TryRemove(mount.Name, () => IdsOf(mount.Name).TrueForAll(id => id == record.Id));
+            _volumes.TryRemove(mount.Name, () => !IsKept(mount.Name) && IdsOf(mount.Name).TrueForAll(id => id == record.Id));
         }
+
+        bool IsKept(string name) => _volumes.Find(name) is { Anonymous: false } || ServiceOf(name) is not null;
     }
 
     /// <summary>Returns the service whose data a volume may have, whether it has a task now or not.</summary>

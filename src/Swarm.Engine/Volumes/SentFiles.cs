@@ -19,6 +19,8 @@ internal sealed class SentFiles(string folder)
 {
     private const string Attribute = "user.swarm.sent";
 
+    private const string ContentAttribute = "user.swarm.content";
+
     /// <summary>The version and the hash while the old files are being removed.</summary>
     private const string Partial = "-";
 
@@ -38,6 +40,52 @@ internal sealed class SentFiles(string folder)
         }
     }
 
+    /// <summary>Whether no task has written here, and nothing but empty files was sent.</summary>
+    internal bool IsEmpty
+    {
+        get
+        {
+            using var root = TryOpenRoot(folder);
+            return root is null
+                || (!IsWritten && (MarkOf(root).Version == Partial || Walk(root, []).All(entry => entry.IsFolder || entry.Stat.Size == 0)));
+        }
+    }
+
+    /// <summary>The version that was sent, and the client's hash of its content, which outlives the version's secret.</summary>
+    internal (string Version, string? Content) Origin
+    {
+        get
+        {
+            using var root = OpenRoot(folder);
+            return (
+                MarkOf(root).Version,
+                ExtendedAttributeCalls.GetOf(root, ContentAttribute) is { } hash ? Encoding.UTF8.GetString(hash) : null
+            );
+        }
+    }
+
+    /// <summary>Lists the sent files that no task has changed.</summary>
+    internal IEnumerable<string> Names()
+    {
+        using var root = OpenRoot(folder);
+        var time = MarkOf(root).Time;
+        foreach (var entry in Walk(root, []).Where(entry => entry.Counts && entry.HasTime(time)))
+        {
+            yield return Encoding.UTF8.GetString(entry.Path.AsSpan(1));
+        }
+    }
+
+    /// <summary>Unpacks an archive into an empty directory, and leaves no mark.</summary>
+    /// <param name="time">The time that the files get. It is the same on all nodes, because web servers derive validators from it.</param>
+    internal static void Extract(Stream tar, SafeFileHandle folder, DateTimeOffset time, IdMap ids)
+    {
+        ArchiveExtractor.Extract(tar, DescriptorPath(folder), new ExtractOptions { Ids = ids });
+        foreach (var entry in Walk(folder, []))
+        {
+            SetTimeAt(entry.Parent, entry.Name, new TarTime(time.ToUnixTimeSeconds()));
+        }
+    }
+
     /// <summary>Returns whether <see cref="Replace"/> would change anything.</summary>
     internal bool Needs(string version)
     {
@@ -46,8 +94,7 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Puts the files of an archive in place of those that were sent before, unless a task has written here.</summary>
-    /// <param name="time">The time that the files get. It is the same on all nodes, because web servers derive validators from it.</param>
-    internal void Replace(Stream tar, string version, DateTimeOffset time, IdMap ids)
+    internal void Replace(Stream tar, string version, DateTimeOffset time, IdMap ids, string contentHash = "")
     {
         var staged = new StagedContent(folder);
         staged.Finish();
@@ -59,13 +106,9 @@ internal sealed class SentFiles(string folder)
 
         void Fill(SafeFileHandle content)
         {
-            ArchiveExtractor.Extract(tar, DescriptorPath(content), new ExtractOptions { Ids = ids });
+            Extract(tar, content, time, ids);
             var seconds = time.ToUnixTimeSeconds();
-            foreach (var entry in Walk(content, []))
-            {
-                SetTimeAt(entry.Parent, entry.Name, new TarTime(seconds));
-            }
-
+            Mark(content, contentHash, ContentAttribute);
             Mark(content, $"{version} {seconds} {HashOf(content, seconds)}");
             RemoveSent(Walk(content, []).ToDictionary(entry => entry.Key, entry => entry.IsFolder));
         }
@@ -119,9 +162,9 @@ internal sealed class SentFiles(string folder)
         bool IsInFile(string path) => path != "" && (!next.GetValueOrDefault(path, true) || IsInFile(path[..path.LastIndexOf('/')]));
     }
 
-    private static void Mark(SafeFileHandle root, string text)
+    private static void Mark(SafeFileHandle root, string text, string attribute = Attribute)
     {
-        if (ExtendedAttributeCalls.Set(root, Attribute, Encoding.UTF8.GetBytes(text), "."u8) is not 0 and var errno)
+        if (ExtendedAttributeCalls.Set(root, attribute, Encoding.UTF8.GetBytes(text), "."u8) is not 0 and var errno)
         {
             throw Failure("set an extended attribute of", "the data root"u8, errno);
         }

@@ -123,6 +123,24 @@ public sealed partial class VolumeStore
         }
     }
 
+    /// <summary>Adds a label that a volume lacks. An anonymous volume becomes a named one, so that it outlives its container.</summary>
+    internal void Keep(string name, string label, string value)
+    {
+        lock (_lock)
+        {
+            if (Find(name) is { } volume && !volume.Labels.ContainsKey(label))
+            {
+                var kept = volume with
+                {
+                    Anonymous = false,
+                    Labels = new(volume.Labels) { [label] = value },
+                };
+                WriteRecord(Path.Combine(_root, name), kept);
+                _volumes = _volumes.SetItem(name, kept);
+            }
+        }
+    }
+
     /// <summary>Deletes a volume. The caller ensures that no container uses it. Idempotent.</summary>
     public void Remove(string name) => TryRemove(name, static () => true);
 

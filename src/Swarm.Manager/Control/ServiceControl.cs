@@ -225,7 +225,7 @@ public sealed class ServiceControl(
             view =>
             {
                 var service = view.Service(idOrName) with { PendingDelete = true };
-                var transaction = new StoreTransaction().Update(service);
+                var transaction = RemovedServices.Record(view, service.Spec).Update(service);
 
                 // Its commands would keep its networks and secrets in use.
                 foreach (var run in view.Services.Where(other => other.Run?.ServiceId == service.Id))

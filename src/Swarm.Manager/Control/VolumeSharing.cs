@@ -23,11 +23,16 @@ internal static class VolumeSharing
             {
                 throw ControlException.FailedPrecondition(
                     $"one task of service {task.ServiceName} owns volume {volume.Name}. Further replicas would write to the same files, "
-                        + $"or start empty on other nodes. To allow that, add the label {VolumeLabel.Name}={VolumeLabel.Shared}"
+                        + $"or start empty on other nodes. {RemedyFor(spec, volume.Mount)}"
                 );
             }
         }
     }
+
+    private static string RemedyFor(ServiceSpec spec, Mount mount) =>
+        MountRecord.KindOf(spec.Annotations.Labels, mount.Target) == SourceKind.Undeclared
+            ? $"If {mount.Target} has only the project's files, add :ro or :files to its mount, and deploy the stack again"
+            : $"To allow that, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
 
     private static IEnumerable<NamedVolume> SharedBy(ServiceSpec? spec)
     {

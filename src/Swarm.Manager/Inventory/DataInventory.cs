@@ -16,7 +16,8 @@ internal sealed partial class DataInventory(StoreView view)
 
     internal VolumeMap Map { get; } = new(view);
 
-    internal IEnumerable<DataItem> All => [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts(), .. Content()];
+    internal IEnumerable<DataItem> All =>
+        [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. KeptAnonymousVolumes(), .. BindMounts(), .. Content()];
 
     /// <summary>What revisions need of each named volume, by its name.</summary>
     internal ILookup<string, Need> VolumeNeeds =>
@@ -129,10 +130,30 @@ internal sealed partial class DataInventory(StoreView view)
             BackedUpAt = volume.BackedUpAt,
         };
 
+    /// <summary>The id of each is the name of its volume. One that a mount has come to name counts as a named volume.</summary>
+    internal IEnumerable<DataItem> KeptAnonymousVolumes() =>
+        from node in view.Nodes
+        from kept in node.KeptVolumes
+        let service = view.Services.Find(kept.ServiceId)
+        where service is { PendingDelete: false }
+        from volume in KeptVolumes.Parse(kept.Mounts)
+        where !VolumeNeeds.Contains(volume.Name)
+        let user = new DataUser(service.Spec.Annotations.Name, [service.History.Current])
+        select new DataItem(
+            DataKind.AnonymousVolume,
+            volume.Name,
+            TerminalText.Printable(volume.Target),
+            [user],
+            [
+                [node.Id],
+            ]
+        );
+
     private IEnumerable<DataItem> AnonymousVolumes() =>
         from task in view.Tasks
         where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container.AnonymousVolumes.Length: > 0 } }
         where !VolumeLabel.IsDisposable(task.ServiceLabels)
+        where view.Nodes.Find(task.NodeId)?.KeptVolumes.Any(kept => kept.ServiceId == task.ServiceId) != true
         from target in task.Status.Container!.AnonymousVolumes.Split('\n')
         select new DataItem(
             DataKind.AnonymousVolume,

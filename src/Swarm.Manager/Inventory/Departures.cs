@@ -32,7 +32,8 @@ internal static class Departures
             }
         ).ToList();
         var others = data.VolumeNeeds.ExceptBy(owned.Select(volume => volume.Name), needs => needs.Key);
-        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service))];
+        var anonymous = data.KeptAnonymousVolumes().Select(volume => Used(volume.Id, volume.Users[0].Service));
+        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service)), .. anonymous];
 
         UsedVolume Used(string name, string service) =>
             new()

@@ -127,6 +127,7 @@ internal static class Handover
             && (pass.Update.Config.Order == UpdateOrder.StartFirst || isRequestedRebalance)
             && (holder.Status.State == TaskState.Running || pass.IsStable(holder))
             && pass.Volumes.Of(holder).Count == 0
+            && !(pass.KeepingSlots.Contains(holder.Slot) && KeptVolumes.UsedBy(holder).Any())
             && state.Slot.Successor?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) != true;
     }
 

@@ -46,6 +46,7 @@ internal static class ReplicatedSlots
                 return (Slot: slot, Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home), Position: position);
             })
             .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
+            .ThenBy(one => pass.KeepingSlots.Contains(one.Slot.Key.Number))
             .ThenBy(one => pass.RankOf(one.Slot))
             .ThenBy(one => one.Stays)
             .ThenByDescending(one => one.Position)
@@ -61,7 +62,7 @@ internal static class ReplicatedSlots
             return;
         }
 
-        var numbers = Enumerable.InfiniteSequence(1UL, 1UL);
+        var numbers = pass.KeepingSlots.Concat(Enumerable.InfiniteSequence(1UL, 1UL));
         if (HasDataPerSlot(pass))
         {
             var withData = pass.View.Volumes.SelectMany(volume => volume.Users).Where(user => user.ServiceName == pass.Service.UniqueName);

@@ -64,7 +64,7 @@ internal sealed class BindHomeLoop : ControlLoop
         from service in view.Services.Where(service => BindHome.MayBeIn(service.Spec.Task))
         from task in view.TasksOfService(service.Id).OrderByDescending(task => task.Meta.CreatedAt)
         where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } }
-        from mount in mountsOf(service.Spec, task)
+        from mount in mountsOf(view.Services.Find(task.Run?.ServiceId ?? "")?.Spec ?? service.Spec, task)
         where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
         select (BindHome.KeyOf(task, mount), task.NodeId);
 }

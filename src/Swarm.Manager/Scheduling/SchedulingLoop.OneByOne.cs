@@ -19,10 +19,13 @@ internal sealed partial class SchedulingLoop
     {
         var common = new VolumePlacement(view, _nodes, filters, now);
         using var predecessors = new Predecessors(view, _nodes, group.Tasks.First());
+        var service = view.Services.Find(group.Key.ServiceId);
+        var kept = AnonymousHome.Of(view, group.Tasks.First());
         foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
         {
             predecessors.MakeRoomFor(task);
-            var isFree = BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
+            var anonymous = kept?.Slot == task.Slot ? kept : null;
+            var isFree = anonymous is null && BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
             var placement = isFree ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
             var (node, reason) = NamedVolume.MayBeIn(task.Spec) ? placement.Choose(task) : placement.Best(task, _nodes.CandidatesFor(task));
             var volumes = node is null ? [] : placement.Bind(task, node);
@@ -40,6 +43,8 @@ internal sealed partial class SchedulingLoop
                 {
                     ExclusiveVolumes = [.. volumes.Select(volume => volume.Name)],
                     VolumeCopyIds = [.. volumes.Select(volume => volume.Identity?.CopyId ?? "")],
+                    InheritedVolumes = anonymous?.Node.Id == node.Id ? anonymous.Volumes.Mounts : "",
+                    NeedsItsFiles = service?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
                 };
                 Assign(bound, node, batch, now);
                 foreach (var volume in volumes)

@@ -116,6 +116,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         if (
             NamedVolume.MayBeIn(first.Spec)
             || (first.NodeId.Length == 0 && BindHome.MayBeIn(first.Spec))
+            || AnonymousHome.Of(view, first) is not null
             || !TaskNeeds.AwaitedBy(view, first).IsEmpty
             || group.Tasks.Any(task =>
                 task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 } || Predecessors.Of(view, task) is not null

@@ -13,7 +13,7 @@ internal static class SealedBytes
     private const byte Version = 1;
     private const int NonceSize = 12;
     private const int TagSize = 16;
-    private const int Overhead = 1 + NonceSize + TagSize;
+    internal const int Overhead = 1 + NonceSize + TagSize;
 
     internal static byte[] Seal(ReadOnlySpan<byte> secret, string purpose, ReadOnlySpan<byte> plain)
     {

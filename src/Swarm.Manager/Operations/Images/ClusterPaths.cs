@@ -1,4 +1,6 @@
 using Swarm.Manager.Exec;
+using Swarm.Manager.Requests;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
@@ -9,19 +11,50 @@ namespace Swarm.Manager.Images;
 /// <summary>Asks the nodes which sources of mounts they have.</summary>
 internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
 {
-    internal Task<Answer[]> AskAsync(string[] paths, string[] volumes, CancellationToken cancellation)
+    internal Task<Answer[]> AskAsync(
+        string[] paths,
+        string[] volumes,
+        IEnumerable<(string Source, byte[]? Names)> contents,
+        CancellationToken cancellation
+    )
     {
-        var request = new MountSourcesRequest { Paths = [.. paths], Volumes = [.. volumes] };
-        return Task.WhenAll(
-            store.View.Nodes.Select(async node =>
+        var request = new MountSourcesRequest
+        {
+            Paths = [.. paths],
+            Volumes = [.. volumes],
+            Contents = [.. contents.Select(content => new ContentRequest { Source = content.Source, Names = content.Names })],
+        };
+        return Task.WhenAll(store.View.Nodes.Select(async node => Answer.Of(node, await AskAsync(node, request, cancellation))));
+    }
+
+    /// <summary>Refuses a rollback whose files cannot return. Its tasks would be rejected for the same reason.</summary>
+    /// <exception cref="ControlException">Tasks have written to another version of the files.</exception>
+    internal async Task CheckRollbackAsync(Service service, ServiceSpec target, CancellationToken cancellation)
+    {
+        var (map, task) = (new VolumeMap(store.View), VolumeMap.Prototype(service, 1));
+        foreach (var mount in target.Task.Container.Mounts.Where(mount => mount.VolumeLabels.ContainsKey(ProjectLabels.Path)))
+        {
+            var version = VersionIn(target, mount);
+            if (
+                version is null
+                || MountRecord.KindOf(target.Annotations.Labels, mount.Target) == SourceKind.Data
+                || map.View.Nodes.Find(map.Find(task, mount.Source)?.NodeId ?? "") is not { } node
+            )
             {
-                var found = await AskAsync(node, request, cancellation);
-                var name = TerminalText.Printable(node.Description.Hostname);
-                return found is null
-                    ? new Answer(name, false, [], [], [])
-                    : new(name, true, [.. found.Existing], [.. found.WithData], [.. found.OfDocker]);
-            })
-        );
+                continue;
+            }
+
+            var found = await AskAsync(node, new() { Contents = [new() { Source = mount.Source }] }, cancellation);
+            if (found?.Contents is [{ IsWritten: true } content] && content.Version != version)
+            {
+                throw ControlException.FailedPrecondition(
+                    $"the rollback cannot restore {mount.VolumeLabels[ProjectLabels.Path]}: {MountRecord.Conflict}"
+                );
+            }
+        }
+
+        static string? VersionIn(ServiceSpec spec, Mount mount) =>
+            spec.Task.Container.Secrets.FirstOrDefault(secret => secret.TargetPath == mount.Target)?.Id;
     }
 
     /// <summary>Returns whether a node has files there, or <c>null</c> if it does not respond.</summary>
@@ -49,5 +82,30 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
     }
 
     /// <inheritdoc cref="MountSources"/>
-    internal sealed record Answer(string Node, bool HasAnswered, string[] Existing, string[] WithData, string[] OfDocker);
+    internal sealed record Answer(
+        string Node,
+        bool HasAnswered,
+        string[] Existing,
+        string[] WithData,
+        string[] OfDocker,
+        Content[] Contents
+    )
+    {
+        internal static Answer Of(Node node, MountSources? response)
+        {
+            var (name, found) = (TerminalText.Printable(node.Description.Hostname), response ?? new());
+            var contents = found.Contents.Select(one => new Content(
+                one.Source,
+                one.IsWritten,
+                one.IsEmpty,
+                one.Version,
+                one.Mark,
+                one.Extra
+            ));
+            return new(name, response is not null, [.. found.Existing], [.. found.WithData], [.. found.OfDocker], [.. contents]);
+        }
+    }
+
+    /// <inheritdoc cref="SourceContent"/>
+    internal sealed record Content(string Source, bool IsWritten, bool IsEmpty, string Version, string? Mark, string? Extra);
 }

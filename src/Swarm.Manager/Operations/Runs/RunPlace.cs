@@ -23,8 +23,14 @@ internal sealed record RunPlace(ulong Slot, Node? Node)
             .ThenBy(task => task.Slot)
             .ThenByDescending(task => task.Meta.CreatedAt)
             .FirstOrDefault();
-        var slot = service.Spec.Mode.IsPerNode() ? 0 : latest?.Slot ?? 1;
-        var (model, last) = (VolumeMap.Prototype(service, slot), allowed.GetValueOrDefault(latest?.NodeId ?? ""));
+        var anonymous = AnonymousHome.Of(view, service);
+        var slot = service.Spec.Mode.IsPerNode() ? 0 : anonymous?.Slot ?? latest?.Slot ?? 1;
+        var (model, last) = (VolumeMap.Prototype(service, slot), allowed.GetValueOrDefault(anonymous?.Node.Id ?? latest?.NodeId ?? ""));
+        if (anonymous is not null && last is not null)
+        {
+            Reachable(last, "its anonymous volumes");
+        }
+
         return new(slot, NodeOf(new VolumeMap(view), service.Spec, model, [.. allowed.Values], last));
     }
 
@@ -51,7 +57,8 @@ internal sealed record RunPlace(ulong Slot, Node? Node)
                 throw new ControlException(
                     409,
                     $"no task of {model.ServiceName} has shown which node has the data in {bind.Source}. "
-                        + $"Name it: swarm service update --constraint-add node.hostname==NODE {model.ServiceName}"
+                        + "Name it in the compose file, "
+                        + $"or with swarm service update --constraint-add node.hostname==NODE {model.ServiceName}"
                 );
             }
         }

@@ -74,6 +74,9 @@ internal sealed class ServicePass(
 
     internal bool IsStable(SwarmTask task) => Service.History.StateOf(task.Revision) == RevisionState.Stable;
 
+    /// <summary>The number of the slot that keeps its anonymous volumes, if there is one.</summary>
+    internal ulong[] KeepingSlots => field ??= AnonymousHome.Of(View, Service) is { } home ? [home.Slot] : [];
+
     /// <summary>Ranks a slot for each choice among them. Those with the lowest rank are updated and removed first.</summary>
     internal (bool Serves, bool IsStable) RankOf(Slot slot) => (slot.Live.Any(Serves), slot.Live.Any(IsStable));
 

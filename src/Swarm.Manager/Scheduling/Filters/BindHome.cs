@@ -7,21 +7,6 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>The node on whose own disk a task has its data, in a bind mount. The cluster cannot move it, so the task returns.</summary>
 internal sealed record BindHome(Node Node, string Source)
 {
-    /// <summary>What services mount from these directories belongs to the machine.</summary>
-    private static readonly string[] SystemFolders =
-    [
-        "/dev/",
-        "/etc/",
-        "/lib/",
-        "/proc/",
-        "/run/",
-        "/sys/",
-        "/tmp/",
-        "/var/lib/docker/",
-        "/var/log/",
-        "/var/run/",
-    ];
-
     internal static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(HoldsData);
 
     /// <summary>Returns <c>null</c> if the task is free. Constraints that exclude the node are the operator's wish to leave it.</summary>
@@ -35,7 +20,7 @@ internal sealed record BindHome(Node Node, string Source)
         var constraints = Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? [];
         var homes =
             from mount in MountsOf(service.Spec, task)
-            let key = KeyOf(task, mount)
+            let key = RecordedKeyOf(view, task, mount)
             from node in view.Nodes
             where node.BindData.Contains(key) && constraints.All(constraint => constraint.IsSatisfiedBy(node))
             where
@@ -67,6 +52,32 @@ internal sealed record BindHome(Node Node, string Source)
         $"the task's data is in {Source} on node {Node.Description.Hostname}. "
         + "To leave that node, copy the data, and constrain the service to the new one";
 
+    /// <summary>
+    /// A mount without an entry takes one for the same files: of its service under another spelling, or of a removed service of its stack.
+    /// </summary>
+    private static string RecordedKeyOf(StoreView view, SwarmTask task, Mount mount)
+    {
+        var (own, keys) = (KeyOf(task, mount), view.Nodes.SelectMany(node => node.BindData));
+        if (keys.Contains(own))
+        {
+            return own;
+        }
+
+        var removed =
+            from service in Enumerable.Reverse(view.Cluster?.RemovedServices ?? [])
+            where StackName.Of(service.Annotations.Labels) == StackName.Of(task.ServiceLabels)
+            where view.Services.FindByName(service.Annotations.Name) is null
+            select service.Annotations.Name;
+        var related =
+            from name in removed.Prepend(task.ServiceName)
+            from key in keys
+            let entry = Parse(key)
+            where (entry.Service, entry.Slot) == (name, Parse(own).Slot)
+            where MountPaths.Contains(entry.Source, mount.Source) || MountPaths.Contains(mount.Source, entry.Source)
+            select key;
+        return related.FirstOrDefault(own);
+    }
+
     private static IEnumerable<Mount> DataMountsOf(ServiceSpec service, SwarmTask task) =>
         from mount in task.Spec.Container.Mounts.Where(HoldsData)
         where service.Mode == ServiceMode.Replicated && service.Annotations.Labels.GetValueOrDefault(VolumeLabel.Name) is null or ""
@@ -75,7 +86,5 @@ internal sealed record BindHome(Node Node, string Source)
     private static bool IsPerSlot(Mount mount) => mount.Source.Contains(".Task.Slot", StringComparison.Ordinal);
 
     internal static bool HoldsData(Mount mount) =>
-        mount is { Type: MountType.Bind, ReadOnly: false, Source: not "/" }
-        && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
-        && !SystemFolders.Any(folder => (mount.Source + "/").StartsWith(folder, StringComparison.Ordinal));
+        mount is { Type: MountType.Bind, ReadOnly: false } && !MountPaths.IsOfSystem(mount.Source);
 }

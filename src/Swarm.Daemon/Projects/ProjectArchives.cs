@@ -5,11 +5,11 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Engine;
 using Swarm.Engine.Images;
+using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
 using Swarm.RegistryServer.Http;
-using Swarm.Security;
 
 namespace Swarm.Daemon;
 
@@ -19,8 +19,6 @@ namespace Swarm.Daemon;
 /// </summary>
 internal static class ProjectArchives
 {
-    private const string Purpose = "project files";
-
     private const int KeyBytes = 32;
 
     /// <summary>Compression enlarges random bytes a little.</summary>
@@ -38,43 +36,56 @@ internal static class ProjectArchives
                 throw EngineException.BadRequest($"an archive needs a Content-Length of at most {MaxBytes} bytes");
             }
 
-            var (archive, key) = (new byte[length], RandomNumberGenerator.GetBytes(KeyBytes));
-            await context.Request.Body.ReadExactlyAsync(archive, context.RequestAborted);
-            var box = SealedBytes.Seal(key, Purpose, archive);
+            var key = RandomNumberGenerator.GetBytes(KeyBytes);
+            var inChunks = access.Store.View.Nodes.All(node => node.Description.KnowsKinds);
+            using var blob = storage.Blobs.Begin(2 * MaxBytes);
+            storage.Reserve().Take((int)length);
+            await SealedArchive.SealAsync(key, context.Request.Body, box => blob.Append(box), inChunks, context.RequestAborted);
+            var digest = blob.Commit(before: _ => { });
             try
             {
-                await writer.WriteAsync(OwnRepositories.Files, box, context.RequestAborted);
+                await writer.AddAsync(OwnRepositories.Files, digest, blob.Count, () => Task.CompletedTask, context.RequestAborted);
             }
             catch (RegistryError e)
             {
                 throw new EngineException(503, e.Message, e);
             }
 
-            var labels = new Dictionary<string, string?> { [ProjectLabels.Blob] = $"{Digest.Of(box)}" };
+            var labels = new Dictionary<string, string?> { [ProjectLabels.Blob] = $"{digest}" };
             await context.WriteJsonAsync(new Api.Wire.SecretSpec { Data = key, Labels = labels }, Api.Wire.SwarmJson.Default.SecretSpec);
         });
 
-    /// <summary>Returns the compressed archive that a secret has, or unlocks.</summary>
-    /// <exception cref="IOException">No manager provides it.</exception>
-    internal static async Task<byte[]> LoadAsync(Secret secret, IImagePeers peers, CancellationToken cancellation)
+    /// <summary>Writes the compressed archive that a secret unlocks to a file.</summary>
+    /// <exception cref="IOException">No manager provides it, or the disk is full.</exception>
+    internal static async Task LoadAsync(Secret secret, string path, IImagePeers peers, TimeProvider time, CancellationToken cancellation)
     {
-        if (!Digest.TryParse(secret.Annotations.Labels.GetValueOrDefault(ProjectLabels.Blob, ""), out var digest))
+        if (!Digest.TryParse(secret.Annotations.Labels[ProjectLabels.Blob], out var digest))
         {
-            return secret.Data;
+            throw new IOException($"the label {ProjectLabels.Blob} of its secret is not a digest");
         }
 
         var failure = "none has them";
         await foreach (var peer in peers.ConnectAsync(digest, cancellation))
         {
             using var manager = peer;
-            (manager.Timeout, manager.MaxResponseContentBufferSize) = (LoadLimit, 2 * MaxBytes);
+            using var limit = new CancellationTokenSource(LoadLimit, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
             try
             {
-                var box = await manager.GetByteArrayAsync(new Uri($"/v2/stacks/blobs/{digest}", UriKind.Relative), cancellation);
-                return SealedBytes.Open(secret.Data, Purpose, box) ?? throw new IOException("they are damaged");
+                await using var archive = await manager.GetStreamAsync(
+                    new Uri($"/v2/stacks/blobs/{digest}", UriKind.Relative),
+                    either.Token
+                );
+                await using var file = File.Create(path);
+                File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+                await SealedArchive.OpenAsync(secret.Data, archive, file, either.Token);
+                return;
             }
             catch (Exception e)
-                when (e is HttpRequestException or IOException or TaskCanceledException { InnerException: TimeoutException })
+                when (e is HttpRequestException or IOException or OperationCanceledException
+                    && !cancellation.IsCancellationRequested
+                    && !(e is IOException error && LinuxError.IsNoSpace(error))
+                )
             {
                 failure = e.Message;
             }

@@ -1,0 +1,36 @@
+using Swarm.Model;
+using Swarm.Model.Templates;
+using Swarm.Store;
+
+namespace Swarm.Manager.Control;
+
+/// <summary>Keeps <see cref="Cluster.RemovedServices"/>.</summary>
+internal static class RemovedServices
+{
+    internal const int MaxCount = 200;
+
+    private static readonly string[] Labels = [StackName.Label, ProjectLabels.Kinds, ProjectLabels.Node, VolumeLabel.Name];
+
+    /// <summary>Returns a transaction that records the removal of a service, if a later deployment needs to know of it.</summary>
+    internal static StoreTransaction Record(StoreView view, ServiceSpec spec)
+    {
+        var (transaction, labels) = (new StoreTransaction(), spec.Annotations.Labels);
+        if (view.Cluster is not { } cluster || !labels.ContainsKey(StackName.Label))
+        {
+            return transaction;
+        }
+
+        var removed = new RemovedService
+        {
+            Annotations = spec.Annotations with { Labels = labels.RemoveRange(labels.Keys.Except(Labels)) },
+            Mounts = [.. spec.Task.Container.Mounts.Where(mount => NamedVolume.IsLocal(mount) || mount.Type == MountType.Bind)],
+        };
+        var all = cluster.RemovedServices.RemoveAll(other => other.Annotations.Name == spec.Annotations.Name);
+        if (!removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node))
+        {
+            all = [.. all.Append(removed).TakeLast(MaxCount)];
+        }
+
+        return all.SequenceEqual(cluster.RemovedServices) ? transaction : transaction.Update(cluster with { RemovedServices = all });
+    }
+}

@@ -1,0 +1,28 @@
+namespace Swarm.Model;
+
+/// <summary>Judges the sources and targets of mounts by their text.</summary>
+internal static class MountPaths
+{
+    /// <summary>What services mount from these directories belongs to the machine.</summary>
+    private static readonly string[] Folders =
+    [
+        "/dev/",
+        "/etc/",
+        "/lib/",
+        "/proc/",
+        "/run/",
+        "/sys/",
+        "/tmp/",
+        "/var/lib/docker/",
+        "/var/log/",
+        "/var/run/",
+    ];
+
+    /// <summary>Returns whether a path is the other one, or a directory above it.</summary>
+    internal static bool Contains(string outer, string inner) =>
+        (inner + "/").StartsWith(outer.TrimEnd('/') + "/", StringComparison.Ordinal);
+
+    /// <summary>Returns whether a path belongs to the machine, and so has no data of a service.</summary>
+    internal static bool IsOfSystem(string path) =>
+        path == "/" || path.EndsWith(".sock", StringComparison.Ordinal) || Folders.Any(folder => Contains(folder, path));
+}
