@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Deployment;
 using Swarm.Compose.Mounts;
 
 namespace Swarm.Compose.Tests;
@@ -8,14 +9,25 @@ public sealed class MountPlanTests : IDisposable
 {
     private readonly Files _files = new Files().With("conf/a", "1").With("app.conf", "1").With("acme.json", "");
     private readonly List<string> _warnings = [];
-    private readonly List<Service> _deployed = [];
+    private readonly List<ServiceSpec> _deployed = [];
+    private readonly List<SentArchive> _archives = [];
+    private DeployOptions _options = new(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
+    private ProjectPlan _plan = null!;
+    private PlacedService[] _placed = [];
+    private bool _isSilent;
     private string[] _onFirstNode = [];
 
     public void Dispose() => _files.Dispose();
 
     [Theory]
-    [InlineData("./app.conf:/t", 1, "sent ./app.conf /t")]
-    [InlineData("$ROOT/app.conf:/t", 1, "sent ./app.conf /t")]
+    [InlineData("./app.conf:/t", 1, "volume shop_file_app.conf/app.conf /t, sent ./app.conf /t")]
+    [InlineData("./app.conf:/t:files", 1, "sent ./app.conf /t")]
+    [InlineData("{type: bind, source: ./conf, target: /t, x-swarm: files}", 1, "sent ./conf /t")]
+    [InlineData("'./conf:/t:ro,data'", 1, "volume shop_dir_conf /t, sent ./conf /t")]
+    [InlineData("./conf:/t:node", 1, "bind $ROOT/conf /t")]
+    [InlineData("./conf:/t, ./conf/db:/t/db", 1, "volume shop_dir_conf /t, volume shop_dir_conf_db /t/db, sent ./conf /t")]
+    [InlineData("./conf:/t, ./conf/a:/u:ro", 1, "volume shop_dir_conf /t, volume shop_dir_conf/a /u, sent ./conf /t, sent ./conf /u")]
+    [InlineData("$ROOT/app.conf:/t:ro", 1, "sent ./app.conf /t")]
     [InlineData("./conf:/t:ro", 1, "sent ./conf /t")]
     [InlineData("./conf/:/t", 2, "sent ./conf /t")]
     [InlineData("./conf:/t", 1, "volume shop_dir_conf /t, sent ./conf /t")]
@@ -31,12 +43,12 @@ public sealed class MountPlanTests : IDisposable
     [InlineData("./ap.conf:/t:ro", 1, "./ap.conf does not exist")]
     [InlineData("./uploads:/t", 2, "tasks on several nodes cannot share the data in ./uploads")]
     [InlineData("./large:/t:ro", 1, "cannot send ./large: it is larger than 100MB")]
-    [InlineData("./left:/t", 1, "./left becomes a volume")]
+    [InlineData("./conf/a:/u:ro, ./conf:/t:data", 1, "./conf/a is inside the data of ./conf")]
+    [InlineData("name:/t:files", 1, "only a path can be declared as files")]
     public void Source_that_would_not_work_is_refused(string volumes, int replicas, string expected)
     {
         using var large = File.Create($"{_files.Root}/large");
         large.SetLength(100_000_001);
-        _onFirstNode = [$"{_files.Root}/left"];
         Assert.StartsWith(
             $"compose.yaml:1: services.a.volumes[0]: {expected}",
             Files.ErrorOf(() => Plan(volumes, replicas)),
@@ -51,7 +63,7 @@ public sealed class MountPlanTests : IDisposable
         Assert.Equal("sent ./conf /t", Plan("./conf:/t:ro"));
 
         _onFirstNode = [$"{_files.Root}/conf"];
-        Assert.Equal($"bind {_files.Root}/conf /t", Plan("./conf:/t"));
+        Assert.Equal("bind $ROOT/conf /t", Plan("./conf:/t"));
     }
 
     [Fact]
@@ -59,7 +71,9 @@ public sealed class MountPlanTests : IDisposable
     {
         Deployed("/old/db");
         _onFirstNode = ["/old/db"];
-        Assert.Contains("has its data in /old/db", Files.ErrorOf(() => Plan("./db:/t")), StringComparison.Ordinal);
+        Assert.Contains("has in /old/db on the nodes", Files.ErrorOf(() => Plan("./db:/t")), StringComparison.Ordinal);
+        _options = _options with { KeepsData = true };
+        Assert.Equal("bind /old/db /t", Plan("./db:/t"));
     }
 
     [Fact]
@@ -67,60 +81,183 @@ public sealed class MountPlanTests : IDisposable
     {
         _onFirstNode = ["shop_dir_conf"];
         Assert.Equal("volume shop_dir_conf /t", Plan("./conf:/t"));
-        Assert.StartsWith("./conf is not sent", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.Contains("./conf is data, so its files here are not sent", Assert.Single(_warnings), StringComparison.Ordinal);
         Assert.Contains("cannot share", Files.ErrorOf(() => Plan("./conf:/t", 2)), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("./conf/a")]
-    [InlineData("./link")]
-    public void Copy_that_misses_the_writes_to_a_volume_is_named(string copy)
+    [Fact]
+    public void Copy_that_misses_the_writes_to_a_volume_is_named()
     {
         File.CreateSymbolicLink($"{_files.Root}/link", "conf");
-        Plan($"./conf:/t, {copy}:/u:ro");
-        Assert.Contains($"{copy} does not show what tasks write to ./conf", Assert.Single(_warnings), StringComparison.Ordinal);
+        Plan("./conf:/t, ./link:/u:ro");
+        Assert.Contains("./link does not show what tasks write to ./conf", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
-    private void Deployed(string source)
+    [Theory]
+    [InlineData("./conf:/t:files", "./conf:/t", "files")]
+    [InlineData("./conf:/t:data", "./conf:/t", "data")]
+    [InlineData("./conf:/t:data", "./conf:/t:ro", "data")]
+    [InlineData("./conf:/t:node", "./conf:/t", "node")]
+    [InlineData("./later:/t", "./later:/t", "data")]
+    [InlineData("./conf:/t:ro", "./conf:/t", "undeclared")]
+    [InlineData("./conf:/t", "./conf:/t:ro", "files")]
+    public void Kind_changes_only_by_a_declaration(string first, string second, string kind)
     {
-        var container = new ContainerSpec
-        {
-            Mounts =
-            [
-                new()
-                {
-                    Type = "bind",
-                    Source = source,
-                    Target = "/t",
-                },
-            ],
-        };
-        _deployed.Add(
-            new Service
-            {
-                ID = "a",
-                Spec = new()
-                {
-                    Name = "shop_a",
-                    TaskTemplate = new() { ContainerSpec = container },
-                },
-            }
-        );
+        Deploy(first);
+        _files.With("later/a", "1");
+        Plan(second);
+        Assert.Equal(kind, _plan.Stack.Services[0].Records["swarm.stack.kinds"]!.Split(':')[2]);
     }
 
-    private string Plan(string volumes, int replicas = 1)
+    [Theory]
+    [InlineData("./conf:/t", "./conf:/t:files")]
+    [InlineData("./conf/uploads:/t", "./conf:/r:ro,files")]
+    public void Replicas_that_would_not_see_the_writes_of_another_service_need_a_declaration(string written, string line)
+    {
+        const string readers = ", b: {image: b, scale: 2, volumes: ['./conf:/r:ro']}";
+        Assert.Contains(line, Files.ErrorOf(() => Plan(written, others: readers)), StringComparison.Ordinal);
+        Plan(
+            line.StartsWith(written, StringComparison.Ordinal) ? line : written,
+            others: readers.Replace(line[..^6], line, StringComparison.Ordinal)
+        );
+        Assert.IsType<InCopy>(_plan.Mounts[^1].Home);
+
+        Plan(written, others: readers.Replace("2", "1", StringComparison.Ordinal));
+        Assert.Equal(_plan.Mounts[0].Home, _plan.Mounts[^1].Home);
+    }
+
+    [Fact]
+    public void Replicas_get_data_of_their_nodes_with_consent()
+    {
+        Plan("", others: ", b: {image: b, volumes: ['./conf:/t:data'], deploy: {replicas: 2, labels: [swarm.volume=shared]}}");
+        Assert.Equal("shop_dir_conf", Assert.Single(_plan.Mounts).Home.Name);
+    }
+
+    [Fact]
+    public void Edit_waits_for_the_node_of_its_volume_and_other_changes_do_not()
+    {
+        Deploy("./conf:/t");
+        (_onFirstNode, _isSilent) = (["shop_dir_conf"], true);
+        Assert.Equal("volume shop_dir_conf /t, sent ./conf /t", Plan("./conf:/t"));
+        _files.With("conf/a", "2");
+        Assert.Contains("no node can say", Files.ErrorOf(() => Plan("./conf:/t")), StringComparison.Ordinal);
+        Assert.Equal(("volume shop_dir_conf /t, sent ./conf /t", "sent ./conf /t"), (Plan("./conf:/t:data"), Plan("./conf:/t:files")));
+    }
+
+    [Theory]
+    [InlineData("./conf:/app/conf", ".:/app", "/app/conf would lose the data")]
+    [InlineData(".:/app:data", ".:/app:data, ./conf:/app/conf", "./conf is inside the data of .")]
+    [InlineData("./conf:/t:data", "./conf:/t:files", "/t would lose the data")]
+    [InlineData("./db:/t", "./db/part:/t", "/t would lose the data")]
+    public void Change_that_would_hide_writes_or_edits_is_refused(string first, string second, string problem)
+    {
+        Deploy(first);
+        _onFirstNode = [_plan.Mounts[0].Home.Name];
+        Assert.Contains(problem, Files.ErrorOf(() => Plan(second)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Former_source_does_not_lead_to_the_data_that_another_has_taken_over()
+    {
+        Deploy("./db:/t, one:/n");
+        (_onFirstNode, _options) = (["shop_dir_db", "shop_one"], _options with { KeepsData = true });
+        Deploy("../db:/t, two:/n");
+        Assert.Equal("volume shop_dir_db /t, volume shop_one /n, volume shop_dir_db-2 /u", Plan("../db:/t, two:/n, ./db:/u"));
+        var error = Files.ErrorOf(() => Plan("../db:/t, two:/n", others: ", b: {image: b, volumes: ['one:/u']}"));
+        Assert.Contains("shop_two already stands for volume shop_one", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void New_volume_is_compared_with_the_data_that_a_node_has_at_its_path()
+    {
+        _onFirstNode = [$"{_files.Root}/conf"];
+        Plan("./conf:/t");
+        var (question, problem) = Assert.Single(_plan.Remarks.Comparisons);
+        Assert.Equal(_onFirstNode[0], question.Source);
+        Assert.Contains("write ./conf:/t:node", problem("table", "m1"), StringComparison.Ordinal);
+        Assert.Equal(("bind $ROOT/conf /t", 0), (Plan("./conf:/t:node"), _plan.Remarks.Comparisons.Count));
+    }
+
+    [Theory]
+    [InlineData("", null, "m1")]
+    [InlineData("w1 w1", null, "w1")]
+    [InlineData("m1 w1", null, null)]
+    [InlineData("m1 w1", "m1", "m1")]
+    public void Project_for_one_machine_keeps_the_nodes_that_it_has(string nodes, string? asked, string? expected)
+    {
+        _placed = [.. nodes.Split(' ').Zip(["shop_a", "shop_b"], (node, service) => new PlacedService(service, node))];
+        _options = _options with { Node = asked };
+        Plan("/var/run/docker.sock:/s", others: ", b: {image: b}, c: {image: c, deploy: {}}");
+        Assert.Equal(
+            [expected, expected, null],
+            _plan.Stack.Services.Select(service => service.Records.GetValueOrDefault("swarm.stack.node"))
+        );
+        Assert.Equal(expected is null, _warnings.Exists(warning => warning.Contains("--node m1 moves them", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Missing_or_large_source_can_keep_its_volume_or_come_from_the_nodes()
+    {
+        Deploy("./conf:/t");
+        _onFirstNode = ["shop_dir_conf"];
+        Directory.Delete($"{_files.Root}/conf", recursive: true);
+        Assert.Contains("write ./conf:/t:data", Files.ErrorOf(() => Plan("./conf:/t")), StringComparison.Ordinal);
+        using var large = File.Create($"{_files.With("conf/a", "1").Root}/conf/large");
+        large.SetLength(100_000_001);
+        Assert.Contains("write ./conf:/t:data", Files.ErrorOf(() => Plan("./conf:/t")), StringComparison.Ordinal);
+        Assert.StartsWith("volume shop_dir_conf /t", Plan("./conf:/t:data"), StringComparison.Ordinal);
+
+        _onFirstNode = [];
+        Assert.Contains("write ./conf:/t:node", Files.ErrorOf(() => Plan("./conf:/t")), StringComparison.Ordinal);
+        Assert.Equal("bind $ROOT/conf /t", Plan("./conf:/t:node"));
+    }
+
+    [Fact]
+    public void Record_of_the_first_format_is_read()
+    {
+        Deployed("/old/db");
+        _deployed[0] = _deployed[0] with
+        {
+            Labels = new Dictionary<string, string?> { ["swarm.stack.kinds"] = "junk,/new%20db:/t:node:/old/db" },
+        };
+        Assert.Equal("bind /old/db /t", Plan("/new db:/t"));
+    }
+
+    private void Deployed(string source) => _deployed.Add(_files.Service($"volumes: ['{source}:/t']").Spec with { Name = "shop_a" });
+
+    private void Deploy(string volumes)
+    {
+        Plan(volumes);
+        _deployed.Clear();
+        _deployed.AddRange(_plan.Stack.Services.Select(service => service.WithRecords(service.Spec)));
+        _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
+    }
+
+    private string Plan(string volumes, int replicas = 1, string others = "")
     {
         _files.Variables["ROOT"] = _files.Root;
-        _files.With("compose.yaml", $$"""services: {a: {image: a, volumes: [{{volumes}}], scale: {{replicas}} } }""");
-        var survey = new StackPaths([new("m1", true, _onFirstNode, _onFirstNode, []), new("w1", true, [], [], [])], [], []);
-        var stack = new MountPlan(StackConversion.ConvertWithBuilds(_files.Load()), _deployed, _warnings.Add).Apply(survey);
-        var container = stack.Services[0].Spec.TaskTemplate!.ContainerSpec!;
-        var mounts = container.Mounts!.Select(mount =>
-            $"{mount.Type} {Path.Join(mount.Source, mount.VolumeOptions?.Subpath)} {mount.Target}"
+        _files.With(
+            "compose.yaml",
+            $$"""{services: {a: {image: a, volumes: [{{volumes}}], scale: {{replicas}} }{{others}} }, volumes: {one: , two: } }"""
         );
-        return string.Join(
-            ", ",
-            mounts.Concat((container.Secrets ?? []).Select(secret => $"sent {secret.SecretName} {secret.File!.Name}"))
+        var shown = _isSilent ? [] : _onFirstNode;
+        ContentAnswer[] contents = [.. shown.Select(source => new ContentAnswer(source, IsWritten: true, IsEmpty: false, "./conf"))];
+        var survey = new StackPaths([new("m1", !_isSilent, shown, shown, [], contents), new("w1", true, [], [], [])], _onFirstNode, []);
+        var stack = StackConversion.ConvertWithBuilds(_files.Load());
+        _plan = new ProjectPlan(
+            stack,
+            new StackState(stack, _deployed, _archives, new([], [], [], _placed, ["m1", "w1"], [], true), survey),
+            _options
         );
+        _warnings.AddRange(_plan.Remarks.Warnings);
+        if (_plan.Remarks.Problems is [_, ..] problems)
+        {
+            throw new ComposeException(string.Join('\n', problems));
+        }
+
+        var spec = _plan.Stack.Services[0].Spec;
+        var mounts = spec.Mounts().Select(mount => $"{mount.Type} {Path.Join(mount.Source, mount.VolumeOptions?.Subpath)} {mount.Target}");
+        var secrets = spec.Secrets().Select(secret => $"sent {secret.SecretName} {secret.File!.Name}");
+        return string.Join(", ", mounts.Concat(secrets)).Replace(_files.Root, "$ROOT", StringComparison.Ordinal);
     }
 }

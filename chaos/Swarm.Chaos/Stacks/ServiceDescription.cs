@@ -39,7 +39,7 @@ internal static class ServiceDescription
             [
                 .. (template.ContainerSpec.Mounts ?? [])
                     .Where(mount => IsLocalData(mount) && mount.Type == "bind")
-                    .Where(mount => !service.Binds.Any(bind => bind.IsRelative && bind.Target == mount.Target))
+                    .Where(mount => !service.Mounts.Any(bind => bind.IsRelative && bind.Target == mount.Target))
                     .Select(mount => mount.Target!),
             ],
             StopsByKill = template.ContainerSpec.StopSignal is "SIGKILL" or "KILL" or "9",
@@ -58,7 +58,7 @@ internal static class ServiceDescription
 
     /// <summary>
     /// Whether a mount keeps data on a single node. Folders of the machine often contain only sources or settings, so they
-    /// count only where data is usually kept. Anonymous volumes end with their container.
+    /// count only where data is usually kept. Anonymous volumes do not survive a failover.
     /// </summary>
     private static bool IsLocalData(Mount mount) =>
         mount is { ReadOnly: not true, Source.Length: > 0, Target: { } target }

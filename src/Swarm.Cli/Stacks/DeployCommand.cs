@@ -26,6 +26,9 @@ internal static class DeployCommand
         var withAuth = flags.Switch("with-registry-auth", null, "Send the credentials of the registry to the nodes");
         var build = flags.Switch("build", null, "Also build the services that name an image");
         var dryRun = flags.Switch("dry-run", null, "Only show what would be built, sent, created, changed and removed");
+        var keep = flags.Switch("keep-data", null, "Let a mount whose source has changed continue with the data that it has");
+        var force = flags.Switch("force", null, "Deploy although a service loses data, or data gets a second writer");
+        var node = flags.Text("node", null, "Node for a project that assumes one machine");
         var wait = new WaitFlags(flags, detaches: true);
         return new Command("STACK", "Create or update a stack from compose files", flags, ArgumentCount.Exactly(1), async call =>
         {
@@ -33,6 +36,11 @@ internal static class DeployCommand
             if (!Enum.TryParse<ResolveImage>(resolve.Value, ignoreCase: true, out var when))
             {
                 throw new CommandException($"Invalid option {resolve.Value} for flag --resolve-image");
+            }
+
+            if (session.IsDocker && (keep.Value || node.Value is [_, ..]))
+            {
+                throw new CommandException("docker's stacks have no --keep-data and no --node: use `swarm stack deploy`");
             }
 
             var project = files.Load(session, call.Arguments[0]);
@@ -48,7 +56,12 @@ internal static class DeployCommand
             }
 
             var built = await StackBuilds.CurrentAsync(call, stack.Builds);
-            var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value);
+            var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value)
+            {
+                Forces = force.Value,
+                KeepsData = keep.Value,
+                Node = node.Value is [_, ..] name ? name : null,
+            };
             var progress = wait.IsQuiet ? TextWriter.Null : session.Out;
             var deployment = new StackDeployment(session.Engine, stack, options, Say, session.Error.WriteLine)
             {
@@ -61,7 +74,9 @@ internal static class DeployCommand
                 return 0;
             }
 
-            return await wait.WaitAsync(session, await deployment.DeployAsync(call.Cancellation), call.Cancellation);
+            var status = await wait.WaitAsync(session, await deployment.DeployAsync(call.Cancellation), call.Cancellation);
+            await deployment.VerifyAsync(call.Cancellation);
+            return status;
 
             void Say(string line)
             {

@@ -1,6 +1,8 @@
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
+using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Conversion;
 
@@ -37,10 +39,10 @@ internal static class MountConversion
         return mounts.Count == 0 ? null : mounts;
     }
 
-    internal static IEnumerable<StackBind> BindsOf(Section service) =>
+    internal static IEnumerable<StackMount> DetailsOf(Section service) =>
         from volume in service.Maps("volumes")
-        where volume.Text("type") == "bind"
-        select new StackBind(volume.Text("target") ?? "", volume.Value("source") is ComposeScalar { WasRelative: true }, volume.Place);
+        let isRelative = volume.Value("source") is ComposeScalar { WasRelative: true }
+        select new StackMount(volume.Text("target") ?? "", isRelative, KindOf(volume), volume.Place);
 
     /// <summary>Validates a volume, including those that no service uses.</summary>
     internal static void Check(string key, Section section, ConversionContext context) => Volume(key, section, context);
@@ -64,14 +66,30 @@ internal static class MountConversion
             TmpfsOptions = volume.Map("tmpfs") is { } tmpfs ? TmpfsOptions(tmpfs) : null,
             VolumeOptions = volume.Map("volume") is { } own ? VolumeOptions(own) : null,
         };
+        var kind = volume.Word(ShortVolume.KindKey, "files", "data", "node");
         volume.End();
         return type switch
         {
+            "volume" when (kind, source) is ("files", null or "") => Disposable(mount),
+            not "bind" when kind is not null && (kind, source) is not ("data", [_, ..]) => throw volume.Error(
+                $"only a path can be declared as {kind}"
+            ),
             "bind" when source is null => throw volume.Error("a bind mount requires a source"),
             "bind" => mount with { Source = source, BindOptions = WithFolder(mount.BindOptions ?? new BindOptions()) },
             "volume" when source is { Length: > 0 } => Named(mount, source, volume, context),
             _ => mount with { Source = source },
         };
+    }
+
+    private static SourceKind? KindOf(Section volume) =>
+        Enum.TryParse<SourceKind>(volume.Text(ShortVolume.KindKey), ignoreCase: true, out var kind) ? kind : null;
+
+    private static Mount Disposable(Mount mount)
+    {
+        var options = mount.VolumeOptions ?? new VolumeOptions();
+        var labels = options.Labels?.ToDictionary() ?? [];
+        labels[Model.VolumeLabel.Name] = Model.VolumeLabel.Disposable;
+        return mount with { VolumeOptions = options with { Labels = labels } };
     }
 
     /// <summary>Creates a missing folder on the host unless the file forbids it, as the compose specification says.</summary>

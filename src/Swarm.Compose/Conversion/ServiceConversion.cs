@@ -107,7 +107,8 @@ internal static class ServiceConversion
             IsImpliedJob = runsOnce,
             CanBeBuilt = section.Has("build") && context.Builds?.Exists(build => build.Image == image) == false,
             Place = section.Place,
-            Binds = [.. MountConversion.BindsOf(section)],
+            Mounts = [.. MountConversion.DetailsOf(section)],
+            HasDeploySection = section.Has("deploy"),
         };
     }
 

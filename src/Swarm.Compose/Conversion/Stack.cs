@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Swarm.Api.Wire;
 
 namespace Swarm.Compose.Conversion;
@@ -40,11 +41,35 @@ public sealed record StackService(string Key, ServiceSpec Spec)
     /// <summary>Its file, line and path, for messages.</summary>
     internal string? Place { get; init; }
 
-    internal IReadOnlyList<StackBind> Binds { get; init; } = [];
+    internal IReadOnlyList<StackMount> Mounts { get; init; } = [];
+
+    internal bool HasDeploySection { get; init; }
+
+    /// <summary>The labels in which the deployment records its decisions. They are no reason to run a job again.</summary>
+    internal ImmutableDictionary<string, string?> Records { get; init; } = [];
+
+    /// <summary>Adds the records to a spec, and the constraint to the node that they name.</summary>
+    internal ServiceSpec WithRecords(ServiceSpec spec)
+    {
+        var task = spec.TaskTemplate!;
+        if (Records.GetValueOrDefault(Model.ProjectLabels.Node) is { } node)
+        {
+            var placement = task.Placement ?? new Placement();
+            task = task with { Placement = placement with { Constraints = [.. placement.Constraints ?? [], $"node.hostname=={node}"] } };
+        }
+
+        return Records.IsEmpty
+            ? spec
+            : spec with
+            {
+                TaskTemplate = task,
+                Labels = Records.UnionBy(spec.Labels!, label => label.Key).ToDictionary(),
+            };
+    }
 }
 
-/// <summary>What only the compose file knows of a bind mount.</summary>
-internal sealed record StackBind(string Target, bool IsRelative, string Place);
+/// <summary>What only the compose file knows of a mount.</summary>
+internal sealed record StackMount(string Target, bool IsRelative, Model.SourceKind? Declared, string Place);
 
 /// <param name="Request">The network to create, or <c>null</c> for an external network.</param>
 public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request);

@@ -14,7 +14,7 @@ public static class StackLabels
     /// <summary>
     /// Label of a secret: a digest to detect changes of its content, see <see cref="Deployment.ContentMark"/>.
     /// </summary>
-    public const string Mark = "swarm.stack.mark";
+    public const string Mark = Model.ProjectLabels.Mark;
 
     /// <summary>Label of a job: the digest of its spec. If it changes, the job runs again.</summary>
     public const string Spec = "swarm.stack.spec";

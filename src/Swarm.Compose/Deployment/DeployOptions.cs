@@ -4,7 +4,17 @@ namespace Swarm.Compose.Deployment;
 /// <param name="ResolveImage">When to resolve the tags of images to digests.</param>
 /// <param name="CredentialsOf">Returns the X-Registry-Auth value for an image, or <c>null</c> for anonymous access.</param>
 /// <param name="WithRegistryAuth">Whether to pass these credentials to the nodes.</param>
-public sealed record DeployOptions(bool Prune, ResolveImage ResolveImage, Func<string, string?> CredentialsOf, bool WithRegistryAuth);
+public sealed record DeployOptions(bool Prune, ResolveImage ResolveImage, Func<string, string?> CredentialsOf, bool WithRegistryAuth)
+{
+    /// <summary>Whether to deploy although a service loses data, or data gets a second writer.</summary>
+    public bool Forces { get; init; }
+
+    /// <summary>Whether a mount whose source has changed continues with the data that its target has.</summary>
+    public bool KeepsData { get; init; }
+
+    /// <summary>The host name of the node for a project that assumes one machine, or <c>null</c> to keep or choose one.</summary>
+    public string? Node { get; init; }
+}
 
 public enum ResolveImage
 {

@@ -37,7 +37,7 @@ internal sealed class ServiceSpecs(
             spec = spec with { Mode = new() { Replicated = new() { Replicas = spec.Mode!.ReplicatedJob!.TotalCompletions } } };
         }
 
-        spec = await WithDigestAsync(WithJobDigest(spec, existing), existing, cancellation);
+        spec = await WithDigestAsync(service.WithRecords(WithJobDigest(spec, existing)), existing, cancellation);
         var task = spec.TaskTemplate!;
         return spec with { TaskTemplate = task with { ForceUpdate = task.ForceUpdate ?? existing?.Spec?.TaskTemplate?.ForceUpdate } };
     }

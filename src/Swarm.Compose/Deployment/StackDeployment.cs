@@ -18,6 +18,8 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
 
     private readonly HashSet<string> _warned = [];
 
+    private StackPlan? _deployed;
+
     /// <summary>The ids of the images that the stack builds, by their tags: first those of the previous builds, or empty.</summary>
     internal Dictionary<string, string> Built { get; init; } = [];
 
@@ -29,15 +31,24 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <exception cref="ComposeException">The stack does not suit the cluster, and nothing was changed.</exception>
     public async Task<IReadOnlyList<string>> DeployAsync(CancellationToken cancellation)
     {
-        var plan = await StackPlan.MakeAsync(client, stack, options.Prune, Warn, cancellation);
+        var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var specs = new ServiceSpecs(client, options, Built, Warn);
-        if (stack.Folder is not null)
+        var inTheWay = plan.Removed.ToList();
+        if (plan.Project is not null)
         {
-            await plan.CheckAsync(client, specs, cancellation);
+            (_, inTheWay) = await plan.CheckAsync(client, specs, cancellation);
         }
 
         await Build();
+        if (stack.Builds.Count > 0 && plan.Project?.WrittenCopies.Any() == true)
+        {
+            // Only the new images show which tasks are replaced.
+            await plan.CheckAsync(client, specs, cancellation);
+        }
+
+        await ReportAsync(plan, cancellation);
         await PrepareAsync(plan, cancellation);
+        await RemoveAsync(inTheWay, cancellation);
 
         // The services may have new versions after a long build.
         var deployed = await client.ServicesAsync(cancellation, StackFilter(stack.Name));
@@ -50,12 +61,24 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             ids.Add(await DeployAsync(spec, existing, auth, cancellation));
         }
 
+        await RemoveAsync(plan.Removed.Except(inTheWay), cancellation);
         var needed = (await client.ServicesAsync(cancellation)).SelectMany(one => new[] { one.Spec, one.PreviousSpec }).ToList();
         await RemoveUnusedAsync(plan.Secrets, needed, await InventoryAsync(plan, cancellation), id =>
             client.RemoveSecretAsync(id, cancellation)
         );
         await RemoveUnusedAsync(plan.Configs, needed, data: null, id => client.RemoveConfigAsync(id, cancellation));
+        _deployed = plan;
         return ids;
+    }
+
+    /// <summary>Asks the nodes after a deployment whether a write has kept its edits from arriving.</summary>
+    /// <exception cref="ComposeException">It has.</exception>
+    internal async Task VerifyAsync(CancellationToken cancellation)
+    {
+        if (_deployed is { Project: { } project })
+        {
+            StackPlan.Refuse([.. await project.UndeliveredAsync(client, _deployed.Secrets.Versions, cancellation)]);
+        }
     }
 
     /// <summary>Returns a filter for the objects of a stack.</summary>
@@ -64,28 +87,46 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <summary>Says what <see cref="DeployAsync(CancellationToken)"/> would do, and refuses what it would refuse.</summary>
     internal async Task DescribeAsync(CancellationToken cancellation)
     {
-        var plan = await StackPlan.MakeAsync(client, stack, options.Prune, Warn, cancellation);
-        var changes = await plan.CheckAsync(client, new ServiceSpecs(client, options, Built, Warn), cancellation)
+        var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
+        var changes = (await plan.CheckAsync(client, new ServiceSpecs(client, options, Built, Warn), cancellation)).Changes
             ?? throw new ComposeException("this engine cannot do a dry run: upgrade it");
+        await ReportAsync(plan, cancellation);
         changes.ForEach(change => Warn(change.Name, change.Warnings));
         plan.Describe(changes, await InventoryAsync(plan, cancellation)).ToList().ForEach(say);
     }
 
+    private async Task ReportAsync(StackPlan plan, CancellationToken cancellation)
+    {
+        if (plan.Project is not { } project)
+        {
+            return;
+        }
+
+        project.Remarks.Warnings.ForEach(Warn);
+        foreach (var service in plan.Departed.Except(plan.Removed))
+        {
+            Warn($"service {service.Spec!.Name} is not in the compose files, and keeps running: --prune removes it");
+        }
+
+        (await project.DescribeAsync(client, cancellation)).ForEach(say);
+    }
+
+    private async Task RemoveAsync(IEnumerable<Service> services, CancellationToken cancellation)
+    {
+        foreach (var service in services)
+        {
+            say($"Removing service {service.Spec!.Name}");
+            await client.RemoveServiceAsync(service.ID, cancellation);
+        }
+    }
+
     private async Task PrepareAsync(StackPlan plan, CancellationToken cancellation)
     {
-        plan.Notes.ToList().ForEach(say);
-
         // A manager may lack the space for an archive, so uploads come before any change.
         List<SecretSpec> secrets = [];
         foreach (var file in plan.Secrets.New)
         {
             secrets.Add(await SecretOfAsync(file, cancellation));
-        }
-
-        foreach (var service in plan.Removed)
-        {
-            say($"Removing service {service.Spec!.Name}");
-            await client.RemoveServiceAsync(service.ID, cancellation);
         }
 
         foreach (var network in plan.Networks)

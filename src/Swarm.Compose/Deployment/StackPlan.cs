@@ -1,7 +1,6 @@
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
-using Swarm.Compose.Mounts;
 
 namespace Swarm.Compose.Deployment;
 
@@ -9,6 +8,7 @@ namespace Swarm.Compose.Deployment;
 /// <param name="Stack">The stack with the volumes and secrets that replace its bind mounts.</param>
 /// <param name="Deployed">The stack's services in the cluster.</param>
 /// <param name="Networks">The networks to create.</param>
+/// <param name="Project">Is <c>null</c> if the rules of docker's stacks apply.</param>
 internal sealed record StackPlan(
     Stack Stack,
     IReadOnlyList<Service> Deployed,
@@ -16,57 +16,58 @@ internal sealed record StackPlan(
     NetworkCreateRequest[] Networks,
     FilePlan Secrets,
     FilePlan Configs,
-    IReadOnlyList<string> Notes
+    ProjectPlan? Project
 )
 {
     /// <summary>Larger content is not sent for the check, which only needs that of templates and certificates.</summary>
     private const int MaxCheckedBytes = 64 * 1024;
 
-    internal IEnumerable<Service> Removed =>
-        Deployed.Where(one => Prunes && !Stack.Services.Any(service => service.Name == one.Spec!.Name));
+    /// <summary>The deployed services that are no longer in the compose files.</summary>
+    internal IEnumerable<Service> Departed => Deployed.Where(one => !Stack.Services.Any(service => service.Name == one.Spec!.Name));
+
+    internal IEnumerable<Service> Removed => Prunes ? Departed : [];
 
     /// <exception cref="ComposeException">A path cannot be sent, or an external object does not exist.</exception>
-    internal static async Task<StackPlan> MakeAsync(
-        EngineClient client,
-        Stack stack,
-        bool prunes,
-        Action<string> warn,
-        CancellationToken cancellation
-    )
+    internal static async Task<StackPlan> MakeAsync(EngineClient client, Stack stack, DeployOptions options, CancellationToken cancellation)
     {
         var deployed = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack.Name));
-        var (mounts, survey) = (new MountPlan(stack, deployed, warn), new StackPaths([], [], []));
-        if (mounts.Question is { } question)
+        var secrets = (await client.SecretsAsync(cancellation)).Select(DeployedFile.Of).ToList();
+        ProjectPlan? project = null;
+        if (stack.Folder is not null)
         {
-            survey = await client.StackPathsAsync(question, cancellation) ?? survey;
-            stack = mounts.Apply(survey);
+            project = await ProjectPlan.MakeAsync(client, stack, deployed, secrets, options, cancellation);
+            stack = project.Stack;
         }
 
         var existing = (await client.NetworksAsync(cancellation)).Select(network => network.Name);
         var networks = stack.Networks.ExceptBy(existing, network => network.Name).ToList();
-        var secrets = (await client.SecretsAsync(cancellation)).Select(DeployedFile.Of).ToList();
         var configs = (await client.ConfigsAsync(cancellation)).Select(DeployedFile.Of).ToList();
         var plan = new StackPlan(
             stack,
             deployed,
-            prunes,
+            options.Prune,
             [.. networks.Select(network => network.Request).OfType<NetworkCreateRequest>()],
-            new FilePlan("secret", stack.Name, stack.Secrets, secrets, survey.LostSecrets),
+            new FilePlan("secret", stack.Name, stack.Secrets, secrets, project?.LostSecrets ?? []),
             new FilePlan("config", stack.Name, stack.Configs, configs, []),
-            mounts.Notes
+            project
         );
         var missing =
             from network in networks
             where network.Request is null
             select $"network \"{network.Name}\" is declared as external, but could not be found: "
                 + $"create it with `swarm network create --driver overlay {network.Name}`";
-        Refuse([.. missing, .. plan.Secrets.Problems, .. plan.Configs.Problems]);
+        Refuse([.. project?.Remarks.Problems ?? [], .. missing, .. plan.Secrets.Problems, .. plan.Configs.Problems]);
         return plan;
     }
 
-    /// <summary>Lets the manager try all steps. Returns <c>null</c> if the engine cannot.</summary>
+    /// <summary>Lets the manager try all steps. The changes are <c>null</c> if the engine cannot.</summary>
+    /// <returns>Also the removed services that must go first, because others take over their data, their ports or their sites.</returns>
     /// <exception cref="ComposeException">The cluster would refuse steps. The message has a line for each.</exception>
-    internal async Task<List<ServiceChange>?> CheckAsync(EngineClient client, ServiceSpecs specs, CancellationToken cancellation)
+    internal async Task<(List<ServiceChange>? Changes, List<Service> InTheWay)> CheckAsync(
+        EngineClient client,
+        ServiceSpecs specs,
+        CancellationToken cancellation
+    )
     {
         List<ServiceSpec> services = [];
         foreach (var service in Stack.Services)
@@ -74,14 +75,21 @@ internal sealed record StackPlan(
             services.Add(await specs.CompleteAsync(service, Find(service.Name), Secrets.Versions, Configs.Versions, cancellation));
         }
 
+        var inTheWay = Removed.Where(service => Project?.IsSuperseded(service.Spec!.Name!) != false).ToList();
         var steps = new StackSteps(
-            [.. Removed.Select(service => service.ID)],
+            [.. inTheWay.Select(service => service.ID)],
             Networks,
             [.. Secrets.New.Select(file => SecretOf(file) with { Data = Sample(file) })],
             [.. Configs.New.Select(file => ConfigOf(file) with { Data = Sample(file) })],
             [.. services]
         );
         var check = await client.CheckStackAsync(steps, cancellation);
+        if (check is not { Refusals: [] } && inTheWay.Count < Removed.Count())
+        {
+            inTheWay = [.. Removed];
+            check = await client.CheckStackAsync(steps with { Removed = [.. inTheWay.Select(service => service.ID)] }, cancellation);
+        }
+
         Refuse([.. (check?.Refusals ?? []).Select(refusal => $"{PlaceOf(refusal)}: {refusal.Message}")]);
         if (
             check is null
@@ -91,7 +99,9 @@ internal sealed record StackPlan(
             throw new ComposeException($"this engine would open the private ports of {open.Name} to all: upgrade it, or remove them");
         }
 
-        return check?.Services;
+        Project?.Review(check?.Services ?? []);
+        Refuse(Project?.Remarks.Problems ?? []);
+        return (check?.Services, inTheWay);
 
         static byte[] Sample(StackFile file) => file.Content!.Length <= MaxCheckedBytes || file.Templating is not null ? file.Content : [0];
     }
@@ -107,7 +117,6 @@ internal sealed record StackPlan(
         return
         [
             .. Stack.Builds.Select(build => $"Would build {build.Image}").Distinct(),
-            .. Notes,
             .. Removed.Select(service => $"Would remove service {service.Spec!.Name}"),
             .. Networks.Select(network => $"Would create network {network.Name}"),
             .. from plan in files
@@ -156,11 +165,11 @@ internal sealed record StackPlan(
         Stack.Services.FirstOrDefault(service => refusal.Kind == "service" && service.Name == refusal.Name)?.Place
         ?? $"{refusal.Kind} {refusal.Name}";
 
-    private static void Refuse(List<string> problems)
+    internal static void Refuse(List<string> problems)
     {
         if (problems.Count > 0)
         {
-            throw new ComposeException(string.Join('\n', problems));
+            throw new ComposeException(string.Join('\n', problems.Distinct()));
         }
     }
 }

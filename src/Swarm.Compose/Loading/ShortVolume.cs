@@ -5,6 +5,9 @@ namespace Swarm.Compose.Loading;
 /// <summary>Converts `[SOURCE:]TARGET[:MODE,...]` to the long syntax.</summary>
 internal static class ShortVolume
 {
+    /// <summary>Declares the kind of a mount. Compose ignores extensions, and unknown modes of the short syntax.</summary>
+    internal const string KindKey = "x-swarm";
+
     /// <exception cref="FormatException">The text does not have this format.</exception>
     internal static ComposeMap Read(string text, string folder, Origin at)
     {
@@ -32,6 +35,9 @@ internal static class ShortVolume
                     entries["read_only"] = Scalar("true");
                     break;
                 case "rw":
+                    break;
+                case "files" or "data" or "node" when !entries.ContainsKey(KindKey):
+                    entries[KindKey] = Scalar(mode);
                     break;
                 case "nocopy":
                     Set("volume", "nocopy", "true");

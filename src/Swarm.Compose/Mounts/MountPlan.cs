@@ -1,234 +1,219 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
 
 /// <summary>Turns the bind mounts of a project into volumes, and into secrets with the archives of its files.</summary>
 internal sealed class MountPlan
 {
-    /// <summary>The mode of a reference to an archive says only whether the mount is writable.</summary>
-    private const uint ReadOnly = 0b100_000_000,
-        Writable = 0b110_000_000;
-
     private readonly Stack _stack;
-    private readonly List<BindUse> _uses;
-    private readonly HashSet<string> _bound;
-    private readonly Action<string> _warn;
-    private readonly List<string> _problems = [];
-    private readonly Dictionary<string, StackFile> _archives = [];
+    private readonly StackState _state;
+    private readonly IReadOnlyList<PlacedMount> _records;
+    private readonly List<ProjectSource> _sources;
 
-    internal MountPlan(Stack stack, IReadOnlyList<Service> deployed, Action<string> warn)
+    /// <param name="adopted">Records by which new sources stand for existing data.</param>
+    internal MountPlan(Stack stack, StackState state, IEnumerable<PlacedMount> adopted)
     {
-        (_stack, _warn) = (stack, warn);
-        _uses = stack.Folder is null ? [] : [.. BindUse.Of(stack, deployed)];
-        var mounts = deployed.SelectMany(service => service.Spec?.TaskTemplate?.ContainerSpec?.Mounts ?? []);
-        _bound = [.. mounts.Where(mount => mount.Type == "bind").Select(mount => Path.TrimEndingDirectorySeparator(mount.Source!))];
+        (_stack, _state, _records) = (stack, state, [.. adopted, .. state.Former]);
+        var uses = MountUse.Of(stack).ToList();
+        _sources = new MountRules(state, _records).Decide(uses);
+        var listed = uses.Select(Place).ToList();
+        Mounts = [.. listed.UnionBy(listed.SelectMany(Nested), mount => (mount.Service, mount.Point))];
     }
 
-    /// <summary>What the nodes must be asked, or <c>null</c> if the stack has no bind mounts.</summary>
-    internal StackPathsRequest? Question
+    internal List<PlacedMount> Mounts { get; }
+
+    /// <summary>Reads the project's files, and returns the stack with its new mounts, its archives and its records.</summary>
+    /// <inheritdoc cref="FileDelivery" path="/param"/>
+    internal Stack Apply(Remarks remarks, bool forces, Func<string?, byte[], bool> matches)
     {
-        get
+        _sources.ForEach(new SourceChecks(_state, _sources, remarks, forces).Check);
+        var delivery = new FileDelivery(_state, remarks, forces, matches);
+        foreach (var source in _sources)
         {
-            var paths = _uses.Select(use => use.Path).Distinct().ToList();
-            var former = _uses.Select(use => use.DeployedMount).Where(mount => mount?.Type == "bind").Select(mount => mount!.Source!);
-            var volumes = paths.SelectMany(path => path.Parents.Prepend(path).Select(one => one.FolderVolume).Append(path.FileVolume));
-            return paths.Count == 0 ? null : new([.. paths.Select(path => path.Full).Union(former)], [.. volumes.Distinct()]);
-        }
-    }
-
-    /// <summary>Says where the writes of tasks go.</summary>
-    internal List<string> Notes { get; } = [];
-
-    /// <exception cref="ComposeException">Sources cannot reach their tasks. The message has a line for each.</exception>
-    internal Stack Apply(StackPaths survey)
-    {
-        var rules = new MountRules(survey, _bound, _warn, _problems.Add);
-        foreach (var source in _uses.GroupBy(use => use.Path).OrderBy(source => source.Key.Full.Length))
-        {
-            rules.Decide(source.Key, [.. source]);
-        }
-
-        foreach (var volume in rules.Homes.Values.OfType<InVolume>().Distinct())
-        {
-            Notes.Add($"The data of {volume.Root} is in volume {volume.Name}");
-            if (rules.HasData(volume.Name) && volume.Root.HasContent)
+            var archive = delivery.Choose(source, [.. VolumesIn(source).Select(inner => inner.Path.Full)]);
+            foreach (var (index, mount) in Mounts.Index().Where(one => one.Item.Use!.Path == source.Path).ToList())
             {
-                _warn(
-                    $"{volume.Root} is not sent, because tasks have written to its volume, so your changes do not arrive. To send them, "
-                        + $"add :ro to the mount, or {Model.VolumeLabel.Name}=disposable to deploy.labels"
-                );
+                Mounts[index] = mount with { Archive = archive, Kind = delivery.KindOf(source) };
             }
-        }
-
-        foreach (var use in _uses.DistinctBy(use => use.Path))
-        {
-            WarnIfSeparate(use, rules);
-        }
-
-        var files = _uses.Where(use =>
-            use is { Writes: true, Path.MayHoldData: false } && rules.Homes.GetValueOrDefault(use.Path) is InCopy
-        );
-        if (string.Join(", ", files.Select(use => use.Path).Distinct()) is { Length: > 0 } copies)
-        {
-            Notes.Add($"What a task writes to {copies} ends with it. Mount a directory for data, or add :ro");
-        }
-
-        List<StackService> services = [.. _stack.Services.Select(service => Rewrite(service, rules))];
-        if (_problems.Count > 0)
-        {
-            throw new ComposeException(string.Join('\n', _problems.Distinct()));
         }
 
         return _stack with
         {
-            Services = services,
-            Secrets = [.. _stack.Secrets, .. _archives.Values],
+            Services = [.. _stack.Services.Select(Rewrite)],
+            Secrets = [.. _stack.Secrets, .. delivery.Secrets],
         };
     }
 
-    /// <summary>On one machine, a file of a directory and the target of a link show what is written through another mount.</summary>
-    private void WarnIfSeparate(BindUse use, MountRules rules)
+    private PlacedMount Place(MountUse use)
     {
-        var (path, home) = (use.Path, rules.Homes.GetValueOrDefault(use.Path));
-        var other = rules.Homes.FirstOrDefault(entry => entry.Value is InVolume && entry.Value != home && Overlaps(entry.Key)).Key;
-        if (home is InCopy or InVolume && other is not null)
+        if (_sources.Find(source => source.Path == use.Path) is { } source)
         {
-            _warn($"{use.Bind.Place}: {path} does not show what tasks write to {other}. If it must, mount {other} instead");
+            return Place(use, source);
         }
 
-        bool Overlaps(ProjectPath written) => written.Real == path.Real || (home is InCopy && written.Contains(path.Full));
+        // A named volume may stand for other data.
+        var own = PlacedMount.Of(use.Spec, use.Mount, _state.Project) with { Use = use };
+        var home = _records.FirstOrDefault(record => record.Source == own.Source)?.Home;
+        return own is { Home: InVolume { Subpath: null }, IsOnDevice: false } && home is InVolume && home.Name != own.Source
+            ? own with
+            {
+                Home = home,
+                Mount = MountOf(use, home),
+            }
+            : own;
     }
 
-    private StackService Rewrite(StackService service, MountRules rules)
-    {
-        var uses = _uses.FindAll(use => use.Service.Key == service.Key && rules.Homes.GetValueOrDefault(use.Path) is InCopy or InVolume);
-        if (uses.Count == 0)
+    private PlacedMount Place(MountUse use, ProjectSource source) =>
+        new(use.Spec, source.Home is OnNode ? source.Path.Full : $"{source.Path}", use.Target, source.Kind, source.Home, use.Writes)
         {
-            return service;
-        }
-
-        var container = service.Spec.TaskTemplate!.ContainerSpec!;
-        List<Mount> mounts = [.. container.Mounts!.Except(uses.Select(use => use.Mount))];
-        List<SecretReference> secrets = [.. container.Secrets ?? []];
-        var nested = uses.SelectMany(use => Nested(use, rules))
-            .ExceptBy(container.Mounts!.Select(mount => mount.Target!.TrimEnd('/')), use => use.Mount.Target);
-        foreach (var use in uses.Concat(nested))
-        {
-            var volume = rules.Homes[use.Path] as InVolume;
-            if (ArchiveOf(use, volume, rules) is { } archive)
-            {
-                var file = new FileTarget
-                {
-                    Name = use.Mount.Target,
-                    UID = "0",
-                    GID = "0",
-                    Mode = use.Writes ? Writable : ReadOnly,
-                };
-                secrets.Add(new SecretReference { SecretName = archive, File = file });
-            }
-
-            if (volume is not null)
-            {
-                mounts.Add(MountOf(use, volume));
-            }
-            else if (!use.Path.Exists)
-            {
-                mounts.Add(
-                    new Mount
-                    {
-                        Type = "tmpfs",
-                        Target = use.Mount.Target,
-                        ReadOnly = true,
-                    }
-                );
-            }
-        }
-
-        var labels = new Dictionary<string, string?>(container.Labels!)
-        {
-            [Model.ProjectLabels.Mounts] = string.Join(", ", uses.Select(use => $"{use.Path}").Distinct().Order(StringComparer.Ordinal)),
+            Use = use,
+            Mount = MountOf(use, source.Home),
         };
-        if (uses[0].Consent is { } consent)
-        {
-            labels[Model.VolumeLabel.Name] = consent;
-        }
-
-        container = container with { Mounts = mounts, Secrets = secrets, Labels = labels };
-        return service with { Spec = service.Spec with { TaskTemplate = service.Spec.TaskTemplate with { ContainerSpec = container } } };
-    }
 
     /// <summary>Returns mounts for the volumes that are inside a mounted directory, where a single machine would show them.</summary>
-    private IEnumerable<BindUse> Nested(BindUse outer, MountRules rules) =>
-        from inner in VolumesIn(outer.Path, rules)
-        let target = $"{outer.Mount.Target!.TrimEnd('/')}/{Path.GetRelativePath(outer.Path.Full, inner.Full)}"
-        select outer with
-        {
-            Path = inner,
-            Mount = outer.Mount with { Target = target },
-        };
+    private IEnumerable<PlacedMount> Nested(PlacedMount outer) =>
+        from source in _sources.Where(source => source.Path == outer.Use!.Path)
+        from inner in VolumesIn(source)
+        let target = Path.Join(outer.Point, source.Path.To(inner.Path))
+        select Place(outer.Use! with { Path = inner.Path, Mount = outer.Use.Mount with { Target = target } }, inner);
 
-    private IEnumerable<ProjectPath> VolumesIn(ProjectPath folder, MountRules rules) =>
-        from home in rules.Homes
-        where home.Key == (home.Value as InVolume)?.Root && home.Key != folder && folder.Contains(home.Key.Full)
-        where _uses.TrueForAll(use => use.Path != folder || use.IsSingle)
-        select home.Key;
-
-    private Mount MountOf(BindUse use, InVolume volume)
+    /// <summary>A written part that the file no longer names counts too, so that a mount can be widened.</summary>
+    private IEnumerable<ProjectSource> VolumesIn(ProjectSource folder)
     {
-        var subpath = volume.IsFile ? Path.GetFileName(use.Path.Full) : Path.GetRelativePath(volume.Root.Full, use.Path.Full);
+        if (folder.Home is OnNode || folder.HasReplicas)
+        {
+            return [];
+        }
+
+        var unnamed =
+            from record in _records
+            where record is { Home: InVolume, Source: ['.', ..] } && folder.Home is InVolume && _state.MayBeWritten(record.Home.Name)
+            where record.Kind == SourceKind.Data || folder.Path.At(record.Source).IsPlaceholder
+            where folder.Uses.Any(use => Path.Join(use.Target, folder.Path.To(folder.Path.At(record.Source))) == record.Point)
+            select new ProjectSource(folder.Path.At(record.Source), [], record) { Kind = SourceKind.Data, Home = record.Home };
+        return _sources
+            .UnionBy(unnamed, inner => inner.Path)
+            .Where(inner => inner.Home is InVolume && inner.Home.Name != folder.Home.Name && folder.Path.Contains(inner.Path.Full))
+            .Where(inner => inner.IsRoot || !_sources.Exists(root => root.IsRoot && root.Home.Name == inner.Home.Name));
+    }
+
+    private Mount? MountOf(MountUse use, Home home)
+    {
+        if (home is not InVolume volume)
+        {
+            var missing = use.Path!.Exists
+                ? null
+                : new Mount
+                {
+                    Type = "tmpfs",
+                    Target = use.Target,
+                    ReadOnly = true,
+                };
+            var bind = home.Name == use.Path.Full ? use.Mount : use.Mount with { Source = home.Name };
+            return home is OnNode ? bind : missing;
+        }
+
+        var options = use.Mount.VolumeOptions ?? new VolumeOptions();
+        if (volume.Root is { } root)
+        {
+            options = options with
+            {
+                NoCopy = true,
+                Labels = StackLabels.With(_stack.Name, new Dictionary<string, string?> { [Model.ProjectLabels.Path] = root }),
+            };
+        }
+
         return new Mount
         {
             Type = "volume",
             Source = volume.Name,
-            Target = use.Mount.Target,
+            Target = use.Target,
             ReadOnly = use.Mount.ReadOnly,
-            VolumeOptions = new VolumeOptions
-            {
-                NoCopy = true,
-                Subpath = subpath == "." ? null : subpath,
-                Labels = LabelsOf(volume.Root),
-            },
+            VolumeOptions = options with { Subpath = volume.Subpath },
         };
     }
 
-    /// <summary>Returns the key of the secret with the files of a mount, if it has one.</summary>
-    private string? ArchiveOf(BindUse use, InVolume? volume, MountRules rules)
+    private StackService Rewrite(StackService service)
     {
-        var path = volume?.Root ?? use.Path;
-        var (key, labels) = ($"{path}", LabelsOf(path));
-        if (!path.Exists || (volume is not null && rules.HasData(volume.Name)))
+        var (spec, own) = (service.Spec, Mounts.FindAll(mount => mount.Service == service.Name));
+        var (container, records) = (spec.TaskTemplate!.ContainerSpec!, service.Records);
+        if (spec.IsSingle() && spec.Mode!.Replicated is not null && !spec.IsDisposable())
         {
-            // The service keeps its version, because another would replace its tasks for nothing.
-            var kept = use.SentBefore(use.Mount.Target!, path);
-            return kept is null ? null : (_archives[kept] = new StackFile(kept, kept, null, labels, null)).Key;
+            records = records.Add(Model.ProjectLabels.KeepsVolumes, "keep");
         }
 
-        try
+        if (own.Count > 0)
         {
-            if (!_archives.ContainsKey(key))
+            var kinds = own.Select(mount => new Model.MountRecord(mount.Source, mount.Target, mount.Kind, mount.Home.Name));
+            records = records.Add(Model.ProjectLabels.Kinds, Model.MountRecord.Format(kinds));
+        }
+
+        if (own.FindAll(mount => mount.Mount != mount.Use!.Mount) is [_, ..] changed)
+        {
+            container = container with
             {
-                labels[StackLabels.Key] = key;
-                _archives[key] = new StackFile(
-                    key,
-                    path.SecretName,
-                    path.Pack([.. VolumesIn(path, rules).Select(inner => inner.Full)]),
-                    labels,
-                    null
-                );
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _problems.Add(
-                $"{use.Bind.Place}: cannot send {path}: {e.Message}. Mount only what the task needs, build it into the image, "
-                    + "or put it on the nodes and write an absolute path"
-            );
+                Mounts =
+                [
+                    .. container.Mounts!.Except(changed.Select(mount => mount.Use!.Mount)),
+                    .. changed.Select(mount => mount.Mount).OfType<Mount>(),
+                ],
+                Secrets = [.. container.Secrets ?? [], .. changed.Where(mount => mount.Archive is not null).Select(ReferenceOf)],
+                Labels = LabelsOf(spec, changed),
+            };
         }
 
-        return key;
+        var task = spec.TaskTemplate with { ContainerSpec = container };
+        if (
+            spec.Mode!.Replicated is not null
+            && _state.Current.Find(mount => mount.Service == service.Name && IsOvertaken(mount)) is { } stale
+        )
+        {
+            task = task with { ForceUpdate = (stale.Spec.TaskTemplate!.ForceUpdate ?? 0) + 1 };
+        }
+
+        return service with
+        {
+            Spec = spec with { TaskTemplate = task },
+            Records = records,
+        };
     }
 
-    private Dictionary<string, string?> LabelsOf(ProjectPath path) =>
-        StackLabels.With(_stack.Name, new Dictionary<string, string?> { [Model.ProjectLabels.Path] = $"{path}" });
+    /// <summary>Another service may have put its version into a shared volume. Only a new task brings the right one back.</summary>
+    private bool IsOvertaken(PlacedMount mount) =>
+        mount is { Kind: SourceKind.Undeclared, Home: InVolume }
+        && _state.ContentOf(mount.Home.Name) is { IsWritten: false }
+        && _state.ArchiveIn(mount.Home.Name)?.Name != mount.Archive;
+
+    private static Dictionary<string, string?> LabelsOf(ServiceSpec spec, List<PlacedMount> mounts)
+    {
+        // The suffix makes the declaration replace the tasks, whose copies may have been changed.
+        var paths =
+            from mount in mounts.Where(mount => spec.Mounts().Contains(mount.Use!.Mount))
+            select mount is { Kind: SourceKind.Files, Writes: true, IsDisposable: false } ? $"{mount.Source}:files" : mount.Source;
+        var labels = new Dictionary<string, string?>(spec.TaskTemplate!.ContainerSpec!.Labels!)
+        {
+            [Model.ProjectLabels.Mounts] = string.Join(", ", paths.Distinct().Order(StringComparer.Ordinal)),
+        };
+        if (spec.Consent() is { } consent)
+        {
+            labels[Model.VolumeLabel.Name] = consent;
+        }
+
+        return labels;
+    }
+
+    private static SecretReference ReferenceOf(PlacedMount mount) =>
+        new()
+        {
+            SecretName = mount.Archive,
+            File = new FileTarget
+            {
+                Name = mount.Target,
+                UID = "0",
+                GID = "0",
+                Mode = mount.Writes ? PlacedMount.WritableMode : PlacedMount.ReadOnlyMode,
+            },
+        };
 }

@@ -1,230 +1,177 @@
-using Swarm.Api.Wire;
+using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
 
-/// <summary>Where the tasks find a source of bind mounts.</summary>
-internal abstract record Home;
-
-/// <summary>At the same path on each node.</summary>
-internal sealed record OnNode : Home;
-
-/// <summary>In a copy for each task.</summary>
-internal sealed record InCopy : Home;
-
-/// <param name="Root">The path that the volume stands for: the source, or a directory above it.</param>
-internal sealed record InVolume(ProjectPath Root, bool IsFile) : Home
+/// <summary>Gives each path its kind and its home (docs/guide/mounts.md): as declared, as recorded, or by its first state.</summary>
+/// <param name="records">The earlier mounts. The first of a source counts.</param>
+internal sealed class MountRules(StackState state, IReadOnlyList<PlacedMount> records)
 {
-    internal string Name => IsFile ? Root.FileVolume : Root.FolderVolume;
-}
+    private readonly List<ProjectSource> _decided = [];
 
-/// <summary>Decides the <see cref="Home"/> of each source, by the table in docs/guide/stacks.md.</summary>
-/// <param name="survey">What the nodes have. It has no nodes if the engine cannot say.</param>
-/// <param name="bound">The sources of the bind mounts of the deployed services.</param>
-internal sealed class MountRules(StackPaths survey, IReadOnlySet<string> bound, Action<string> warn, Action<string> refuse)
-{
-    internal Dictionary<ProjectPath, Home> Homes { get; } = [];
-
-    private bool HaveAllAnswered => survey.Nodes.Length > 0 && survey.Nodes.All(node => node.HasAnswered);
-
-    internal bool HasData(string pathOrVolume) => survey.Nodes.Any(node => node.WithData.Contains(pathOrVolume));
-
-    /// <summary>Decides on one source. The directories above it come first.</summary>
-    internal void Decide(ProjectPath path, IReadOnlyList<BindUse> uses)
+    /// <summary>Returns the sources, each after the directories above it.</summary>
+    internal List<ProjectSource> Decide(IEnumerable<MountUse> uses)
     {
-        var place = uses[0].Bind.Place;
-        if (StaysOnNodes(path, uses))
+        foreach (var same in uses.Where(use => use.Path is not null).GroupBy(use => use.Path!).OrderBy(same => same.Key.Full.Length))
         {
-            Homes[path] = new OnNode();
-            CheckOnNodes(path, uses);
+            var source = new ProjectSource(same.Key, [.. same], RecordOf(same.Key));
+            source = source with { Kind = source.Declared ?? RecordedKindOf(source) ?? FirstKindOf(source) };
+            _decided.Add(source with { Home = HomeOf(source) });
         }
-        else if (survey.Nodes.Length == 0)
-        {
-            refuse($"{place}: this engine cannot pass {path} on to its nodes: upgrade it, or write a path that the nodes have");
-        }
-        else if (!path.Exists && uses.Any(use => use.Mount.BindOptions?.CreateMountpoint == false))
-        {
-            refuse($"{place}: {path} does not exist, and create_host_path is false: create it");
-        }
-        else if (VolumeOf(path, uses) is { } volume)
-        {
-            Homes[path] = volume;
-            CheckVolume(volume, path, uses);
-        }
-        else
-        {
-            Homes[path] = new InCopy();
-            CheckCopy(path, uses);
-        }
+
+        return _decided;
     }
 
-    private bool StaysOnNodes(ProjectPath path, IReadOnlyList<BindUse> uses)
+    private PlacedMount? RecordOf(ProjectPath path)
     {
-        var (isOnlyOnClient, wasSent) = (HaveAllAnswered && !HasData(path.Full) && path.HasContent, uses.Any(use => use.WasSent));
-        if (!uses.Any(use => use.Bind.IsRelative))
+        var same = records.Where(mount => mount.Source == (mount.Home is OnNode ? path.Full : $"{path}")).ToList();
+        var record = same.Find(mount => mount.Writes && mount.Home == same[0].Home) ?? same.FirstOrDefault();
+        if (record?.Home is not InVolume volume || state.MayBeWritten(volume.Name))
         {
-            // Many files write ${PWD}/nginx.conf.
-            return !path.IsInProject || HasData(path.Full) || !(isOnlyOnClient || wasSent);
+            return record;
         }
 
-        if (bound.Contains(path.Full))
+        // An unwritten volume is of no use to a file that was missing at first, nor to a part of a directory that has left it.
+        var isStale =
+            volume.Root == $"{path}"
+                ? path.Exists && path.IsFile != (volume.Subpath is not null)
+                : record.Kind == SourceKind.Undeclared && !_decided.Exists(outer => outer.Home.Name == volume.Name);
+        return isStale ? null : record;
+    }
+
+    /// <summary>Returns <c>null</c> if there is no record, or what it rested on is gone. Adding or removing :ro is a declaration.</summary>
+    private SourceKind? RecordedKindOf(ProjectSource source) =>
+        source.Former switch
         {
-            return !isOnlyOnClient;
+            { IsUnrecorded: true, Home: OnNode } when IsOnlyOnClient(source) => null,
+            { IsUnrecorded: true, Home: InVolume } when source.Path.IsPlaceholder => SourceKind.Data,
+            { IsUnrecorded: true, Home: InVolume volume } when HasUnknownOrigin(volume.Name) => SourceKind.Data,
+            { Kind: SourceKind.Files, Writes: false } when source.IsWritable => null,
+            { Kind: SourceKind.Undeclared } when !source.IsWritable && source.Uses.Any(WasWritable) => SourceKind.Files,
+            var record => record?.Kind,
+        };
+
+    private SourceKind FirstKindOf(ProjectSource source)
+    {
+        if (source.Former is null && IsOnNodes(source))
+        {
+            return SourceKind.Node;
         }
 
-        if (wasSent || IsKnown(path.FolderVolume) || IsKnown(path.FileVolume))
+        var own = OwnVolumeOf(source.Path).Name;
+        if (!source.Path.HasContent && (source.IsWritable || state.MayBeWritten(own)))
+        {
+            return SourceKind.Data;
+        }
+
+        if (source.Uses.All(use => !use.Writes || use.Spec.IsDisposable()))
+        {
+            return OuterVolumeOf(source) is null ? SourceKind.Files : SourceKind.Undeclared;
+        }
+
+        return HasUnknownOrigin(own) ? SourceKind.Data : SourceKind.Undeclared;
+    }
+
+    /// <summary>Earlier versions did not note which files a volume began with, so no edit can be told once its secret is gone.</summary>
+    private bool HasUnknownOrigin(string volume) => state.HasData(volume) && state.MarkOf(volume) is null;
+
+    private Home HomeOf(ProjectSource source)
+    {
+        if (source.Kind is SourceKind.Node or SourceKind.Files)
+        {
+            return source.Kind == SourceKind.Files ? new InCopy() : source.Former?.Home as OnNode ?? new OnNode(source.Path.Full);
+        }
+
+        var volume = source.Former?.Home as InVolume ?? OuterVolumeOf(source) ?? OwnVolumeOf(source.Path);
+        if (source.Kind == SourceKind.Data)
+        {
+            // A volume from before the copies that no task wrote to has only outdated files.
+            var copy = state.Archives.FirstOrDefault(archive => source.Former is { Home: InCopy } former && former.Archive == archive.Name);
+            var isOutdated = volume.Root == $"{source.Path}" && state.ContentOf(volume.Name) is { IsWritten: false, IsEmpty: false };
+            return copy is not null && isOutdated ? volume with { Name = $"{volume.Name}-{copy.Id}" } : volume;
+        }
+
+        // Earlier versions also gave a single replica a copy. It keeps that, and so its freedom to move.
+        var hasCopies = source.Former is { Kind: SourceKind.Undeclared, Home: InCopy };
+        var wasSingle = state.Current.Where(mount => mount.Source == source.Former?.Source).All(mount => mount.Spec.IsSingle());
+        var getsCopies = hasCopies ? source.HasReplicas || wasSingle : source.HasReplicas && !state.MayBeWritten(volume.Name);
+        return getsCopies ? new InCopy() : volume;
+    }
+
+    private bool IsOnNodes(ProjectSource source)
+    {
+        var path = source.Path;
+        if (!source.IsRelative)
+        {
+            return !IsOnlyOnClient(source);
+        }
+
+        if (state.IsKnown(path.FolderVolume) || state.IsKnown(path.FileVolume))
         {
             return false;
         }
 
-        var isOnAllNodes = HaveAllAnswered && survey.Nodes.All(node => node.WithData.Contains(path.Full));
-        var isSharedData = !path.IsFile && uses.Any(use => use is { Writes: true, IsSingle: false, Consent: not "disposable" });
-        return (isOnAllNodes && (!path.HasContent || isSharedData))
-            || (!isOnlyOnClient && path.Parents.Any(parent => bound.Contains(parent.Full)));
+        var isOnAllNodes = state.HaveAllAnswered && state.Survey.Nodes.All(node => node.WithData.Contains(path.Full));
+        var isShared = source.Uses.Any(use => use.Writes && !use.Spec.IsSingle() && !use.Spec.IsDisposable());
+        return (isOnAllNodes && !path.IsFile && (!path.HasContent || isShared))
+            || (!IsOnlyOnClient(source) && path.Parents.Any(parent => RecordOf(parent)?.Home == new OnNode(parent.Full)));
     }
 
-    private InVolume? VolumeOf(ProjectPath path, IReadOnlyList<BindUse> uses)
+    /// <summary>Many files write ${PWD}/nginx.conf.</summary>
+    private bool IsOnlyOnClient(ProjectSource source) =>
+        (source.IsRelative || source.Path.IsInProject)
+        && (source.Path.IsFile || source.Path.HasContent)
+        && state.HaveAllAnswered
+        && !state.HasData(source.Path.Full);
+
+    private bool WasWritable(MountUse use) =>
+        records.Any(mount =>
+            mount.Writes && mount.Service == use.Service.Name && mount.Source == $"{use.Path}" && mount.Target == use.Target
+        );
+
+    /// <summary>Another source may have taken over the volume with the usual name.</summary>
+    private InVolume OwnVolumeOf(ProjectPath path)
     {
-        var own = new InVolume(path, path.IsFile || IsKnown(path.FileVolume));
-        var keeps = uses.Any(use => use.Writes && (use.Consent != "disposable" || !path.HasContent));
-        if (MayHaveData(own.Name) && (keeps || !path.HasContent))
+        var isFile = path.IsFile || (!path.Exists && state.IsKnown(path.FileVolume));
+        var name = isFile ? path.FileVolume : path.FolderVolume;
+        while (records.Any(mount => mount.Home is InVolume { Root: { } root } && mount.Home.Name == name && root != $"{path}"))
         {
-            return own;
+            name += "-2";
         }
 
-        if (!path.MayHoldData || (path.HasContent && !uses.All(use => use.IsSingle)))
+        return new InVolume(name, isFile ? Path.GetFileName(path.Full) : null, $"{path}");
+    }
+
+    /// <summary>Returns the place of a source in the volume of a directory above it, where one machine would have it.</summary>
+    private InVolume? OuterVolumeOf(ProjectSource source)
+    {
+        var path = source.Path;
+        if (state.MayBeWritten(OwnVolumeOf(path).Name) || (path.HasContent && source.HasReplicas))
         {
             return null;
         }
 
-        var outer = IsKnown(own.Name) ? null : path.Parents.FirstOrDefault(Holds);
-        if (outer is not null)
+        foreach (var parent in path.Parents)
         {
-            return new InVolume(outer, IsFile: false);
-        }
-
-        return keeps ? own : null;
-
-        // In one volume with the whole project, the first write of a database would stop the updates of all other files.
-        bool Holds(ProjectPath parent) =>
-            parent.Contains(path.Folder)
-                ? HasData(parent.FolderVolume) && !path.HasContent
-                : HasData(parent.FolderVolume) || Homes.GetValueOrDefault(parent) == new InVolume(parent, IsFile: false);
-    }
-
-    private void CheckOnNodes(ProjectPath path, IReadOnlyList<BindUse> uses)
-    {
-        var place = uses[0].Bind.Place;
-        if (uses.Any(use => use.Bind.IsRelative))
-        {
-            warn($"{place}: {path} is not sent: the stack keeps using {path.Full} on the nodes");
-        }
-
-        if (Nodes(node => node.OfDocker.Contains(path.Full)) is { } withDocker)
-        {
-            warn($"{place}: on {withDocker}, {path.Full} belongs to Docker, so the task sees that engine and not this cluster");
-        }
-        else if (Path.GetFileName(path.Full) == "docker.sock" && survey.Nodes.Length > 1)
-        {
-            warn($"{place}: the task gets the API of its node, which lists only the containers there, and services only on a manager");
-        }
-
-        if (Nodes(node => node.HasAnswered && !node.Existing.Contains(path.Full)) is { } without)
-        {
-            var result = uses[0].Mount.BindOptions?.CreateMountpoint == false ? "is rejected" : "gets an empty directory";
-            warn($"{place}: {path.Full} does not exist on {without}, where a task {result}. Only relative paths are sent");
-        }
-    }
-
-    private void CheckVolume(InVolume volume, ProjectPath path, IReadOnlyList<BindUse> uses)
-    {
-        if (
-            survey.Nodes.Length > 1
-            && !uses.All(use => use.IsGlobal)
-            && uses.FirstOrDefault(use => use is { IsSingle: false, Consent: null }) is { } many
-        )
-        {
-            refuse(
-                $"{many.Bind.Place}: tasks on several nodes cannot share the data in {path}: "
-                    + "use one replica, or a volume on a file server. "
-                    + $"With {Model.VolumeLabel.Name}={Model.VolumeLabel.Shared} in deploy.labels, each node has its own"
-            );
-        }
-
-        if (IsKnown(volume.Name))
-        {
-            return;
-        }
-
-        CheckLeftBehind(path, uses);
-        if (!path.Exists && LooksLikeFile(path))
-        {
-            warn($"{uses[0].Bind.Place}: {path} does not exist, so the task gets an empty directory");
-        }
-    }
-
-    private void CheckCopy(ProjectPath path, IReadOnlyList<BindUse> uses)
-    {
-        var place = uses[0].Bind.Place;
-        if (!path.Exists && (LooksLikeFile(path) || uses.Any(use => use.WasSent)))
-        {
-            refuse($"{place}: {path} does not exist: create it, or remove the mount");
-        }
-        else if (!path.Exists)
-        {
-            warn($"{place}: {path} does not exist, so the task gets an empty directory");
-        }
-        else if (HasData(path.FolderVolume) && uses.Any(use => use.DeployedMount?.Source == path.FolderVolume))
-        {
-            warn($"{place}: tasks now get {path} as it is here. What they have written stays in volume {path.FolderVolume}");
-        }
-        else if (path.MayHoldData && uses.FirstOrDefault(use => use is { Writes: true, Consent: null }) is { } writer)
-        {
-            warn(
-                $"{writer.Bind.Place}: each task gets its own copy of {path}, and what it writes there ends with it. "
-                    + "If it only reads, add :ro"
-            );
-        }
-    }
-
-    /// <summary>Finds the data of earlier deployments, without which a new volume would start.</summary>
-    private void CheckLeftBehind(ProjectPath path, IReadOnlyList<BindUse> uses)
-    {
-        foreach (var use in uses)
-        {
-            if (use.DeployedMount is { Type: "bind", ReadOnly: not true, Source: { } old } && (HasData(old) || !HaveAllAnswered))
+            var outer = _decided.Find(one => one.Path == parent);
+            var volume = outer?.Home as InVolume ?? RecordOf(parent)?.Home as InVolume ?? OwnVolumeOf(parent);
+            var part = volume with { Subpath = Path.Join(volume.Subpath, parent.To(path)) };
+            if (source.Kind == SourceKind.Data ? HasData(outer, part) : HasFiles(outer, parent, state.MayBeWritten(volume.Name)))
             {
-                refuse(
-                    $"{use.Bind.Place}: the service has its data in {old} on the nodes: "
-                        + "write that path, or remove the service to start without it"
-                );
-                return;
+                return part;
             }
         }
 
-        if (Nodes(node => node.WithData.Contains(path.Full)) is not { } nodes)
-        {
-            return;
-        }
+        return null;
 
-        var message = $"{uses[0].Bind.Place}: {path} becomes a volume, so tasks do not use {path.Full} on {nodes}";
-        if (path.HasContent)
-        {
-            warn($"{message}. To use it, write the absolute path");
-        }
-        else
-        {
-            refuse($"{message}, which has data: write the absolute path and constrain the service, or move that data away");
-        }
+        // Data stays out of a volume that still takes edits, and out of one that can no longer get its first files.
+        bool HasData(ProjectSource? outer, InVolume part) =>
+            state.Lacks(part)
+                ? outer?.Kind == SourceKind.Data && !path.IsFile && !path.HasContent
+                : outer?.Kind == SourceKind.Data || state.MayBeWritten(part.Name);
+
+        // In the volume of the whole project, any write would stop their edits.
+        bool HasFiles(ProjectSource? outer, ProjectPath parent, bool isWritten) =>
+            (!parent.Contains(path.Folder) || (isWritten && source.IsWritable))
+            && (outer?.Home is InVolume || (outer is null && isWritten));
     }
-
-    private static bool LooksLikeFile(ProjectPath path) =>
-        Path.GetExtension(Path.GetFileName(path.Full).TrimStart('.')) is not ("" or ".d");
-
-    private bool IsKnown(string volume) => survey.Recorded.Contains(volume) || survey.Nodes.Any(node => node.Existing.Contains(volume));
-
-    private bool MayHaveData(string volume) =>
-        HasData(volume) || (IsKnown(volume) && !survey.Nodes.Any(node => node.Existing.Contains(volume)));
-
-    private string? Nodes(Func<PathsOfNode, bool> condition) =>
-        survey.Nodes.Any(condition) ? string.Join(", ", survey.Nodes.Where(condition).Select(node => node.Name)) : null;
 }

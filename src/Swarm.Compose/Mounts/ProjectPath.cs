@@ -27,7 +27,7 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
         {
             try
             {
-                return IsFile || (Exists && Directory.EnumerateFileSystemEntries(Full).Any());
+                return IsFile ? new FileInfo(Real).Length > 0 : Exists && Directory.EnumerateFileSystemEntries(Full).Any();
             }
             catch (UnauthorizedAccessException)
             {
@@ -36,8 +36,15 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
         }
     }
 
-    /// <summary>Most files are settings, even if their mount is writable. An empty one is a place for data, such as acme.json.</summary>
-    internal bool MayHoldData => !IsFile || new FileInfo(Full).Length == 0 || Path.GetExtension(Full) is ".db" or ".sqlite" or ".sqlite3";
+    /// <summary>Whether it has nothing but empty files, such as .gitkeep.</summary>
+    internal bool IsPlaceholder =>
+        !HasContent
+        || (
+            !IsFile
+            && new DirectoryInfo(Full)
+                .EnumerateFileSystemInfos("*", new EnumerationOptions { AttributesToSkip = 0 })
+                .All(entry => entry is FileInfo { Length: 0 })
+        );
 
     /// <summary>The path, or its target if it is a link.</summary>
     internal string Real => Exists && File.ResolveLinkTarget(Full, returnFinalTarget: true) is { } target ? target.FullName : Full;
@@ -66,7 +73,13 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
 
     public override string ToString() => Relative.Split('/')[0] is "." or ".." ? Relative : "./" + Relative;
 
-    internal bool Contains(string path) => (path + "/").StartsWith(Full.TrimEnd('/') + "/", StringComparison.Ordinal);
+    /// <summary>Returns the path that is spelled so in the same project.</summary>
+    internal ProjectPath At(string spelling) => this with { Full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(spelling, Folder)) };
+
+    /// <summary>Returns the path of something inside this directory, relative to it.</summary>
+    internal string To(ProjectPath inner) => Path.GetRelativePath(Full, inner.Full);
+
+    internal bool Contains(string path) => Model.MountPaths.Contains(Full, path);
 
     /// <summary>Returns a tar archive with modes and owners. It has no times, so that a new checkout of the project is no change.</summary>
     /// <param name="omitted">Absolute paths to leave out, beside those of Git.</param>

@@ -1,50 +1,16 @@
 using System.Security.Cryptography;
-using Swarm.Lab;
-using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
 
 /// <summary>Compose projects on nodes that see neither the client's files nor each other's.</summary>
-public sealed class ProjectTests : IAsyncLifetime
+public sealed class ProjectTests : ProjectLab
 {
-    private const string Name = "e2e-project";
-    private const string Box = """
-        x-box: &box {image: busybox, command: httpd -f -h /etc, stop_signal: SIGKILL}
-        x-quick: &quick {update_config: {monitor: 1ms, parallelism: 0}, rollback_config: {monitor: 1ms, parallelism: 0}}
-        services:
-
-        """;
-
-    private readonly LabHost _host = LabHost.Default(TimeProvider.System);
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarm-project-").FullName;
-    private LabApi _lab = null!;
-
-    public async Task InitializeAsync()
-    {
-        var options = new LabOptions
-        {
-            Name = Name,
-            Binary = LabFixture.Binary,
-            Managers = 1,
-            Workers = 1,
-            Offline = true,
-            SeparateDisks = true,
-        };
-        _lab = await LabApi.UpAsync(_host, options, _ => { }, default);
-    }
-
-    public async Task DisposeAsync()
-    {
-        await LabApi.DownAsync(_host, Name, default);
-        Directory.Delete(_folder, recursive: true);
-    }
-
     [Fact]
     public async Task Files_arrive_with_their_modes_and_a_change_can_be_rolled_back()
     {
         Write("site/run", "#!/bin/sh\ncat /site/app.conf; wc -c </site/large");
-        File.SetUnixFileMode($"{_folder}/site/run", (UnixFileMode)0b111_101_000);
-        File.WriteAllBytes($"{_folder}/site/large", RandomNumberGenerator.GetBytes(2_000_000));
+        File.SetUnixFileMode($"{Folder}/site/run", (UnixFileMode)0b111_101_000);
+        File.WriteAllBytes($"{Folder}/site/large", RandomNumberGenerator.GetBytes(2_000_000));
         Write("app.conf", "one ");
         Compose(
             """
@@ -56,10 +22,10 @@ public sealed class ProjectTests : IAsyncLifetime
         );
         Assert.Contains("Sending ./site (2", await DeployAsync(), StringComparison.Ordinal);
         await ExpectAsync("one 2000000", "exec", "shop_web", "/site/run");
-        Assert.Empty(Directory.GetFileSystemEntries($"{_lab.Paths("m1").Data}/project-files"));
+        Assert.Empty(Directory.GetFileSystemEntries($"{Lab.Paths("m1").Data}/project-files"));
 
         Write("app.conf", "one ");
-        Assert.Matches("^What a task writes to ./app.conf ends .*\nService shop_web is unchanged$", await DeployAsync("--dry-run"));
+        Assert.Equal("Service shop_web is unchanged", await DeployAsync("--dry-run"));
         Write("app.conf", "two ");
         await DeployAsync();
         await ExpectAsync("two 2000000", "exec", "shop_web", "/site/run");
@@ -71,8 +37,8 @@ public sealed class ProjectTests : IAsyncLifetime
     public async Task Directory_follows_the_project_until_its_task_writes_and_moves_with_it()
     {
         Write("data/seed", "one");
-        Compose("""  db: {<<: *box, volumes: ["./data:/data"], deploy: *quick}""");
-        await DeployAsync();
+        Compose("""  db: {<<: *box, volumes: ['./data:/data'], deploy: *quick}""");
+        await ConvergeAsync();
         await ExpectAsync("one", "exec", "shop_db", "cat", "/data/seed");
         await LeaveNodeAsync();
 
@@ -82,8 +48,13 @@ public sealed class ProjectTests : IAsyncLifetime
         await OkAsync("exec", "shop_db", "sh", "-c", "echo ' order' >/data/table");
 
         Write("data/seed", "three");
-        Assert.Contains("Service shop_db is unchanged", await DeployAsync("--dry-run"), StringComparison.Ordinal);
-        await OkAsync("service", "rollback", "shop_db");
+        Follow(await RefusedAsync("./data has changed here, and tasks have written to it"), "data");
+        Assert.Contains(
+            "the rollback cannot restore ./data",
+            (await RunAsync("service", "rollback", "shop_db")).Error,
+            StringComparison.Ordinal
+        );
+        await ConvergeAsync();
         await LeaveNodeAsync();
         await ExpectAsync("two order", "exec", "shop_db", "cat", "/data/seed", "/data/table");
     }
@@ -119,16 +90,16 @@ public sealed class ProjectTests : IAsyncLifetime
         );
         await DeployAsync();
         await ExpectAsync("-json.log", "exec", "shop_agent", "find", "/logs");
-        using var worker = _lab.Connect("w1");
+        using var worker = Lab.Connect("w1");
         var container = await worker.ContainerAsync(Assert.Single(await worker.ContainersAsync(all: true, default)).Id, default);
 
-        await _lab.KillAsync(["w1"], daemonOnly: true, default);
-        await _lab.RestartAsync(["w1"], default);
+        await Lab.KillAsync(["w1"], daemonOnly: true, default);
+        await Lab.RestartAsync(["w1"], default);
         await ExpectAsync("w1", "-H", $"unix:///proc/{container.State.Pid}/root/d.sock", "info", "-f", "{{.Name}}");
         await ExpectAsync("localhost", Fetch("w1", "127.0.0.1"));
-        Assert.Equal(7, (await RunAsync(Fetch("m1", $"{_lab.Address("w1")}"))).ExitCode);
+        Assert.Equal(7, (await RunAsync(Fetch("m1", $"{Lab.Address("w1")}"))).ExitCode);
 
-        static string[] Fetch(string node, string host) =>
+        string[] Fetch(string node, string host) =>
             ["lab", "--lab", Name, "shell", node, "curl", "-sm5", "--noproxy", "*", $"{host}:8080/hosts"];
     }
 
@@ -147,6 +118,8 @@ public sealed class ProjectTests : IAsyncLifetime
         Compose(web + "  new: {<<: *box, volumes: ['./key:/key:ro']}");
         Assert.Equal(
             """
+            SERVICE   MOUNT        KIND    WRITES      FAILS OVER
+            new       ./key:/key   files   read-only   yes
             Would remove service shop_old
             Would send ./key (2.05kB)
             Would update service shop_web, and restart its tasks: Env.KEY
@@ -161,6 +134,54 @@ public sealed class ProjectTests : IAsyncLifetime
         Assert.Equal((before, ""), (await OkAsync("service", "inspect", "shop_web", "shop_old"), await OkAsync("secret", "ls", "-q")));
     }
 
+    [Fact]
+    public async Task Read_only_tasks_share_one_copy_and_a_small_one_is_not_on_the_disk()
+    {
+        Write("small/key", "#!/bin/sh\necho secret");
+        File.SetUnixFileMode($"{Folder}/small/key", (UnixFileMode)0b111_000_000);
+        Write("site/large", Convert.ToHexString(RandomNumberGenerator.GetBytes(500_000)));
+        Compose("  db: {<<: *box, volumes: ['./small:/small:ro', './site:/site:ro'], deploy: {<<: *quick, replicas: 4}}");
+        await ConvergeAsync();
+        Assert.Equal((2, ""), ((await FindOnDisksAsync("large")).Split('\n').Length, await FindOnDisksAsync("key")));
+
+        await Lab.KillAsync(["m1"], daemonOnly: true, default);
+        await Lab.RestartAsync(["m1"], default);
+        foreach (var slot in Enumerable.Range(1, 4))
+        {
+            await ExpectAsync("secret\n1000000", "exec", $"shop_db.{slot}", "sh", "-c", "/small/key; wc -c </site/large");
+        }
+
+        await OkAsync("stack", "rm", "--detach=false", "shop");
+        Assert.Equal("", await FindOnDisksAsync("content"));
+    }
+
+    [Fact]
+    public async Task Project_for_one_machine_stays_together_and_moves_together()
+    {
+        Compose("  db: {<<: *box, volumes: ['./data:/data'], ports: ['127.0.0.1:8080:80']}\n  proxy: {<<: *box, network_mode: host}");
+        Assert.Contains("The project runs on node m1, because db has a loopback port", await DeployAsync(), StringComparison.Ordinal);
+        await ExpectAsync("localhost", "exec", "shop_proxy", "wget", "-qO-", "127.0.0.1:8080/hosts");
+        await InTaskAsync("echo order >/data/table");
+
+        await RefusedAsync("use one of m1, w1", "--node", "w9");
+        await ConvergeAsync("--node", "w1");
+        Assert.DoesNotContain("runs on node", await DeployAsync(), StringComparison.Ordinal);
+        Assert.Equal(("w1", "w1", "order"), (await NodeAsync(), await NodeAsync("shop_proxy"), await InTaskAsync("cat /data/table")));
+    }
+
+    [Fact]
+    public async Task Removals_come_last_unless_a_new_service_needs_the_port()
+    {
+        Compose("  a: {<<: *box, ports: [80:80]}\n  old: *box");
+        await DeployAsync();
+        Edit("old:", "new:");
+        Assert.Matches("(?s)Creating service shop_new.*Removing service shop_old", await DeployAsync("--prune"));
+        Edit("  a:", "  b:");
+        Assert.Matches("(?s)Removing service shop_a.*Creating service shop_b", await DeployAsync("--prune"));
+        Edit("new:", "third:");
+        Assert.Contains("service shop_new is not in the compose files", (await RunAsync(Deploy())).Error, StringComparison.Ordinal);
+    }
+
     private async Task LeaveNodeAsync()
     {
         var node = await NodeAsync();
@@ -168,43 +189,4 @@ public sealed class ProjectTests : IAsyncLifetime
         await ExpectAsync($"{(node == "m1" ? "w1" : "m1")} Running", "service", "ps", "--format", "{{.Node}} {{.CurrentState}}", "shop_db");
         await OkAsync("node", "update", "--availability", "active", node);
     }
-
-    private Task<string> NodeAsync() => OkAsync("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "shop_db");
-
-    private void Compose(string services) => Write("compose.yaml", Box + services);
-
-    private void Write(string name, string text)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName($"{_folder}/{name}")!);
-        File.WriteAllText($"{_folder}/{name}", text);
-    }
-
-    private string[] Deploy(params string[] flags) =>
-        ["stack", "deploy", "-c", $"{_folder}/compose.yaml", "--resolve-image", "never", .. flags, "shop"];
-
-    private Task<string> DeployAsync(params string[] flags) => OkAsync(Deploy(flags));
-
-    private async Task ExpectAsync(string text, params string[] arguments)
-    {
-        ShellResult? last = null;
-        await Waiting.UntilAsync(
-            $"{string.Join(' ', arguments)} prints {text}",
-            async () =>
-            {
-                last = await RunAsync(arguments);
-                return last.Output.Contains(text, StringComparison.Ordinal) ? last : null;
-            },
-            () => $"{last}"
-        );
-    }
-
-    private async Task<string> OkAsync(params string[] arguments)
-    {
-        var result = await RunAsync(arguments);
-        Assert.True(result.ExitCode == 0, $"{string.Join(' ', arguments)}: {result}");
-        return result.Output;
-    }
-
-    private Task<ShellResult> RunAsync(string[] arguments) =>
-        Shell.RunAsync(LabFixture.Binary, arguments, ("DOCKER_HOST", _lab.Paths("m1").DockerHost));
 }

@@ -1,0 +1,194 @@
+using Swarm.Compose.Conversion;
+using SourceKind = Swarm.Model.SourceKind;
+
+namespace Swarm.Compose.Mounts;
+
+/// <summary>Finds where a plan takes data from its service, or gives it a second writer.</summary>
+internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<PlacedMount> planned, bool prunes)
+{
+    /// <summary>The mounts whose data their service, or the one that takes its place, would no longer find.</summary>
+    private List<(PlacedMount Mount, StackService Service)> Detached =>
+        field ??= [
+            .. from mount in state.Former.Where(HasData)
+            from service in SuccessorsOf(mount)
+            where !IsKept(mount, service)
+            select (mount, service),
+        ];
+
+    /// <summary>Returns records by which the new source of each such target stands for its data.</summary>
+    internal IEnumerable<PlacedMount> Adoptions() =>
+        from loss in Detached
+        let old = loss.Mount
+        where old.Home is not InAnonymous || old.Service == loss.Service.Name
+        from next in planned
+            .Where(next => next.Service == loss.Service.Name && Model.MountPaths.Contains(next.Point, old.Point))
+            .OrderBy(next => next.Point.Length)
+            .TakeLast(1)
+        let path = next.Use!.Path?.At(next.Use.Path.Full + old.Point[next.Point.Length..])
+        where next.Source != old.Source && (path is not null || next.Point == old.Point)
+        select Adopted(old, path, next.Source);
+
+    /// <summary>Describes each loss with its remedy.</summary>
+    /// <param name="remaining">The losses of the plan that has adopted all data.</param>
+    internal IEnumerable<string> Describe(DataLosses remaining) =>
+        [
+            .. from loss in Detached.Where(loss => !IsGivenUp(loss.Mount))
+            let place = loss.Mount.Home is InAnonymous ? "an anonymous volume" : $"{loss.Mount.Home}"
+            let isAdoptable = !remaining.Detached.Contains(loss) && !remaining.Detached.Except(Detached).Any()
+            select $"{loss.Service.Place}: {loss.Mount.Target} would lose the data that service {loss.Mount.Service} has in {place}. "
+                + RemedyFor(loss.Mount, loss.Service, isAdoptable),
+            .. Disposals(),
+            .. Namesakes(),
+            .. SecondWriters(),
+        ];
+
+    /// <summary>Names the writes that a declaration has given up.</summary>
+    internal IEnumerable<string> Notes() =>
+        from loss in Detached.Where(loss => IsGivenUp(loss.Mount))
+        select $"tasks now get {loss.Mount.Source} as it is here. What they have written stays in {loss.Mount.Home}";
+
+    /// <summary>Returns whether a service that has left the file writes to data that the plan gives to another.</summary>
+    internal bool IsSuperseded(string service) => NewWriters().Any(mount => WritersOf(mount).Contains(service));
+
+    private static PlacedMount Adopted(PlacedMount old, ProjectPath? path, string name)
+    {
+        var record = old with { Source = path?.ToString() ?? name, IsUnrecorded = false };
+        if (old.Home is OnNode)
+        {
+            return record with { Source = path?.Full ?? name };
+        }
+
+        var subpath = (old.Home as InVolume)?.Subpath;
+        var levels = old.Home is InVolume { Subpath: { } part, Root: { } root } && root != old.Source ? part.Split('/').Length : 0;
+        var above = path?.At(path.Full + string.Concat(Enumerable.Repeat("/..", levels)));
+        return record with { Home = new InVolume(old.Home.Name, subpath, above?.ToString()) };
+    }
+
+    private string RemedyFor(PlacedMount old, StackService service, bool isAdoptable)
+    {
+        if (isAdoptable)
+        {
+            return $"To continue with it, run `swarm stack deploy --keep-data {stack.Name}` with your other options";
+        }
+
+        if (!state.Deployed.Contains(old.Spec))
+        {
+            return $"Keep the mount {old.Source}:{old.Target}";
+        }
+
+        return old.Home is InAnonymous && old.Service != service.Name
+            ? "First mount a named volume there under the old name of the service, and deploy with --keep-data"
+            : $"Keep the mount as it was, or save the files with `swarm cp {old.Service}:{old.Target} DIRECTORY`";
+    }
+
+    /// <summary>An undeclared volume that no task has written to has only the project's files, unless the new source lacks them.</summary>
+    private bool HasData(PlacedMount mount) =>
+        mount switch
+        {
+            { IsDisposable: true } or { IsOnDevice: true } or { Home.Name: "" } => false,
+            { Home: OnNode } => mount.Writes && MayHoldData(mount),
+            { Home: InAnonymous } => mount.Writes && (state.HasData(mount.Home.Name) || state.ContentOf(mount.Home.Name) is null),
+            _ => state.MayBeWritten(mount.Home.Name) || (state.ContentOf(mount.Home.Name) is { IsEmpty: false } && !IsSentAgain(mount)),
+        };
+
+    private bool IsSentAgain(PlacedMount old) =>
+        old.Kind == SourceKind.Undeclared
+        && planned.All(next => next.Service != old.Service || next.Point != old.Point || next.Use!.Path?.HasContent == true);
+
+    /// <summary>The managers record no paths of the system, but a project may lie among them.</summary>
+    private bool MayHoldData(PlacedMount bind)
+    {
+        var isOfProject = planned.Any(next =>
+            next.Service == bind.Service && next.Point == bind.Point && (next.Use!.Details.IsRelative || next.Use.Path?.IsInProject == true)
+        );
+        return state.HoldersOf(bind.Home.Name).Length > 0
+            ? state.MayBeWritten(bind.Home.Name)
+            : isOfProject && (state.HasData(bind.Home.Name) || !state.HaveAllAnswered);
+    }
+
+    /// <summary>
+    /// A new service with the image or the target of one that has left the file may be the same under another name. The volumes of its
+    /// image are not known yet, so it may have the target of any anonymous one.
+    /// </summary>
+    private IEnumerable<StackService> SuccessorsOf(PlacedMount old)
+    {
+        if (stack.Services.FirstOrDefault(service => service.Name == old.Service) is { } same)
+        {
+            return [same];
+        }
+
+        var last = state.Deployed.Count > 0 ? state.Deployed : state.Records.Removed;
+        var isUsed = planned.Any(next => next.Home.Name == old.Home.Name);
+        return from service in stack.Services
+            where !isUsed && last.Contains(old.Spec) && !last.Any(spec => spec.Name == service.Name)
+            where
+                (prunes && old.Home is InAnonymous)
+                || service.Spec.Repository() == old.Spec.Repository()
+                || planned.Any(next => next.Service == service.Name && next.Point == old.Point && !state.MayBeWritten(next.Home.Name))
+            select service;
+    }
+
+    private bool IsKept(PlacedMount old, StackService service)
+    {
+        var own = planned.Where(next => next.Service == service.Name).ToList();
+        var next = own.Find(next => next.Point == old.Point);
+        if (next is not null)
+        {
+            return (old.Home, next.Home) is (InAnonymous, InAnonymous)
+                ? old.Service == service.Name
+                : next.Home.Location == old.Home.Location;
+        }
+
+        if (old.Home is InAnonymous)
+        {
+            // The image may still have the volume. If it does not, the service keeps it for a rollback.
+            return old.Service == service.Name && old.Mount is null;
+        }
+
+        // Volumes are found by their names, but only its own service finds the node of a path.
+        var sharers = planned.Where(other =>
+            other.Service == service.Name || (other.Writes && (other.Home is InVolume || !NewWriters().Contains(other)))
+        );
+        return !old.Writes || sharers.Any(other => other.Home.Name.Length > 0 && Model.MountPaths.Contains(other.Home.Name, old.Home.Name));
+    }
+
+    private bool IsGivenUp(PlacedMount old) =>
+        old.Kind == SourceKind.Undeclared && planned.Any(next => next.Source == old.Source && next.Kind == SourceKind.Files);
+
+    private IEnumerable<string> Disposals() =>
+        from service in stack.Services.Where(service => service.Spec.IsDisposable())
+        from old in state.Former.Where(old => old.Service == service.Name && HasData(old)).Take(1)
+        select $"{service.Place}: with {Model.VolumeLabel.Name}={Model.VolumeLabel.Disposable}, "
+            + $"a task may start without the data of {old.Target}. "
+            + "Remove the label, and add :files to each mount whose writes you do not need";
+
+    private IEnumerable<string> Namesakes() =>
+        from mount in NewWriters().Where(mount => mount.Source == mount.Home.Name)
+        from other in planned.Where(other => other.Home.Name == mount.Source && other.Source != mount.Source).Take(1)
+        select $"{mount.Use!.Details.Place}: {other.Source} already stands for {mount.Home}. Use another source";
+
+    private IEnumerable<string> SecondWriters() =>
+        from mount in NewWriters()
+        from other in WritersOf(mount).Except(stack.Services.Select(service => service.Name))
+        let hasLeft = state.Deployed.Any(spec => spec.Name == other)
+        where hasLeft ? !prunes : mount.Spec.Consent(mount.Mount) is null
+        select $"{mount.Use!.Details.Place}: service {other} also writes to {mount.Home}, and two writers can corrupt the data. "
+            + (
+                hasLeft
+                    ? $"It has left the file, so replace it with `swarm stack deploy --prune {stack.Name}`"
+                    : $"Use another source, or run `swarm service rm {other}` first"
+            );
+
+    private IEnumerable<PlacedMount> NewWriters() =>
+        planned.Where(next =>
+            next is { Writes: true, Home: InVolume or OnNode }
+            && !state.Current.Exists(old => old.Writes && old.Service == next.Service && old.Home.Name == next.Home.Name)
+        );
+
+    private IEnumerable<string> WritersOf(PlacedMount mount)
+    {
+        var isSystem = mount is { Home: OnNode, Use.Path.IsInProject: false } && Model.MountPaths.IsOfSystem(mount.Home.Name);
+        var inStack = state.Current.Where(old => old.Writes && old.Home.Name == mount.Home.Name && !isSystem).Select(old => old.Service);
+        return inStack.Union(Array.Find(state.Records.Data, data => data.Source == mount.Home.Name)?.Writers ?? []);
+    }
+}

@@ -1,0 +1,80 @@
+using Swarm.Api.Wire;
+using Swarm.Compose.Conversion;
+using SourceKind = Swarm.Model.SourceKind;
+
+namespace Swarm.Compose.Mounts;
+
+/// <summary>Says for each new or changed mount what happens to its writes, and whether its service can fail over.</summary>
+internal sealed class MountTable(StackState state)
+{
+    private static readonly string[] Header = ["SERVICE", "MOUNT", "KIND", "WRITES", "FAILS OVER"];
+
+    /// <summary>Stands for the volumes of an image that no manager has.</summary>
+    internal const string UnknownTarget = "any VOLUME of the image";
+
+    /// <param name="planned">With the anonymous volumes of the images.</param>
+    internal IEnumerable<string> Lines(Stack stack, IReadOnlyList<PlacedMount> planned)
+    {
+        List<string[]> rows =
+        [
+            Header,
+            .. from service in stack.Services
+            let deployed = state.Deployed.FirstOrDefault(spec => spec.Name == service.Name && HasRecords(spec))
+            let known = deployed is null ? [] : RowsOf(deployed, state.Current)
+            from row in RowsOf(service.WithRecords(service.Spec), planned).Except(known)
+            select new[] { service.Key, row.Mount, row.Kind, row.Writes, row.Failover },
+        ];
+        var widths = Header.Select((_, column) => rows.Max(row => row[column].Length)).ToList();
+        var lines = rows.Select(row => string.Join("   ", row.Zip(widths, (cell, width) => cell.PadRight(width))).TrimEnd());
+        return rows.Count > 1 ? lines.Select(Model.TerminalText.Printable) : [];
+    }
+
+    private static bool HasRecords(ServiceSpec spec) =>
+        (spec.Label(Model.ProjectLabels.Kinds) ?? spec.Label(Model.ProjectLabels.KeepsVolumes)) is not null;
+
+    private static string WritesOf(ServiceSpec spec, PlacedMount mount) =>
+        mount switch
+        {
+            { Writes: false } => "read-only",
+            { Home: InCopy, Kind: SourceKind.Undeclared, IsDisposable: false } => "set aside for 7 days",
+            { Home: InAnonymous, IsDisposable: false } when spec.Label(Model.ProjectLabels.KeepsVolumes) is not null =>
+                "kept until a failover",
+            { Home: InCopy or InAnonymous } => "discarded",
+            { Home: OnNode } => mount.Home.Name == mount.Source ? "kept on the node" : $"kept in {mount.Home.Name}",
+            { IsOnDevice: true } => "kept on its device",
+            _ => StaysWithTask(mount) ? $"kept in {mount.Home}" : $"kept in each node's {mount.Home}",
+        };
+
+    private static bool IsData(PlacedMount mount) =>
+        mount switch
+        {
+            { Home: OnNode } => mount.Writes && !Model.MountPaths.IsOfSystem(mount.Home.Name),
+            { Home: InAnonymous } => mount is { Writes: true, IsDisposable: false, Target: not UnknownTarget },
+            _ => mount is { Home: InVolume, IsOnDevice: false },
+        };
+
+    private static bool StaysWithTask(PlacedMount mount) =>
+        (mount.Spec.IsSingle() || mount.Home.Name.Contains(".Task.Slot", StringComparison.Ordinal))
+        && (mount.Home is OnNode ? mount.Spec.Consent() is null : mount is { Home: InVolume, IsDisposable: false });
+
+    private IEnumerable<(string Mount, string Kind, string Writes, string Failover)> RowsOf(ServiceSpec spec, IEnumerable<PlacedMount> all)
+    {
+        var own = all.Where(mount => mount.Service == spec.Name).ToList();
+        var failover = FailoverOf(spec, own.FindAll(IsData));
+        return from mount in own
+            let kind = mount.Home is InAnonymous ? "anonymous" : Model.MountRecord.NameOf(mount.Kind)
+            select ($"{mount.Source}:{mount.Target}".TrimStart(':'), kind, WritesOf(spec, mount), failover);
+    }
+
+    private string FailoverOf(ServiceSpec spec, List<PlacedMount> data)
+    {
+        var constraints = spec.TaskTemplate?.Placement?.Constraints ?? [];
+        var isPinned = constraints.Any(constraint => constraint.Split("==")[0].Trim() is "node.hostname" or "node.id");
+        if (isPinned || spec.IsGlobal() || (state.Records.WaitsForVolumes && data.Exists(StaysWithTask)))
+        {
+            return "no";
+        }
+
+        return data.Count > 0 ? "yes, without its data" : "yes";
+    }
+}

@@ -1,0 +1,137 @@
+using System.Text.RegularExpressions;
+using Swarm.Lab;
+using LabApi = Swarm.Lab.Lab;
+
+namespace Swarm.EndToEnd;
+
+/// <summary>A project for the stack "shop", and two nodes that see neither its files nor each other's.</summary>
+public abstract class ProjectLab : IAsyncLifetime
+{
+    private const string Box = """
+        x-box: &box {image: busybox, command: httpd -f -h /etc, stop_signal: SIGKILL}
+        x-quick: &quick {update_config: {monitor: 1ms, parallelism: 0}, rollback_config: {monitor: 1ms, parallelism: 0}}
+        services:
+
+        """;
+
+    private readonly LabHost _host = LabHost.Default(TimeProvider.System);
+    private readonly string _root = Directory.CreateTempSubdirectory("swarm-project-").FullName;
+
+    internal string Name => $"e2e-{GetType().Name[..^"Tests".Length].ToLowerInvariant()}";
+
+    internal LabApi Lab { get; private set; } = null!;
+
+    /// <summary>The name of the directory that the project is deployed from.</summary>
+    internal string Checkout { get; set; } = "first";
+
+    internal string Folder => $"{_root}/{Checkout}";
+
+    public async Task InitializeAsync()
+    {
+        var options = new LabOptions
+        {
+            Name = Name,
+            Binary = LabFixture.Binary,
+            Managers = 1,
+            Workers = 1,
+            Offline = true,
+            SeparateDisks = true,
+        };
+        Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await LabApi.DownAsync(_host, Name, default);
+        Directory.Delete(_root, recursive: true);
+    }
+
+    internal Task<string> NodeAsync(string service = "shop_db") =>
+        OkAsync("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", service);
+
+    internal void Compose(string services) => Write("compose.yaml", Box + services);
+
+    internal void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName($"{Folder}/{name}")!);
+        File.WriteAllText($"{Folder}/{name}", text);
+    }
+
+    internal string[] Deploy(params string[] flags) =>
+        ["stack", "deploy", "-c", $"{Folder}/compose.yaml", "--resolve-image", "never", .. flags, "shop"];
+
+    internal Task<string> DeployAsync(params string[] flags) => OkAsync(Deploy(flags));
+
+    /// <summary>Deploys, and waits for the tasks. Returns the output and the warnings.</summary>
+    internal async Task<string> ConvergeAsync(params string[] flags)
+    {
+        var result = await RunAsync(Deploy(["--detach=false", .. flags]));
+        Assert.True(result.ExitCode == 0, $"{result}");
+        return $"{result.Output}\n{result.Error}";
+    }
+
+    /// <summary>Returns the message of a deployment that must be refused.</summary>
+    internal async Task<string> RefusedAsync(string reason, params string[] flags)
+    {
+        var result = await RunAsync(Deploy(flags));
+        Assert.True(result is { ExitCode: 1, Output: "" } && result.Error.Contains(reason, StringComparison.Ordinal), $"{result}");
+        return result.Error;
+    }
+
+    /// <summary>Writes the line that a message offers for a kind into the compose file.</summary>
+    internal void Follow(string message, string kind)
+    {
+        var line = Regex.Match(message, $@"(\S+:/[^\s:]+)(:ro)?[:,]{kind}\b");
+        Assert.True(line.Success, message);
+        Edit($"{line.Groups[1]}{line.Groups[2]}'", $"{line}'");
+    }
+
+    internal void Edit(string old, string next)
+    {
+        var text = File.ReadAllText($"{Folder}/compose.yaml");
+        Assert.Contains(old, text, StringComparison.Ordinal);
+        Write("compose.yaml", text.Replace(old, next, StringComparison.Ordinal));
+    }
+
+    internal async Task PruneAsync()
+    {
+        await OkAsync("container", "prune", "--force");
+        await OkAsync("volume", "prune", "--all", "--force");
+        await OkAsync("-H", Lab.Paths("w1").DockerHost, "container", "prune", "--force");
+        await OkAsync("-H", Lab.Paths("w1").DockerHost, "volume", "prune", "--all", "--force");
+    }
+
+    internal Task<string> InTaskAsync(string script, string service = "shop_db") => OkAsync("exec", service, "sh", "-c", script);
+
+    /// <summary>Returns the paths of the files with such a name in the volumes and copies on the nodes' disks.</summary>
+    internal async Task<string> FindOnDisksAsync(string name)
+    {
+        string[] nodes = ["m1", "w1"];
+        var folders = nodes.Select(node => Lab.Paths(node).Data).SelectMany(data => new[] { $"{data}/project-files", $"{data}/volumes" });
+        return (await Shell.RunAsync("find", [.. folders, "-xdev", "-name", name])).Output;
+    }
+
+    internal async Task ExpectAsync(string text, params string[] arguments)
+    {
+        ShellResult? last = null;
+        await Waiting.UntilAsync(
+            $"{string.Join(' ', arguments)} prints {text}",
+            async () =>
+            {
+                last = await RunAsync(arguments);
+                return last.Output.Contains(text, StringComparison.Ordinal) ? last : null;
+            },
+            () => $"{last}"
+        );
+    }
+
+    internal async Task<string> OkAsync(params string[] arguments)
+    {
+        var result = await RunAsync(arguments);
+        Assert.True(result.ExitCode == 0, $"{string.Join(' ', arguments)}: {result}");
+        return result.Output;
+    }
+
+    internal Task<ShellResult> RunAsync(params string[] arguments) =>
+        Shell.RunAsync(LabFixture.Binary, arguments, ("DOCKER_HOST", Lab.Paths("m1").DockerHost));
+}
