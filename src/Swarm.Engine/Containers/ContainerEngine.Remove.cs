@@ -64,9 +64,9 @@ public sealed partial class ContainerEngine
             {
                 await RemoveAsync(container, force: false, removeVolumes: false, cancellation);
             }
-            catch (EngineException e) when (e.Status == 409)
+            catch (EngineException e) when (e.Status is 404 or 409)
             {
-                continue; // started meanwhile
+                continue; // removed or started meanwhile
             }
 
             freed += own;

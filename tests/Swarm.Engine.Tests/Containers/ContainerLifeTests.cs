@@ -26,6 +26,24 @@ public sealed class ContainerLifeTests
     }
 
     [RootFact]
+    public async Task Prune_passes_over_a_container_that_is_removed_meanwhile()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        await fixture.CreateAsync("true");
+        await fixture.CreateAsync("true");
+        Task? removal = null;
+        await fixture.Engine.PruneAsync(
+            container =>
+            {
+                removal ??= fixture.Engine.RemoveAsync(container, force: false, removeVolumes: false, default);
+                return SpinWait.SpinUntil(() => removal.IsCompleted, EngineFixture.Deadline);
+            },
+            default
+        );
+        Assert.Empty(fixture.Engine.Containers);
+    }
+
+    [RootFact]
     public async Task Missing_program_exits_with_127_and_logs_nothing()
     {
         await using var fixture = await EngineFixture.StartAsync();

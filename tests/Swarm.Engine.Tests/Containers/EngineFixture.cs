@@ -219,7 +219,7 @@ public sealed class EngineFixture : IAsyncDisposable
 
         public IReadOnlyDictionary<string, string>? Describe(string containerId) => null;
 
-        public RootfsFolders Folders(string containerId) => throw new NotSupportedException("no overlay here");
+        public RootfsFolders Folders(string containerId) => new(Path.Combine(folder, containerId), []);
 
         public void Remove(string containerId)
         {
