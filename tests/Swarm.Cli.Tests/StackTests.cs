@@ -64,8 +64,11 @@ public sealed class StackTests
         var file = Path.GetTempFileName();
         File.WriteAllText(file, "PW=pa$word #1\n");
         await using var engine = await FakeEngine.StartAsync(context =>
-            context.Response.WriteAsync(context.Request.Method == "GET" ? "[]" : """{"ID":"a","Id":"a"}""")
-        );
+        {
+            // It stands for Docker's engine, without the image.
+            context.Response.StatusCode = context.Request.Path.Value!.Split('/')[2] is "swarm" or "images" ? 404 : 200;
+            return context.Response.WriteAsync(context.Request.Method == "GET" ? "[]" : """{"ID":"a","Id":"a"}""");
+        });
         string[] words = ["-H", engine.Client.Endpoint.Text, "stack", "deploy", "--resolve-image=never", "-c", "-", "shop"];
         await ClientRun.OfAsync(program, words, $"services:\n  w:\n    image: b\n    env_file: {file}\n");
         File.Delete(file);

@@ -38,9 +38,9 @@ internal static class DeployCommand
                 throw new CommandException($"Invalid option {resolve.Value} for flag --resolve-image");
             }
 
-            if (session.IsDocker && (keep.Value || node.Value is [_, ..]))
+            if (session.IsDocker && (force.Value || keep.Value || node.Value is [_, ..]))
             {
-                throw new CommandException("docker's stacks have no --keep-data and no --node: use `swarm stack deploy`");
+                throw new CommandException("docker's stacks have no --force, --keep-data or --node: use `swarm stack deploy`");
             }
 
             var project = files.Load(session, call.Arguments[0]);

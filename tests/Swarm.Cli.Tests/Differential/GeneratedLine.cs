@@ -24,6 +24,9 @@ internal sealed record GeneratedLine(
         "stack deploy --build",
         "stack deploy --detach",
         "stack deploy --env-file",
+        "stack deploy --force",
+        "stack deploy --keep-data",
+        "stack deploy --node",
         "stack deploy --profile",
     ];
 
