@@ -66,6 +66,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.Consensus/Link"] = [Manager],
         ["/swarm.NodeWork/Logs"] = [Manager],
         ["/swarm.NodeWork/Exec"] = [Manager],
+        ["/swarm.NodeWork/Archive"] = [Manager],
         ["/swarm.NodeWork/Networks"] = [Manager],
         ["/swarm.NodeWork/Checkup"] = [Manager],
         ["/swarm.NodeWork/Audit"] = [Manager],

@@ -172,6 +172,16 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return AsyncEnumerable.Empty<ExecOutput>();
     }
 
+    public IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
+        NodeIdentity caller,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    )
+    {
+        Calls.Enqueue(("Archive", caller.NodeId));
+        return AsyncEnumerable.Empty<ArchiveOutput>();
+    }
+
     public IAsyncEnumerable<NetworkState> NetworksAsync(NodeIdentity caller, NetworkStateRequest request, CancellationToken cancellation)
     {
         Calls.Enqueue(("Networks", caller.NodeId));
