@@ -39,8 +39,15 @@ public sealed partial class ContainerEngine
     /// <summary>Returns the bytes of the container's own changes, and of these and its image together.</summary>
     public (long Own, long All) Sizes(Container container)
     {
-        var own = TreeSize.Of(_rootfs.Folders(container.Id).Upper);
-        return (own, own + (_images.Find(container.Record.ImageId)?.Size ?? 0));
+        try
+        {
+            var own = TreeSize.Of(_rootfs.Folders(container.Id).Upper);
+            return (own, own + (_images.Find(container.Record.ImageId)?.Size ?? 0));
+        }
+        catch (EngineException e) when (e.Status == 404)
+        {
+            return (0, 0); // removed since it was listed
+        }
     }
 
     /// <summary>Returns whether an image equals another one or was built on it on this node.</summary>

@@ -219,7 +219,16 @@ public sealed class EngineFixture : IAsyncDisposable
 
         public IReadOnlyDictionary<string, string>? Describe(string containerId) => null;
 
-        public RootfsFolders Folders(string containerId) => new(Path.Combine(folder, containerId), []);
+        public RootfsFolders Folders(string containerId)
+        {
+            var root = Path.Combine(folder, containerId);
+            if (!Directory.Exists(root))
+            {
+                throw EngineException.NotFound($"No such container: {containerId}");
+            }
+
+            return new(root, []);
+        }
 
         public void Remove(string containerId)
         {
