@@ -47,6 +47,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Images that were resolved in a registry.</summary>
     internal List<string> Resolved { get; } = [];
 
+    /// <summary>The next responses of the nodes about paths. Without any, the engine lacks that route.</summary>
+    internal Queue<StackPaths> Surveys { get; } = [];
+
     internal static async Task<FakeCluster> StartAsync()
     {
         var cluster = new FakeCluster();
@@ -64,6 +67,11 @@ internal sealed class FakeCluster : IAsyncDisposable
     private void Map(RouteGroupBuilder routes)
     {
         routes.MapGet("/networks", context => context.Response.WriteAsync("""[{"Name":"none","Id":"n"}]"""));
+        routes.MapPost("/swarm/stack/paths", context =>
+            Surveys.TryDequeue(out var survey)
+                ? WriteAsync(context, survey, StackJson.Default.StackPaths)
+                : Results.NotFound().ExecuteAsync(context)
+        );
         routes.MapGet("/services", context =>
             WriteAsync<IReadOnlyList<Service>>(context, [.. Services.Values], SwarmJson.Default.IReadOnlyListService)
         );

@@ -5,15 +5,19 @@ using Swarm.Compose.Mounts;
 
 namespace Swarm.Compose.Tests;
 
-public sealed class MountPlanTests : IDisposable
+public sealed partial class MountPlanTests : IDisposable
 {
+    private const string Volumes = "{one: , two: , server: {driver_opts: {type: nfs, o: addr=files.invalid, device: ':/a'}}}";
+
     private readonly Files _files = new Files().With("conf/a", "1").With("app.conf", "1").With("acme.json", "");
     private readonly List<string> _warnings = [];
     private readonly List<ServiceSpec> _deployed = [];
     private readonly List<SentArchive> _archives = [];
     private DeployOptions _options = new(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
     private ProjectPlan _plan = null!;
-    private PlacedService[] _placed = [];
+    private StackRecords _records = new([], [], [], [], ["m1", "w1"], [], WaitsForVolumes: true);
+    private bool _isOlderEngine;
+    private bool _isWritten = true;
     private bool _isSilent;
     private string[] _onFirstNode = [];
 
@@ -164,7 +168,9 @@ public sealed class MountPlanTests : IDisposable
         Deploy("../db:/t, two:/n");
         Assert.Equal("volume shop_dir_db /t, volume shop_one /n, volume shop_dir_db-2 /u", Plan("../db:/t, two:/n, ./db:/u"));
         var error = Files.ErrorOf(() => Plan("../db:/t, two:/n", others: ", b: {image: b, volumes: ['one:/u']}"));
-        Assert.Contains("shop_two already stands for volume shop_one", error, StringComparison.Ordinal);
+        Assert.Contains("shop_two already stands for volume shop_one. Use another source", error, StringComparison.Ordinal);
+        Plan("../db:/t, two:/n", others: ", b: {image: b, volumes: ['./other:/u']}");
+        Assert.Equal("shop_dir_other", _plan.Mounts[^1].Home.Name);
     }
 
     [Fact]
@@ -185,7 +191,10 @@ public sealed class MountPlanTests : IDisposable
     [InlineData("m1 w1", "m1", "m1")]
     public void Project_for_one_machine_keeps_the_nodes_that_it_has(string nodes, string? asked, string? expected)
     {
-        _placed = [.. nodes.Split(' ').Zip(["shop_a", "shop_b"], (node, service) => new PlacedService(service, node))];
+        _records = _records with
+        {
+            Placed = [.. nodes.Split(' ').Zip(["shop_a", "shop_b"], (node, service) => new PlacedService(service, node))],
+        };
         _options = _options with { Node = asked };
         Plan("/var/run/docker.sock:/s", others: ", b: {image: b}, c: {image: c, deploy: {}}");
         Assert.Equal(
@@ -225,9 +234,9 @@ public sealed class MountPlanTests : IDisposable
 
     private void Deployed(string source) => _deployed.Add(_files.Service($"volumes: ['{source}:/t']").Spec with { Name = "shop_a" });
 
-    private void Deploy(string volumes)
+    private void Deploy(string volumes, int replicas = 1)
     {
-        Plan(volumes);
+        Plan(volumes, replicas);
         _deployed.Clear();
         _deployed.AddRange(_plan.Stack.Services.Select(service => service.WithRecords(service.Spec)));
         _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
@@ -238,15 +247,19 @@ public sealed class MountPlanTests : IDisposable
         _files.Variables["ROOT"] = _files.Root;
         _files.With(
             "compose.yaml",
-            $$"""{services: {a: {image: a, volumes: [{{volumes}}], scale: {{replicas}} }{{others}} }, volumes: {one: , two: } }"""
+            $$"""{services: {a: {image: a, volumes: [{{volumes}}], scale: {{replicas}} }{{others}} }, volumes: {{Volumes}} }"""
         );
         var shown = _isSilent ? [] : _onFirstNode;
-        ContentAnswer[] contents = [.. shown.Select(source => new ContentAnswer(source, IsWritten: true, IsEmpty: false, "./conf"))];
-        var survey = new StackPaths([new("m1", !_isSilent, shown, shown, [], contents), new("w1", true, [], [], [])], _onFirstNode, []);
+        ContentAnswer[] contents = [.. shown.Select(source => new ContentAnswer(source, _isWritten, IsEmpty: false, "./conf"))];
+        var survey = new StackPaths(
+            [new("m1", !_isSilent, shown, _isWritten ? shown : [], [], contents), new("w1", true, [], [], [])],
+            _onFirstNode,
+            []
+        );
         var stack = StackConversion.ConvertWithBuilds(_files.Load());
         _plan = new ProjectPlan(
             stack,
-            new StackState(stack, _deployed, _archives, new([], [], [], _placed, ["m1", "w1"], [], true), survey),
+            new StackState(stack, _deployed, _archives, _records, _isOlderEngine ? new([], [], []) : survey),
             _options
         );
         _warnings.AddRange(_plan.Remarks.Warnings);

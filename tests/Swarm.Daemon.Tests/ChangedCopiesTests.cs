@@ -10,6 +10,16 @@ public sealed class ChangedCopiesTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
+    public void Warning_ends_when_its_directories_are_deleted()
+    {
+        var copies = new ChangedCopies(_root, _time);
+        copies.Add(Directory.CreateDirectory($"{_root}/files").FullName, "web", $"{0:D25}.0");
+        Assert.Contains($"{_root}/web.*", Assert.Single(copies.Review()).Message, StringComparison.Ordinal);
+        Directory.Delete(Assert.Single(Directory.GetDirectories(_root, "web.*")));
+        Assert.Empty(copies.Review());
+    }
+
+    [Fact]
     public void Crash_loop_does_not_displace_a_larger_copy_and_only_copies_expire()
     {
         var copies = new ChangedCopies(_root, _time);

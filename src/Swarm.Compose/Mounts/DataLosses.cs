@@ -73,7 +73,10 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
 
         if (!state.Deployed.Contains(old.Spec))
         {
-            return $"Keep the mount {old.Source}:{old.Target}";
+            // The record has the name of a volume, and not its key in the compose file.
+            return old.Source is ['.' or '/', ..]
+                ? $"Keep the mount {old.Source}:{old.Target}"
+                : $"Keep the mount of the volume that is named {old.Source}";
         }
 
         return old.Home is InAnonymous && old.Service != service.Name

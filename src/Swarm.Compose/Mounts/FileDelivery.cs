@@ -134,7 +134,7 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
         {
             remarks.Refuse(
                 use,
-                $"{path} does not exist here: create it, or write {use.LineFor(SourceKind.Data)} to keep what the cluster has"
+                $"{path} does not exist here: restore its files, or write {use.LineFor(SourceKind.Data)} to keep what the cluster has"
             );
         }
         else if (state.HasData(volume))

@@ -57,7 +57,8 @@ internal sealed class ChangedCopies(string root, TimeProvider time)
                 ends.Key,
                 $"what ended tasks of service {ends.Key} wrote to the project's files is set aside in {root}/{ends.Key}.*, "
                     + $"and deleted from {ends.Min():u}",
-                "take what you need, and delete these directories. Add :data to the mount to keep writes, or :files to discard them"
+                "take what you need, and delete these directories. "
+                    + "To keep writes, use one replica and add :data to the mount. To discard them, add :files"
             ),
         ];
     }

@@ -71,9 +71,9 @@ public sealed class SecondWeekTests : ProjectLab
     }
 
     [Theory]
-    [InlineData("db")]
-    [InlineData("renamed")]
-    public async Task First_write_of_a_stopping_task_fails_the_deployment_and_not_the_service(string name)
+    [InlineData("db", "data", "run\nstate")]
+    [InlineData("renamed", "files", "new\nrun")]
+    public async Task First_write_of_a_stopping_task_fails_the_deployment_and_not_the_service(string name, string kind, string files)
     {
         Write("app/run", "trap 'echo saved >/app/state; exit' TERM; httpd -f & wait");
         Compose("  db: {image: busybox, command: sh /app/run, volumes: ['./app:/app'], deploy: {<<: *quick, restart_policy: {delay: 1s}}}");
@@ -86,8 +86,9 @@ public sealed class SecondWeekTests : ProjectLab
             $"{result}"
         );
         await ExpectAsync("saved", "exec", $"shop_{name}", "cat", "/app/state");
-        Follow(result.Error, "data");
+        Follow(result.Error, kind);
         await ConvergeAsync();
+        Assert.Equal(files, await InTaskAsync("ls /app", $"shop_{name}"));
     }
 
     [Fact]
@@ -268,6 +269,56 @@ public sealed class SecondWeekTests : ProjectLab
         Follow(message, "data");
         await ConvergeAsync();
         Assert.Equal("cat", await InTaskAsync("cat /site/photo"));
+    }
+
+    [Fact]
+    public async Task Copy_that_was_set_aside_can_be_taken_and_become_data()
+    {
+        Write("site/index", "one");
+        await StartAsync("'./site:/site'", replicas: 2);
+        await InTaskAsync("echo cat >/site/photo", "shop_db.1");
+        await OkAsync("service", "update", "--force", "shop_db");
+        await ExpectAsync("use one replica and add :data", "doctor");
+
+        var photo = await FindOnDisksAsync("photo");
+        File.Copy(photo, $"{Folder}/site/photo");
+        await StartAsync("'./site:/site:data'");
+        await InTaskAsync("echo dog >>/site/photo");
+        await OkAsync("service", "update", "--force", "shop_db");
+        Assert.Equal("cat\ndog", await InTaskAsync("cat /site/photo"));
+    }
+
+    [Fact]
+    public async Task Service_scales_once_its_mounts_are_declared_as_files()
+    {
+        Write("site/index", "one ");
+        Write("app/code", "two");
+        await StartAsync("'./site:/site', './app:/app'");
+        Assert.Contains("add :ro or :files", (await RunAsync("service", "scale", "shop_db=2")).Error, StringComparison.Ordinal);
+        await StartAsync("'./site:/site:ro', './app:/app:files'");
+        await OkAsync("service", "scale", "shop_db=2");
+        Assert.Equal("one two", await InTaskAsync("cat /site/index /app/code", "shop_db.2"));
+    }
+
+    [Fact]
+    public async Task Anonymous_volume_can_be_saved_or_follow_a_new_name_of_its_service()
+    {
+        await StartAsync("/own");
+        await InTaskAsync("echo order >/own/table");
+        Edit("replicas: 1", $"placement: {{constraints: [node.hostname!={await NodeAsync()}]}}");
+        await RefusedAsync("save the files with `swarm cp`. --force deploys anyway");
+        await OkAsync("cp", "shop_db:/own/table", Folder);
+        await ConvergeAsync("--force");
+        await OkAsync("cp", $"{Folder}/table", "shop_db:/own");
+
+        Edit("  db:", "  pg:");
+        await RefusedAsync("First mount a named volume there under the old name of the service, and deploy with --keep-data", "--prune");
+        Edit("  pg:", "  db:");
+        Edit("[/own]", "['first:/own']");
+        await ConvergeAsync("--keep-data");
+        Edit("  db:", "  pg:");
+        await ConvergeAsync("--prune");
+        Assert.Equal("order", await InTaskAsync("cat /own/table", "shop_pg"));
     }
 
     private Task<string> StartAsync(string volumes, int replicas = 1)
