@@ -10,8 +10,16 @@ namespace Swarm.Testing;
 /// </summary>
 internal sealed class SkippingFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    /// <summary>The test host blocks these threads of the pool for the whole run: one polls its socket, and one waits for the tests.</summary>
+    private const int HostThreads = 2;
+
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName)
+    {
+        // The pool may shrink to one thread for each CPU. With two CPUs, no timer or task would then run for up to a second.
+        ThreadPool.GetMinThreads(out _, out var ports);
+        ThreadPool.SetMinThreads(Environment.ProcessorCount + HostThreads, ports);
+        return new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    }
 
     private sealed class Executor(AssemblyName name, ISourceInformationProvider sources, IMessageSink diagnostics)
         : XunitTestFrameworkExecutor(name, sources, diagnostics)
