@@ -47,7 +47,8 @@ internal sealed class TaskSlowFault : TaskLinkFault
 
     public override FaultOptions Options => FaultOptions.Delay | FaultOptions.To;
 
-    protected override LinkQuality Quality(FaultSpec spec) => new() { Delay = spec.By.High, Jitter = (spec.By.High - spec.By.Low) / 2 };
+    protected override LinkQuality Quality(FaultSpec spec) =>
+        new() { Delay = (spec.By.Low + spec.By.High) / 2, Jitter = (spec.By.High - spec.By.Low) / 2 };
 }
 
 internal sealed class TaskLossFault : TaskLinkFault

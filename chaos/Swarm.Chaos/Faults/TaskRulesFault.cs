@@ -74,7 +74,7 @@ internal sealed class TaskLostAnswerFault : TaskRulesFault
         ContainerFirewall.LoseAnswers(spec.Ratio, [.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
 }
 
-/// <summary>Makes the container's lookups of one name fail.</summary>
+/// <summary>Makes the container's lookups of one name time out.</summary>
 internal sealed class TaskDnsFault : TaskRulesFault
 {
     public override string Kind => "dns";

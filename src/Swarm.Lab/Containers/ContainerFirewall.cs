@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 using Swarm.Linux;
+using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 
 namespace Swarm.Lab.Containers;
@@ -16,6 +18,9 @@ public sealed class ContainerFirewall : IDisposable
 
     /// <summary>The longest piece that one comparison of nftables takes, in bytes.</summary>
     private const int MaxPiece = 16;
+
+    /// <summary>The mark of packets that are to be lost, their routing table, and the priority of its rule, which precedes all others.</summary>
+    private const int Lost = 700;
 
     private readonly NetworkNamespace _space;
 
@@ -35,8 +40,16 @@ public sealed class ContainerFirewall : IDisposable
     /// <summary>Replaces the rules.</summary>
     /// <param name="chains">The chains of the table, as <see cref="Cut"/> and others return them.</param>
     /// <exception cref="IOException">The kernel refuses the rules.</exception>
-    public Task SetAsync(string chains, CancellationToken cancellation) =>
-        ApplyAsync($"table {Table}\ndelete table {Table}\ntable {Table} {{\n{chains}\n}}\n", cancellation);
+    public Task SetAsync(string chains, CancellationToken cancellation)
+    {
+        // All tables share this route. It stays, and has no effect without their marks.
+        using var route = RouteSocket.In(_space);
+        route.Put(
+            [new TableRoute(Lost, new IPNetwork(IPAddress.Any, 0), Gateway: null, route.FindLink("lo")!.Index)],
+            [new MarkRule(IPv6: false, Priority: Lost, Mark: Lost, Mask: -1, Table: Lost)]
+        );
+        return ApplyAsync($"table {Table}\ndelete table {Table}\ntable {Table} {{\n{chains}\n}}\n", cancellation);
+    }
 
     public Task ClearAsync(CancellationToken cancellation) => ApplyAsync($"table {Table}\ndelete table {Table}\n", cancellation);
 
@@ -51,7 +64,7 @@ public sealed class ContainerFirewall : IDisposable
     {
         var set = $"{{ {string.Join(", ", addresses)} }}";
         return $$"""
-            chain out { type filter hook output {{Early}}; ip daddr {{set}} counter drop; }
+            {{LoseOutgoing("ip daddr " + set)}}
             chain in { type filter hook input {{Early}}; ip saddr {{set}} counter drop; }
             """;
     }
@@ -94,7 +107,7 @@ public sealed class ContainerFirewall : IDisposable
     {
         // In a question, each part of a name follows its length (RFC 1035, 3.1).
         var wire = name.Split('.').SelectMany(part => Encoding.ASCII.GetBytes(part).Prepend((byte)part.Length)).ToArray();
-        var rule = new StringBuilder("chain out { type filter hook output " + Early + "; ip daddr 127.0.0.11 udp dport 53");
+        var rule = new StringBuilder("ip daddr 127.0.0.11 udp dport 53");
         for (var at = 0; at < wire.Length; at += MaxPiece)
         {
             var piece = wire.AsSpan(at, Math.Min(MaxPiece, wire.Length - at));
@@ -104,8 +117,18 @@ public sealed class ContainerFirewall : IDisposable
             );
         }
 
-        return rule.Append(" counter drop; }").ToString();
+        return LoseOutgoing(rule.ToString());
     }
+
+    /// <summary>
+    /// Sends packets to the loopback interface, and drops them when they arrive. A drop on their way out would return EPERM to the
+    /// sender, which a broken network does not.
+    /// </summary>
+    private static string LoseOutgoing(string match) =>
+        $$"""
+            chain out { type route hook output {{Early}}; {{match}} counter meta mark set {{Lost}}; }
+            chain lost { type filter hook prerouting {{Early}}; meta mark {{Lost}} drop; }
+            """;
 
     private async Task ApplyAsync(string transaction, CancellationToken cancellation)
     {

@@ -14,13 +14,15 @@ namespace Swarm.Lab.Containers;
 /// forwards them. If this process ends, the interface disappears, and the packets take their ordinary way.
 /// Several links of a container add up: a packet that returns from one passes those with a higher position.
 /// </summary>
-/// <remarks>Answers to the published ports of a service are not affected: their way back depends on a mark.</remarks>
 public sealed class ContainerLink : IDisposable
 {
     private const int MaxLinks = 8;
 
-    /// <summary>Number of the first routing table and priority of its rules. The engine's own numbers are lower.</summary>
-    private const int FirstTable = 7700;
+    /// <summary>Number of the first routing table and priority of its rules. They precede the engine's rules for published ports.</summary>
+    private const int FirstTable = 800;
+
+    /// <summary>Time for which the mark of a connection is remembered after its last packet is due.</summary>
+    private static readonly TimeSpan MarkTime = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Ethernet header for the <see cref="DelayLine"/>, from host 1 to host 0. An IP packet has none.
@@ -78,7 +80,7 @@ public sealed class ContainerLink : IDisposable
             var link = new ContainerLink(space, device, position, quality, time);
             try
             {
-                link.Route(to);
+                link.Route(to, quality);
                 return link;
             }
             catch
@@ -141,7 +143,7 @@ public sealed class ContainerLink : IDisposable
         throw new IOException($"a container's packets can have at most {MaxLinks} faults at once");
     }
 
-    private void Route(IReadOnlyList<IPAddress>? to)
+    private void Route(IReadOnlyList<IPAddress>? to, LinkQuality quality)
     {
         // Packets return with the container's own address as their source, which the kernel refuses by default.
         _space.Run(() =>
@@ -155,9 +157,23 @@ public sealed class ContainerLink : IDisposable
         });
 
         // Tracking would take the returned packets for connections of their own.
-        var rules =
-            $"table ip {Name} {{ chain pre {{ type filter hook prerouting priority -300; iifname {Name} notrack; }}; "
-            + $"chain post {{ type filter hook postrouting priority 0; oifname {Name} counter; }}; }}";
+        // An answer to a published port finds its node by a mark, which the interface loses. It is noted after all translations.
+        const string connection = "ip daddr . th dport . th sport";
+        var transmission = quality.Rate > 0 ? DelayLine.MaxFrame * 8.0 / quality.Rate : 0;
+        var seconds = (int)Math.Ceiling((quality.Delay + quality.Jitter + MarkTime).TotalSeconds + transmission);
+        var rules = $$"""
+            table ip {{Name}} {
+                map marks { type ipv4_addr . inet_service . inet_service : mark; flags dynamic, timeout; timeout {{seconds}}s; }
+                chain post {
+                    type filter hook postrouting priority 200;
+                    oifname {{Name}} counter meta mark != 0 update @marks { {{connection}} : meta mark }
+                }
+                chain pre {
+                    type filter hook prerouting priority -300;
+                    iifname {{Name}} notrack meta mark set {{connection}} map @marks
+                }
+            }
+            """;
         if (NetworkTool.Run(_space.Start, "nft", rules) is { } error)
         {
             throw new IOException($"nft cannot change the container's network: {error}");
@@ -168,7 +184,7 @@ public sealed class ContainerLink : IDisposable
             string.Create(CultureInfo.InvariantCulture, $"link set dev {Name} mtu {DelayLine.MaxFrame - Header.Length} up"),
             .. Detours(socket.Routes(), socket.Addresses(), to)
                 .Select(d => $"route replace {d.Destination} dev {Name} src {d.Source} table {Table}"),
-            .. Sources.Select(source => $"rule add priority {Table} iif {source} fwmark 0 lookup {Table}"),
+            .. Sources.Select(source => $"rule add priority {Table} iif {source} lookup {Table}"),
         ]);
     }
 

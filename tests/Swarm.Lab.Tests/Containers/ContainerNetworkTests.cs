@@ -40,11 +40,11 @@ public sealed class ContainerNetworkTests
     [Fact]
     public void Hidden_name_is_compared_as_it_is_in_a_question()
     {
-        Assert.Contains(" @th,160,24 0x026462 counter drop;", ContainerFirewall.HideName("db"), StringComparison.Ordinal);
+        Assert.Contains(" @th,160,24 0x026462 counter ", ContainerFirewall.HideName("db"), StringComparison.Ordinal);
 
         // One comparison takes 16 bytes.
         Assert.Contains(
-            " @th,160,128 0x126f72646572732d6461746162617365 @th,288,56 0x2d6d61036c616e counter drop;",
+            " @th,160,128 0x126f72646572732d6461746162617365 @th,288,56 0x2d6d61036c616e counter ",
             ContainerFirewall.HideName("orders-database-ma.lan"),
             StringComparison.Ordinal
         );
