@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Swarm.Chaos.Probes;
+using Swarm.Lab.Processes;
 using Swarm.Linux;
 
 namespace Swarm.Chaos.Stacks;
@@ -61,21 +62,28 @@ internal static class LocalCommand
         return network is null ? Start(info) : StartInside(network, info);
     }
 
-    /// <summary>Reads a stream to its end, and keeps its beginning.</summary>
+    /// <summary>Reads a whole stream and keeps its end, where a program says why it failed.</summary>
     public static async Task<string> ReadAsync(StreamReader stream, int maxLength, CancellationToken cancellation)
     {
         var (text, buffer) = (new StringBuilder(), new char[4096]);
         while (await stream.ReadAsync(buffer, cancellation) is > 0 and var count)
         {
-            text.Append(buffer, 0, Math.Min(count, maxLength - text.Length));
+            text.Append(buffer, 0, count);
+            if (text.Length / 2 > maxLength)
+            {
+                text = new StringBuilder(End());
+            }
         }
 
-        return text.ToString();
+        return End();
+
+        string End() => text.ToString(Math.Max(0, text.Length - maxLength), Math.Min(text.Length, maxLength));
     }
 
     /// <summary>A child process inherits the namespaces of the thread that starts it. The thread ends afterwards.</summary>
     private static Process StartInside(ClientNetwork network, ProcessStartInfo info)
     {
+        info.Environment[LabNamespaces.Variable] = $"{Environment.ProcessId}";
         var resolver = Path.GetTempFileName();
         try
         {

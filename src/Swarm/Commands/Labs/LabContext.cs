@@ -68,6 +68,7 @@ internal sealed class LabContext(Cli cli, LabHost host)
     {
         if (IsRoot)
         {
+            LabNamespaces.Return();
             return Task.CompletedTask;
         }
 
