@@ -43,7 +43,7 @@ public sealed partial class Lab
         );
 
     /// <summary>
-    /// Stops every process of the nodes at the same moment (SIGSTOP), like machines that hang. Returns when all
+    /// Stops every process of the nodes at the same moment (SIGSTOP), and their traffic, like machines that hang. Returns when all
     /// processes have stopped.
     /// </summary>
     /// <param name="daemonOnly">

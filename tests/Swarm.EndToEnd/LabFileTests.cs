@@ -142,19 +142,12 @@ public sealed class LabFileTests(FileLab file) : IClassFixture<FileLab>
 
     /// <summary>Two mounts of one file system would destroy it.</summary>
     [Fact]
-    public async Task Disk_is_mounted_again_only_after_all_copies_of_its_mount_are_gone()
+    public async Task Disk_is_mounted_again_only_after_its_last_user_has_ended()
     {
-        using var holder = Process.Start("unshare", ["--mount", "--propagation", "private", "sleep", "2"])!;
-        await Waiting.UntilAsync(
-            "another process has a copy of the mounts",
-            () => Task.FromResult(NamespaceOf(holder.Id) != NamespaceOf(Environment.ProcessId) ? "yes" : null),
-            () => ""
-        );
+        using var holder = Process.Start(new ProcessStartInfo("sleep", "2") { WorkingDirectory = Lab.Paths("w1").Data })!;
         await Lab.KillAsync(["w1"], daemonOnly: false, CancellationToken.None);
         await Lab.RestartAsync(["w1"], CancellationToken.None);
         Assert.True(holder.HasExited);
-
-        static string? NamespaceOf(int pid) => new FileInfo($"/proc/{pid}/ns/mnt").LinkTarget;
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace Swarm.Chaos.Faults;
 
-/// <summary>Freezes nodes (SIGSTOP) and resumes them. A frozen leader still believes that it leads.</summary>
+/// <summary>Freezes nodes, with their networks, and resumes them. A frozen leader still believes that it leads.</summary>
 internal sealed class PauseFault : IFault
 {
     public string Kind => "pause";

@@ -66,7 +66,7 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
 
         // The image contains the node's whole data root.
         File.SetUnixFileMode(Image, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        if (!WaitReleased(ReleaseLimit))
+        if (!Release(ReleaseLimit))
         {
             var devices = LoopDevice.Over(Image);
             var users = ProcFs.All().Where(p => ProcFs.HasMounted(p.Identity.Pid, devices)).Select(p => p.Identity.Pid).ToList();
@@ -95,10 +95,17 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
         }
     }
 
-    /// <summary>Waits until the kernel releases the unmounted disk. Until then, mounting it again would destroy its data.</summary>
+    /// <summary>Makes the kernel release the unmounted disk, and waits. Until then, mounting it again would destroy its data.</summary>
     /// <returns>False if it is still in use after the limit.</returns>
-    public bool WaitReleased(TimeSpan limit)
+    public bool Release(TimeSpan limit)
     {
+        // An unmount does not reach a private copy of the mounts, but the removal of the mount point does (mount_namespaces(7)).
+        if (Directory.Exists(paths.Data) && !Directory.EnumerateFileSystemEntries(paths.Data).Any())
+        {
+            Directory.Delete(paths.Data);
+            Directory.CreateDirectory(paths.Data);
+        }
+
         var start = time.GetTimestamp();
         while (LoopDevice.Over(Image).Count > 0)
         {

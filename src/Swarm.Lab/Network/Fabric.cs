@@ -17,6 +17,9 @@ internal sealed class Fabric(LabHost host, string lab)
     public const string NodeLink = "eth0";
     private const int Mtu = 1500;
 
+    /// <summary>A bridge that stays down. Its ports keep their carrier, and pass nothing. No node can have this name.</summary>
+    private const string SilentBridge = "_silent";
+
     public string FabricFile => NamespaceFile($"swarm-{lab}-fabric");
 
     public bool Exists => NetworkNamespace.IsNamespace(FabricFile);
@@ -34,7 +37,12 @@ internal sealed class Fabric(LabHost host, string lab)
         using var netns = NetworkNamespace.Create(FabricFile);
         using var route = RouteSocket.In(netns);
         route.SetUp("lo");
-        route.AddBridge(BridgeName);
+
+        // Without an address of its own, a bridge takes that of a port, and changes it when that node fails.
+        route.AddBridge(
+            BridgeName,
+            new PhysicalAddress(AddressPlan.HardwareAddress(index, AddressPlan.Fabric(index).GetAddressBytes()[^1]))
+        );
         route.AddAddress(BridgeName, AddressPlan.Fabric(index), AddressPlan.PrefixLength);
         route.SetUp(BridgeName);
     }
@@ -102,6 +110,27 @@ internal sealed class Fabric(LabHost host, string lab)
             .ToList();
         route.Remove([.. route.Entries(link).Where(e => e.Kind == LinkEntryKind.Neighbour).Except(wanted)]);
         route.Put(wanted);
+    }
+
+    /// <summary>Stops or continues the traffic of a node without a change that its kernel could notice. Idempotent.</summary>
+    public void SetSilent(string node, bool isSilent)
+    {
+        if (!Exists)
+        {
+            return;
+        }
+
+        using var fabricNetns = NetworkNamespace.Open(FabricFile);
+        using var fabric = RouteSocket.In(fabricNetns);
+        if (isSilent && fabric.FindLink(SilentBridge) is null)
+        {
+            fabric.AddBridge(SilentBridge);
+        }
+
+        if (fabric.FindLink(node) is not null)
+        {
+            fabric.SetMaster(node, isSilent ? SilentBridge : BridgeName);
+        }
     }
 
     /// <summary>Deletes the node's link, so that nothing more leaves it. Idempotent.</summary>

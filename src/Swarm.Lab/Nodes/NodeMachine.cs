@@ -271,13 +271,22 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         CutPower();
 
         // If a process outside the lab uses the disk for longer, the kernel deletes the file when that process ends.
-        Disk?.WaitReleased(DestroyLimit);
+        Disk?.Release(DestroyLimit);
         Tree.Delete(Paths.Home);
     }
 
-    public Task PauseAsync(CancellationToken cancellation) => Processes.StopAsync(cancellation);
+    /// <summary>Also silences the node, because its kernel would still accept connections, acknowledge data and forward packets.</summary>
+    public Task PauseAsync(CancellationToken cancellation)
+    {
+        _fabric.SetSilent(node.Name, isSilent: true);
+        return Processes.StopAsync(cancellation);
+    }
 
-    public Task ResumeAsync(CancellationToken cancellation) => Processes.ContinueAsync(cancellation);
+    public Task ResumeAsync(CancellationToken cancellation)
+    {
+        _fabric.SetSilent(node.Name, isSilent: false);
+        return Processes.ContinueAsync(cancellation);
+    }
 
     /// <summary>Returns all processes of the node, oldest first.</summary>
     public IReadOnlyList<ProcessEntry> Members() => Processes.Find();
