@@ -116,6 +116,18 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
     }
 
     [Fact]
+    public async Task Total_loss_drops_every_packet()
+    {
+        using var m1 = Probe("m1");
+        using var w1 = Probe("w1");
+        await Lab.LossAsync(1, ["w1"], CancellationToken.None);
+        Send(m1, "w1", "lost");
+        await Lab.HealAsync(CancellationToken.None);
+        Send(m1, "w1", "after");
+        Assert.Equal("after", Receive(w1));
+    }
+
+    [Fact]
     public async Task Round_trip_takes_at_least_the_delay_of_both_directions()
     {
         await Lab.DelayAsync(TimeSpan.FromMilliseconds(20), CancellationToken.None);

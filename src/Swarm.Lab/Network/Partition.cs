@@ -98,7 +98,8 @@ public static class Partition
 
         foreach (var (parts, senders) in losses)
         {
-            AppendSources(senders).Append(" numgen random mod ").Append(Loss.Scale).Append(" < ").Append(parts).Append(" drop\n");
+            // nft refuses a comparison with the modulus itself, which a total loss would need with "<".
+            AppendSources(senders).Append(" numgen random mod ").Append(Loss.Scale).Append(" <= ").Append(parts - 1).Append(" drop\n");
         }
 
         return rules.Append("  }\n}\n").ToString();

@@ -31,12 +31,12 @@ public sealed class LossTests
     {
         var lab = Lossy(("m1", 0.2));
         Assert.Contains(
-            "    ip saddr { 10.77.4.12, 10.77.4.13, 10.77.4.14, 10.77.4.15 } numgen random mod 10000 < 2000 drop\n",
+            "    ip saddr { 10.77.4.12, 10.77.4.13, 10.77.4.14, 10.77.4.15 } numgen random mod 10000 <= 1999 drop\n",
             Partition.Rules(lab, "m1"),
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "    ip saddr { 10.77.4.11 } numgen random mod 10000 < 2000 drop\n",
+            "    ip saddr { 10.77.4.11 } numgen random mod 10000 <= 1999 drop\n",
             Partition.Rules(lab, "w1"),
             StringComparison.Ordinal
         );
