@@ -10,7 +10,7 @@ namespace Swarm.Testing;
 /// </summary>
 internal sealed class SkippingFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
-    /// <summary>The test host blocks these threads of the pool for the whole run: one polls its socket, and one waits for the tests.</summary>
+    /// <summary>The test host blocks these pool threads for the whole run: one polls its socket, and one waits for the tests.</summary>
     private const int HostThreads = 2;
 
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName)

@@ -12,7 +12,7 @@ internal abstract class TaskLinkFault : TaskFault
 
     public override void RequireSupport() => ContainerLink.RequireSupport();
 
-    protected abstract LinkQuality Quality(FaultSpec spec);
+    internal abstract LinkQuality Quality(FaultSpec spec);
 
     protected sealed override string Describe(FaultSpec spec) => $"sent with {Quality(spec)}{(spec.To is null ? "" : " to " + spec.To)}";
 
@@ -47,7 +47,7 @@ internal sealed class TaskSlowFault : TaskLinkFault
 
     public override FaultOptions Options => FaultOptions.Delay | FaultOptions.To;
 
-    protected override LinkQuality Quality(FaultSpec spec) =>
+    internal override LinkQuality Quality(FaultSpec spec) =>
         new() { Delay = (spec.By.Low + spec.By.High) / 2, Jitter = (spec.By.High - spec.By.Low) / 2 };
 }
 
@@ -57,7 +57,7 @@ internal sealed class TaskLossFault : TaskLinkFault
 
     public override FaultOptions Options => FaultOptions.Ratio | FaultOptions.To;
 
-    protected override LinkQuality Quality(FaultSpec spec) => new() { Loss = spec.Ratio };
+    internal override LinkQuality Quality(FaultSpec spec) => new() { Loss = spec.Ratio };
 }
 
 internal sealed class TaskRateFault : TaskLinkFault
@@ -66,5 +66,5 @@ internal sealed class TaskRateFault : TaskLinkFault
 
     public override FaultOptions Options => FaultOptions.Rate | FaultOptions.To;
 
-    protected override LinkQuality Quality(FaultSpec spec) => new() { Rate = spec.Amount };
+    internal override LinkQuality Quality(FaultSpec spec) => new() { Rate = spec.Amount };
 }

@@ -19,7 +19,7 @@ public sealed class ContainerFirewall : IDisposable
     /// <summary>The longest piece that one comparison of nftables takes, in bytes.</summary>
     private const int MaxPiece = 16;
 
-    /// <summary>The mark of packets that are to be lost, their routing table, and the priority of its rule, which precedes all others.</summary>
+    /// <summary>The mark of packets that are to be lost, their routing table, and the priority of its rule, which is first.</summary>
     private const int Lost = 700;
 
     private readonly NetworkNamespace _space;
