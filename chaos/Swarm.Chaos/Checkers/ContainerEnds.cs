@@ -3,12 +3,12 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>
-/// Names the containers that ended otherwise than a fault intended. Only a crash that no fault explains is a violation, because a
-/// program may exit on purpose when it loses its database.
+/// Names the containers that ended otherwise than a fault intended. Only a crash before the faults is a violation, because a
+/// program may exit on purpose when it notices that it has lost its database, however late that is.
 /// </summary>
 internal static class ContainerEnds
 {
-    private const string Property = "containers end only for a reason";
+    public const string Property = "containers end only for a reason";
 
     /// <summary>The exit status after SIGKILL.</summary>
     private const int Killed = 137;
@@ -18,7 +18,7 @@ internal static class ContainerEnds
     /// <summary>Returns <c>null</c> if there is nothing to say.</summary>
     public static Finding? Check(StackEvidence stack, IReadOnlyList<FaultEvent> faults)
     {
-        var (crashes, remarks) = (new List<string>(), new List<string>());
+        var (crashes, late, remarks) = (new List<string>(), new List<string>(), new List<string>());
         var ended =
             from run in stack.Tasks
             join service in stack.Services on run.Service equals service.Name
@@ -27,15 +27,17 @@ internal static class ContainerEnds
         foreach (var (run, service) in ended)
         {
             var earlier = faults.Where(fault => !fault.Skipped && fault.Start <= run.To).ToList();
-            var own = earlier.FindAll(fault => fault.Hits.Any(hit => hit.Names.Contains(run.Name)));
-            var recent = earlier.FindAll(fault => run.To <= fault.End + OutageCause.Aftermath);
+            var own = earlier.FindAll(fault => fault.End >= run.From && fault.Hits.Any(hit => hit.Names.Contains(run.Name)));
+            var recent = earlier.FindAll(fault => fault.Disturbs(run.To, run.To));
             var name = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s";
-            var hasReason = own.Count + recent.Count > 0 || stack.Stalls.During(run.To - OutageCause.Aftermath, run.To) > TimeSpan.Zero;
+            var hasReason = own.Count + recent.Count > 0 || stack.Stalls.During(run.To, run.To) > TimeSpan.Zero;
             if (!hasReason && run.End is { Status: not 0, WasStopped: false, WasUnhealthy: false })
             {
-                crashes.Add($"{name}: exit status {run.End.Status}{string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text))}");
+                (earlier.Count == 0 ? crashes : late).Add(
+                    $"{name}: exit status {run.End.Status}{string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text))}"
+                );
             }
-            else if (Remark(run.End!, service, own.FindAll(fault => fault.Start >= run.From), recent.LastOrDefault()) is { } remark)
+            else if (Remark(run.End!, service, own.FindAll(fault => fault.Start >= run.From), earlier.LastOrDefault()) is { } remark)
             {
                 remarks.Add($"{name}: {remark}");
             }
@@ -43,7 +45,16 @@ internal static class ContainerEnds
 
         if (crashes.Count > 0)
         {
-            return Finding.Violated(Property, $"{crashes.Count} crashed without a fault", crashes.Concat(remarks));
+            return Finding.Violated(Property, $"{crashes.Count} crashed without a fault", [.. crashes, .. late, .. remarks]);
+        }
+
+        if (late.Count > 0)
+        {
+            return Finding.Unknown(
+                Property,
+                $"{late.Count} crashed after a recovery: raise 'steady' if faults take that long to show",
+                late.Concat(remarks)
+            );
         }
 
         var summary = $"{remarks.Count} ended otherwise than the faults intended";
@@ -58,7 +69,7 @@ internal static class ContainerEnds
             return null;
         }
 
-        if (own.Exists(fault => fault.Kind is "update" or "stop" or "drain"))
+        if (own.Exists(fault => fault.Kind is "update" or "rollback" or "stop" or "drain"))
         {
             return end.Status == Killed && !service.StopsByKill
                 ? "it did not stop on its signal, and was killed after the grace period"

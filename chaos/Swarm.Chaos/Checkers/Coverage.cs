@@ -23,7 +23,7 @@ internal static class Coverage
                         service.Name,
                         Reasons: new[]
                         {
-                            asked.Contains(service.Name) ? null : "no probe",
+                            asked.Contains(service.Name) || stack.HasTests ? null : "no probe",
                             hit.Contains(service.Name) ? null : "no fault hit it",
                         }.OfType<string>()
                     )
@@ -33,6 +33,7 @@ internal static class Coverage
                 .Select(service => $"{service.Name} ({string.Join(", ", service.Reasons)})"),
             .. stack
                 .Services.Where(service => service is { Data.Count: > 0, IsJob: false, Replicas: not 0 } && !used.Contains(service.Name))
+                .Where(_ => !stack.HasTests)
                 .Select(service =>
                     $"the data of {service.Name} ({(stack.HasWorkloads ? "no workload reads it directly" : "no workload")})"
                 ),

@@ -4,49 +4,86 @@ using Swarm.Chaos.Probes;
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>
-/// Tells the questions that a fault can force to fail from those that a correct application answers. It answers during its rolling
-/// update, and while another service hangs it answers at least with an error.
+/// Tells the questions that a fault can force to fail from those that a correct application answers. A fault excuses a missing answer
+/// until the recovery, and never a wrong one. A correct application also answers during its rolling update, and while another service
+/// hangs it answers at least with an error.
 /// </summary>
-/// <param name="probed">The service that the probe asks, if it is known.</param>
-internal sealed class ForcedErrors(ProbeSpec probe, StackService? probed, IReadOnlyList<FaultEvent> faults)
+internal sealed class ForcedErrors(ProbeSpec probe, StackEvidence stack, IReadOnlyList<FaultEvent> faults)
 {
-    private TimeSpan Recovery => OutageCause.Aftermath + probe.LongestGap;
+    private const string SetTimeout = "Set the probe's 'timeout' to the time that you promise.";
 
-    public bool Excuses(ProbeSample sample) =>
-        Demanding(sample) is null
-        && faults.Any(fault => !fault.Skipped && fault.Start <= sample.Completed && sample.Invoked <= fault.End + Recovery);
+    private readonly StackService? _probed = stack.Services.FirstOrDefault(service => service.Name == stack.ServiceOf(probe));
 
-    /// <summary>Says what would have avoided a failure that is not excused.</summary>
+    public bool Excuses(ProbeSample sample) => IsForced(sample) || IsOnlySlow(sample);
+
+    /// <summary>Whether a request should have been answered, but only reached a timeout that the user did not set.</summary>
+    private bool IsOnlySlow(ProbeSample sample) =>
+        sample.Error == probe.Unanswered && !probe.Enforces(ProbeLimit.Timeout) && !IsForced(sample);
+
+    /// <summary>Describes a request that was slow by no limit of the user's, or returns <c>null</c>.</summary>
+    public string? Remark(ProbeSample sample)
+    {
+        var hasWaited = sample.Latency > probe.P99 && !probe.Enforces(ProbeLimit.Timeout);
+        if (hasWaited && Demanding(sample with { Error = probe.Unanswered }) is { Kind: "pause" } fault)
+        {
+            return $"A request waited {sample.Latency.TotalSeconds:0.0} s in fault {fault.Number} ({fault.What}). {SetTimeout}";
+        }
+
+        return IsOnlySlow(sample) ? $"A request at {sample.Invoked.TotalSeconds:0.0} s had {sample.Error}. {SetTimeout}" : null;
+    }
+
+    public bool LacksRecovery(ProbeSample sample) =>
+        !sample.IsGood && Disturbing(sample).Exists(fault => fault.Recovered is null && sample.Invoked > fault.End);
+
+    /// <summary>Says what would have avoided a failure.</summary>
     public string Explain(ProbeSample failed)
     {
         var request = $"A request at {failed.Invoked.TotalSeconds:0.0} s failed ({failed.Error})";
-        return Demanding(failed) switch
+        if (failed.Error == probe.Wrong)
         {
-            null => $"{request}, and no fault explains it.",
-            { Kind: "update" } fault => $"{request} in fault {fault.Number} ({fault.What}). {OutageRemedy.OfUpdate}",
-            var fault => $"{request} in fault {fault.Number} ({fault.What}). {OutageRemedy.OfHang(probed!.Name, fault.Hits[0].Service)}",
-        };
+            return $"{request}. No fault excuses a wrong answer.";
+        }
+
+        if (Demanding(failed) is not { } fault)
+        {
+            return $"{request}, and no fault explains it.";
+        }
+
+        var remedy = fault.Kind == "pause" ? OutageRemedy.OfHang(_probed!.Name, fault.Hits[0].Service) : OutageRemedy.OfUpdate(fault);
+        return $"{request} in fault {fault.Number} ({fault.What}). {remedy}";
     }
+
+    private bool IsForced(ProbeSample sample) => sample.Error != probe.Wrong && Disturbing(sample).Count > 0 && Demanding(sample) is null;
+
+    private List<FaultEvent> Disturbing(ProbeSample sample) => [.. faults.Where(fault => fault.Disturbs(sample.Invoked, sample.Completed))];
 
     /// <summary>Returns the only fault during a question, if the application should withstand it.</summary>
     private FaultEvent? Demanding(ProbeSample sample)
     {
-        var active = faults.Where(fault => !fault.Skipped && fault.Start <= sample.Completed && sample.Invoked <= fault.End).ToList();
-        if (probed is null || active is not [{ IsOnTasks: true, Hits: [var hit] } only])
+        if (_probed is null || Disturbing(sample) is not [{ IsOnTasks: true } only] || sample.Invoked > only.End)
         {
             return null;
         }
 
+        var isOwn = only.Hits.Any(hit => hit.Service == _probed.Name);
+        var away = only.Hits.Where(hit => !only.ChangesVersion || only.ReplacedServers.Contains(hit.Service));
         var isDemanding = only.Kind switch
         {
-            "update" => hit.Service == probed.Name && hit.Of > 1 && probed.Data.Count == 0 && probe.Command is null && !IsEarly(sample),
-            "pause" => hit.Service != probed.Name && sample.Error == probe.Unanswered && sample.Invoked >= only.Start,
+            "update" or "rollback" => (isOwn || only.ChangesVersion) && away.All(IsRolling) && probe.Command is null && !IsEarly(sample),
+            "pause" => !isOwn && only.Hits.Count == 1 && sample.Error == probe.Unanswered && sample.Invoked >= only.Start,
             _ => false,
         };
         return isDemanding ? only : null;
     }
 
+    /// <summary>Whether other replicas serve while one is replaced. Behind a caller, a new one needs a health check for that.</summary>
+    private bool IsRolling(ServiceHit hit) =>
+        hit.Of > 1
+        && stack.Services.Any(service =>
+            service.Name == hit.Service && service.Data.Count == 0 && (service.HasHealthCheck || service == _probed)
+        );
+
     /// <summary>Without a health check, a new task gets requests before its program listens.</summary>
     private bool IsEarly(ProbeSample sample) =>
-        !probed!.HasHealthCheck && sample.Error?.Contains("refused", StringComparison.Ordinal) == true;
+        !_probed!.HasHealthCheck && sample.Error?.Contains("refused", StringComparison.Ordinal) == true;
 }

@@ -5,15 +5,6 @@ namespace Swarm.Chaos.Checkers;
 /// <summary>Finds the fault that caused an outage, and says what would have prevented it.</summary>
 internal static class OutageCause
 {
-    /// <summary>
-    /// The time after a fault in which an outage may still begin: until the cluster notices a lost node, moves its tasks and
-    /// starts them.
-    /// </summary>
-    public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(15);
-
-    /// <summary>The time after a fault in which an outage is its direct effect.</summary>
-    private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(2);
-
     /// <summary>A shorter fault, such as the kill of a container, has effects only after its end.</summary>
     private static readonly TimeSpan Instant = TimeSpan.FromSeconds(1);
 
@@ -34,21 +25,18 @@ internal static class OutageCause
         "data-path",
         "lost-answer",
         "update",
+        "rollback",
         "command",
     ];
 
     /// <param name="service">The service that the probe addresses. <c>null</c> if it is none of the stack.</param>
     public static FaultEvent? Find(Outage outage, IEnumerable<FaultEvent> faults, string? service)
     {
-        var possible = faults
-            .Where(f => !f.Skipped && f.Start <= outage.Noticed && f.End + Aftermath >= outage.From)
-            .OrderByDescending(f => f.Start)
-            .ToList();
+        var possible = faults.Where(fault => fault.Disturbs(outage.From, outage.Noticed)).OrderByDescending(fault => fault.Start).ToList();
 
         // A fault that hit the service explains more than one that merely began later.
-        return possible.Find(f => f.End + AtOnce >= outage.From && Hit(f, service) is not null)
-            ?? possible.Find(f => f.End + AtOnce >= outage.From && f.Hits.Count > 0)
-            ?? possible.Find(f => Hit(f, service) is not null)
+        return possible.Find(fault => Hit(fault, service) is not null)
+            ?? possible.Find(fault => fault.Hits.Count > 0)
             ?? possible.FirstOrDefault();
     }
 
@@ -109,8 +97,7 @@ internal static class OutageCause
     private static string Members(StackService service, Outage outage, IReadOnlyList<FaultEvent> faults)
     {
         var group = service.Peers.Append(service.Name).Order(StringComparer.Ordinal).ToList();
-        var restart = AtOnce + (service.RestartDelay ?? TimeSpan.Zero) + service.FirstCheck;
-        var recent = faults.Where(f => f.Start <= outage.Noticed && f.End + restart >= outage.From);
+        var recent = faults.Where(fault => fault.Disturbs(outage.From, outage.Noticed));
         var hit = group.Where(member => member == service.Name || recent.Any(f => Hit(f, member) is not null));
         return $"of the members {string.Join(", ", group)}, faults had hit {string.Join(" and ", hit)}";
     }

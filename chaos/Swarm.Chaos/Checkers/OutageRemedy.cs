@@ -5,8 +5,6 @@ namespace Swarm.Chaos.Checkers;
 /// <summary>Says what would have shortened or prevented the outage of a service. Advice that can be wrong is left out.</summary>
 internal static class OutageRemedy
 {
-    public const string OfUpdate = "On SIGTERM, a server must finish its open requests, and a new one needs a health check.";
-
     /// <summary>A shorter wait is not worth a change of the compose file.</summary>
     private static readonly TimeSpan Notable = TimeSpan.FromSeconds(0.5);
 
@@ -18,14 +16,20 @@ internal static class OutageRemedy
                 .Select(part => " " + part)
         );
 
-    public static string OfHang(string caller, string dependency) => $"Give the calls of {caller} to {dependency} a timeout.";
+    public static string OfUpdate(FaultEvent fault) =>
+        (fault.ChangesVersion ? "Each version must work beside the other, and with its data. " : "")
+        + "On SIGTERM, a server must finish its open requests, and a new one needs a health check.";
+
+    /// <summary>The run does not know whether the calls have no timeout, or a longer one.</summary>
+    public static string OfHang(string caller, string dependency) =>
+        $"To answer in that time, {caller} must give up on {dependency} sooner.";
 
     /// <summary>Returns what the program of the probed service must do, or <c>null</c> if it is not to blame.</summary>
     public static string? OfProgram(string? probed, StackService hit, FaultEvent fault, Outage outage)
     {
         if (probed is null || probed == hit.Name)
         {
-            return fault.Kind == "update" && hit.Replicas != 1 ? OfUpdate : null;
+            return fault.Kind is "update" or "rollback" && hit.Replicas != 1 ? OfUpdate(fault) : null;
         }
 
         if (!outage.IsOver)

@@ -14,62 +14,73 @@ internal sealed class ProbeAnswered(int index) : IChecker
     {
         var stack = evidence.Stack!;
         var probe = stack.Probes[index];
-        var (spec, samples) = probe;
-        var figures = ProbeFigures.Of(probe, stack.End);
-        if (figures.Failed == figures.Asked)
+        var (spec, all) = (probe.Spec, ProbeFigures.Of(probe, stack.End));
+        if (all.Asked == 0)
         {
-            return figures.Asked == 0
-                ? Finding.Unknown(spec.Name, "never asked")
-                : Finding.Violated(spec.Name, $"none of {samples.Count} questions had a good answer", samples[0].Error!);
+            return Finding.Unknown(spec.Name, "never asked");
         }
 
-        var worst = figures.Longest;
-        var gap = worst?.Length ?? TimeSpan.Zero;
-        var isLongGap = gap > spec.LongestGap;
-        var service = stack.ServiceOf(spec);
-        var forced = new ForcedErrors(spec, stack.Services.FirstOrDefault(one => one.Name == service), evidence.Faults);
-        var allFailed = figures.Failed;
-        if (spec.ExcusesForced)
-        {
-            samples = [.. samples.Where(sample => !forced.Excuses(sample))];
-            figures = ProbeFigures.Of(new ProbeHistory(spec, samples), stack.End);
-        }
-
-        var (isFaulty, isSlow) = (figures.Errors > spec.Errors, IsSlow(spec, samples, TimeSpan.Zero));
+        var forced = new ForcedErrors(spec, stack, evidence.Faults);
+        var samples = probe.Samples.Where(sample => !spec.ExcusesForced || !forced.Excuses(sample)).ToList();
+        var counted = ProbeFigures.Of(probe with { Samples = samples }, stack.End);
+        var (worst, service) = (all.Longest, stack.ServiceOf(spec));
         var cause = worst is null ? null : OutageCause.Find(worst, evidence.Faults, service);
-        string[] parts =
-        [
-            "longest gap "
-                + Part(gap.TotalSeconds, spec.LongestGap.TotalSeconds, 2, " s", isLongGap)
-                + (cause is null ? "" : $" by fault {cause.Number}"),
-            Part(figures.Errors * 100, spec.Errors * 100, 2, " %", isFaulty, $" of {figures.Asked} failed", isFixed: false)
-                + (allFailed > figures.Failed ? $" and {allFailed - figures.Failed} more that faults excuse" : ""),
-            "p99 "
-                + Part(figures.P99.TotalMilliseconds, spec.P99.TotalMilliseconds, 0, " ms", isSlow)
-                + (figures.P99 > spec.P99 && !isSlow ? $" (a single answer above the limit of {spec.P99.TotalMilliseconds:0} ms)" : ""),
-        ];
-        var summary = string.Join(", ", parts);
-        if (!(isLongGap || isFaulty || isSlow))
+        var exceeded = Exceeded(spec, counted.Errors, worst?.Length, IsSlow(spec, samples, TimeSpan.Zero));
+        var broken = exceeded & Enforced(spec, stack);
+        var summary = Summary(spec, all, counted, cause, broken);
+        var failed = samples.FindAll(sample => !sample.IsGood);
+        if (!spec.Enforces(ProbeLimit.Errors) && failed.FindAll(sample => sample.Error == spec.Wrong) is [var wrong, ..])
         {
-            return Finding.Held(spec.Name, summary);
+            return Finding.Violated(spec.Name, summary, forced.Explain(wrong));
         }
 
-        if (!IsCertain(spec, samples, worst, cause, stack))
+        var endsDown = all.Outages is [.., { IsOver: false } last] && last.Length > spec.LongestGap;
+        if (broken == ProbeLimit.None && (endsDown || (spec.ExcusesForced && probe.Samples.Any(forced.LacksRecovery))))
         {
-            return Finding.Unknown(spec.Name, summary, Stalls.Doubt);
+            return Finding.Unknown(spec.Name, $"{all.Failed} of {all.Asked} failed, and no recovery followed the last of them");
         }
 
-        if (spec.ExcusesForced && !isLongGap)
+        if (broken == ProbeLimit.None)
         {
-            return Finding.Violated(spec.Name, summary, samples.Where(sample => !sample.IsGood).Take(1).Select(forced.Explain));
+            var slow = probe.Samples.Select(forced.Remark).OfType<string>().Take(1);
+            var remarks = Explain(exceeded & spec.Unset).Concat(spec.ExcusesForced ? slow : []);
+            return new Finding(spec.Name, Verdict.Held, summary, [.. remarks.Select(remark => "Remark: " + remark)]);
         }
 
-        return Finding.Violated(
-            spec.Name,
-            summary,
-            worst is null ? [] : [OutageCause.Explain(worst, cause, service, stack.Services, evidence.Faults)]
-        );
+        return (broken & Certain(spec, samples, all.Outages, evidence)) == ProbeLimit.None
+            ? Finding.Unknown(spec.Name, summary, [stack.Stalls.Doubt, .. Explain(broken)])
+            : Finding.Violated(spec.Name, summary, Explain(broken));
+
+        IEnumerable<string> Explain(ProbeLimit limits)
+        {
+            if (limits.HasFlag(ProbeLimit.Errors) && spec.ExcusesForced)
+            {
+                yield return forced.Explain(failed[0]);
+            }
+
+            if (limits.HasFlag(ProbeLimit.LongestGap) || (limits.HasFlag(ProbeLimit.Errors) && !spec.ExcusesForced))
+            {
+                yield return OutageCause.Explain(worst!, cause, service, stack.Services, evidence.Faults);
+            }
+
+            if (limits.HasFlag(ProbeLimit.P99) && !spec.Enforces(ProbeLimit.P99))
+            {
+                yield return "Good answers were slow. Set the probe's 'p99' to the time that you promise.";
+            }
+        }
     }
+
+    /// <summary>Further requests could still lower a share.</summary>
+    private static ProbeLimit Enforced(ProbeSpec spec, StackEvidence stack)
+    {
+        var shares = ProbeLimit.P99 | (spec.Errors > 0 ? ProbeLimit.Errors : ProbeLimit.None);
+        return ~(spec.Unset | (stack.IsPartial ? shares : ProbeLimit.None));
+    }
+
+    private static ProbeLimit Exceeded(ProbeSpec spec, double errors, TimeSpan? gap, bool isSlow) =>
+        (errors > spec.Errors ? ProbeLimit.Errors : ProbeLimit.None)
+        | (gap > spec.LongestGap ? ProbeLimit.LongestGap : ProbeLimit.None)
+        | (isSlow ? ProbeLimit.P99 : ProbeLimit.None);
 
     /// <summary>A single slow answer does not show that more than a hundredth are slow.</summary>
     private static bool IsSlow(ProbeSpec spec, IEnumerable<ProbeSample> samples, TimeSpan tolerance)
@@ -79,15 +90,45 @@ internal sealed class ProbeAnswered(int index) : IChecker
         return slow > 1 && slow > good.Count / 100;
     }
 
-    /// <summary>Whether a limit is exceeded even if all had gone well while the machine was late, and a node had started at once.</summary>
-    private static bool IsCertain(ProbeSpec spec, IReadOnlyList<ProbeSample> samples, Outage? worst, FaultEvent? cause, StackEvidence stack)
+    /// <summary>Returns the limits that are exceeded even if all had gone well during the stalls, and a node had started at once.</summary>
+    private static ProbeLimit Certain(ProbeSpec spec, List<ProbeSample> samples, IEnumerable<Outage> outages, Evidence evidence)
     {
-        var failed = samples.Count(sample => !sample.IsGood && stack.Stalls.During(sample.Invoked, sample.Completed) == TimeSpan.Zero);
-        var unasked = stack.Stalls.Total / spec.Every;
-        var excess = worst?.Length - spec.LongestGap - (cause?.Undoing ?? TimeSpan.Zero);
-        return failed > spec.Errors * (samples.Count + unasked)
-            || IsSlow(spec, samples, stack.Late)
-            || (excess > stack.Late && excess > stack.Stalls.During(worst!.From, worst.To));
+        var stack = evidence.Stack!;
+        var fair = samples.FindAll(sample => sample.Error == spec.Wrong || !stack.Stalls.Explain(sample.Invoked, sample.Completed));
+        var errors = fair.Count(sample => !sample.IsGood) / (samples.Count + (stack.Stalls.Total / spec.Every));
+        return Exceeded(spec, errors, outages.Select(FairLength).DefaultIfEmpty().Max(), IsSlow(spec, fair, stack.Late));
+
+        TimeSpan FairLength(Outage outage)
+        {
+            var stalled = stack.Stalls.During(outage.From, outage.To);
+            var undoing = OutageCause.Find(outage, evidence.Faults, stack.ServiceOf(spec))?.Undoing ?? TimeSpan.Zero;
+            return outage.Length - undoing - (stalled > stack.Late ? stalled : stack.Late);
+        }
+    }
+
+    /// <param name="counted">The figures without the requests that faults excuse.</param>
+    private static string Summary(ProbeSpec spec, ProbeFigures all, ProbeFigures counted, FaultEvent? cause, ProbeLimit broken)
+    {
+        var isOnceSlow = counted.P99 > spec.P99 && spec.Enforces(ProbeLimit.P99) && !IsSlow(spec, counted.Samples, TimeSpan.Zero);
+        string[] parts =
+        [
+            "longest gap "
+                + Part(all.Longest?.Length.TotalSeconds ?? 0, spec.LongestGap.TotalSeconds, 2, " s", broken.HasFlag(ProbeLimit.LongestGap))
+                + (cause is null ? "" : $" by fault {cause.Number}"),
+            Part(
+                counted.Errors * 100,
+                spec.Errors * 100,
+                2,
+                " %",
+                broken.HasFlag(ProbeLimit.Errors),
+                $" of {counted.Asked} failed",
+                isFixed: false
+            ) + (all.Failed > counted.Failed ? $" and {all.Failed - counted.Failed} more between a fault and its recovery" : ""),
+            "p99 "
+                + Part(counted.P99.TotalMilliseconds, spec.P99.TotalMilliseconds, 0, " ms", broken.HasFlag(ProbeLimit.P99))
+                + (isOnceSlow ? $" (a single answer above the limit of {spec.P99.TotalMilliseconds:0} ms)" : ""),
+        ];
+        return string.Join(", ", parts);
     }
 
     /// <summary>Writes a figure, and its limit if it is exceeded. It then has as many digits as show that.</summary>

@@ -21,6 +21,12 @@ public sealed record StackEvidence(IReadOnlyList<StackService> Services, IReadOn
 
     internal bool HasWorkloads { get; init; }
 
+    /// <summary>Indicates that a team's own tests judge it. What they cover is not known.</summary>
+    internal bool HasTests { get; init; }
+
+    /// <summary>Indicates that requests of the run are missing, so that no share of all requests is known.</summary>
+    internal bool IsPartial { get; init; }
+
     internal Stalls Stalls { get; init; } = new([]);
 
     /// <summary>Returns the service that a probe asks, by any of its names or by a published port, or <c>null</c>.</summary>

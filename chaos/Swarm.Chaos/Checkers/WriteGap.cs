@@ -8,10 +8,10 @@ internal sealed record WriteGap(TimeSpan From, TimeSpan To)
     public TimeSpan Length => To - From;
 
     /// <param name="end">When its clients stopped.</param>
-    public static WriteGap Of(IEnumerable<Operation> operations, TimeSpan end)
+    public static WriteGap Of(IEnumerable<Operation> operations, TimeSpan end, TimeSpan start = default)
     {
         var writes = operations.Where(operation => operation.IsProgress).Select(write => write.Completed);
-        List<TimeSpan> moments = [TimeSpan.Zero, .. writes.Where(moment => moment > TimeSpan.Zero && moment < end).Order(), end];
+        List<TimeSpan> moments = [start, .. writes.Where(moment => moment > start && moment < end).Order(), end];
         return moments.Zip(moments.Skip(1), (from, to) => new WriteGap(from, to)).MaxBy(gap => gap.Length)!;
     }
 
@@ -31,6 +31,6 @@ internal sealed record WriteGap(TimeSpan From, TimeSpan To)
 
         return Length > allowed + stalls.During(From, To)
             ? Finding.Violated(property, summary)
-            : Finding.Unknown(property, summary, Stalls.Doubt);
+            : Finding.Unknown(property, summary, stalls.Doubt);
     }
 }

@@ -69,6 +69,13 @@ public static class FaultCatalog
     public static IFault? Find(string kind, string? target) =>
         TaskTarget.Parse(target) is null ? All.FirstOrDefault(f => f.Kind == kind) : OnTasks.FirstOrDefault(f => f.Kind == kind);
 
-    public static IFault Of(FaultSpec spec) =>
-        Find(spec.Kind, spec.Target) ?? throw new InvalidOperationException($"unknown fault '{spec.Kind}' for '{spec.Target}'");
+    public static IFault Of(FaultSpec spec)
+    {
+        if (spec.Version is not null)
+        {
+            return new VersionFault();
+        }
+
+        return Find(spec.Kind, spec.Target) ?? throw new InvalidOperationException($"unknown fault '{spec.Kind}' for '{spec.Target}'");
+    }
 }

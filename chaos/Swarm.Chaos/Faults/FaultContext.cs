@@ -33,6 +33,9 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
     public StackWatch? Stack => stack;
     internal StackShell? Shell { get; init; }
 
+    /// <summary>Is called by an update once it has begun, because its injection lasts until it is complete.</summary>
+    internal Action<string> Began { get; init; } = static _ => { };
+
     /// <summary>The names that this fault has claimed.</summary>
     public IReadOnlyList<string> Claimed => _claimed;
 

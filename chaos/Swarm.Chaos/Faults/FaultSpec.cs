@@ -1,4 +1,5 @@
 using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stacks;
 
 namespace Swarm.Chaos.Faults;
 
@@ -61,6 +62,9 @@ public sealed record FaultSpec
 
     /// <summary>Whether <c>which</c> narrows the target when the fault happens.</summary>
     internal bool IsAimed => HitsWriter || Which is not null;
+
+    /// <summary>The version to which the stack is updated. <c>null</c> for any other fault.</summary>
+    internal StackVersion? Version { get; init; }
 
     /// <summary>The command that is the fault.</summary>
     public CommandSpec? Command { get; init; }

@@ -64,5 +64,14 @@ public sealed record Injection(string What, Func<CancellationToken, Task>? Undo)
     /// <summary>Indicates that it may have changed something outside the lab, so that an interrupted run must undo it.</summary>
     internal bool OutlivesLab { get; init; }
 
+    /// <summary>Why the application did not reach the version to which it was updated, or <c>null</c>.</summary>
+    internal string? Failure { get; init; }
+
+    /// <inheritdoc cref="Histories.FaultEvent.ReplacedServers"/>
+    internal IReadOnlyList<string> ReplacedServers { get; init; } = [];
+
+    /// <summary>The rollback of an update. It is a fault of its own, because the application must recover before it.</summary>
+    internal IFault? Sequel { get; init; }
+
     public static Injection Skip(string reason) => new(reason, null) { Skipped = true };
 }

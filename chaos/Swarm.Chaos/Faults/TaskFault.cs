@@ -2,6 +2,7 @@ using Swarm.Api.Client;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Stacks;
 using Swarm.Lab;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Chaos.Faults;
 
@@ -44,7 +45,7 @@ public abstract class TaskFault : IFault
 
         return new Injection(
             $"{string.Join(", ", done.Select(pair => pair.First))} {Describe(context.Spec)}",
-            Lasts ? token => Task.WhenAll(done.Select(pair => RestoreAsync(pair.Second.Undo!, token))) : null
+            Lasts ? token => Task.WhenAll(done.Select(pair => pair.Second.Undo!(token))) : null
         )
         {
             Tasks = [.. done.Select(pair => pair.First)],
@@ -75,7 +76,9 @@ public abstract class TaskFault : IFault
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return (await ChangeAsync(container, context.Spec, both.Token), null);
+            var process = ProcFs.Find(await container.ProcessAsync(both.Token))?.Identity;
+            var undo = await ChangeAsync(container, context.Spec, both.Token);
+            return (token => RestoreAsync(undo, process, token), null);
         }
         catch (Exception e) when (IsGone(e) && !cancellation.IsCancellationRequested)
         {
@@ -84,15 +87,19 @@ public abstract class TaskFault : IFault
     }
 
     /// <summary>A container that ended meanwhile needs no repair. Neither does one whose node lost its power.</summary>
-    private static async Task RestoreAsync(Func<CancellationToken, Task> undo, CancellationToken cancellation)
+    private static async Task RestoreAsync(Func<CancellationToken, Task> undo, ProcessIdentity? process, CancellationToken cancellation)
     {
         try
         {
             await undo(cancellation);
         }
+        catch (EngineUnreachableException e) when (process is not null && ProcFs.Find(process) is { Dead: false })
+        {
+            throw new LabException($"the container still runs, but its node cannot end the fault: {e.Message}", e);
+        }
         catch (Exception e) when (IsGone(e) && !cancellation.IsCancellationRequested)
         {
-            // The final repair resumes containers whose node did not respond.
+            // The container has ended, or is being stopped.
         }
     }
 

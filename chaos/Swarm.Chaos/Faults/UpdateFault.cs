@@ -1,5 +1,5 @@
 using Swarm.Chaos.Access;
-using Swarm.Lab;
+using Swarm.Chaos.Stacks;
 
 namespace Swarm.Chaos.Faults;
 
@@ -8,8 +8,6 @@ internal sealed class UpdateFault : IFault
 {
     public const string Name = "update";
     private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan UpdateLimit = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     public string Kind => Name;
     public IReadOnlyList<string> Targets => [];
@@ -23,39 +21,29 @@ internal sealed class UpdateFault : IFault
         }
 
         var services = Target.Names(TaskTarget.Parse(context.Spec.Target)!.Service);
+        string? problem = null;
         foreach (var service in services)
         {
-            await UpdateAsync(context, service, cancellation);
+            problem ??= await UpdateAsync(context, service, cancellation);
         }
 
-        return new Injection($"{string.Join(", ", services)} updated", null) { Tasks = tasks, OutOfTouch = [] };
-    }
-
-    private static async Task UpdateAsync(FaultContext context, string name, CancellationToken cancellation)
-    {
-        var (cluster, stack) = (context.Cluster, context.Stack!);
-        var (id, start) = (stack.IdOf(name), cluster.Time.GetTimestamp());
-        var old = stack.Tasks.Where(task => task.Service == name).Select(task => task.Id).ToHashSet();
-        await BeginAsync(cluster, id, cancellation);
-        while (
-            stack.Tasks.Any(task => old.Contains(task.Id))
-            || stack.Incomplete.Any(service => service.Key == id)
-            || await IsStoppingAsync(context, old, cancellation)
-        )
+        return new Injection($"{string.Join(", ", services)} {(problem is null ? "updated" : "partly updated")}", null)
         {
-            var service = await cluster.AskAsync((client, token) => client.ServiceAsync(id, token), RequestLimit, cancellation);
-            if (service.UpdateStatus?.State is not (null or "updating" or "completed") || cluster.Time.GetElapsedTime(start) > UpdateLimit)
-            {
-                throw new LabException($"the update of {name} did not complete: {service.UpdateStatus?.Message}");
-            }
-
-            await Task.Delay(PollInterval, cluster.Time, cancellation);
-        }
+            Tasks = tasks,
+            OutOfTouch = [],
+            Problem = problem,
+        };
     }
 
-    /// <summary>The last old task may drop its requests, or ignore its signal, after its replacement has started.</summary>
-    private static async Task<bool> IsStoppingAsync(FaultContext context, HashSet<string> old, CancellationToken cancellation) =>
-        (await context.Stack!.PastAsync(cancellation)).Any(task => old.Contains(task.Id) && task.IsRunning);
+    /// <summary>Returns why the update did not complete, or <c>null</c>.</summary>
+    private static async Task<string?> UpdateAsync(FaultContext context, string name, CancellationToken cancellation)
+    {
+        var rollout = await Rollout.BeforeAsync(context.Cluster, context.Stack!, cancellation);
+        var id = context.Stack!.IdOf(name);
+        await BeginAsync(context.Cluster, id, cancellation);
+        context.Began($"{name} is being updated");
+        return await rollout.WaitAsync([id], RolloutKind.Restart, cancellation);
+    }
 
     private static Task BeginAsync(ClusterAccess cluster, string id, CancellationToken cancellation) =>
         cluster.AskAsync(

@@ -35,6 +35,21 @@ public sealed record FaultEvent(
     /// <summary>Why the application cannot have felt it, such as "it matched no packet". <c>null</c> if it can have.</summary>
     public string? Unfelt { get; init; }
 
+    /// <summary>When the period began that proved the application's recovery. <c>null</c> if there was none.</summary>
+    public TimeSpan? Recovered { get; init; }
+
+    /// <summary>Indicates that the lab failed while it applied or undid the fault, which may therefore have lasted longer.</summary>
+    internal bool IsUnended { get; init; }
+
+    /// <summary>Indicates an update to another version of the application, or its rollback.</summary>
+    internal bool ChangesVersion { get; init; }
+
+    /// <summary>The services that listen on a port and got another version. Only their absence can make a request fail.</summary>
+    internal IReadOnlyList<string> ReplacedServers { get; init; } = [];
+
+    /// <summary>Why the application did not reach that version, or <c>null</c>.</summary>
+    internal string? Failure { get; init; }
+
     /// <summary>The time that the lab took to undo it, as by starting a node. It depends on this machine.</summary>
     internal TimeSpan Undoing { get; init; }
 
@@ -49,4 +64,7 @@ public sealed record FaultEvent(
 
     /// <summary>Indicates that the run proves as much without it.</summary>
     internal bool IsOptional { get; init; }
+
+    /// <summary>Whether a period touches the time from the fault's start to the recovery.</summary>
+    internal bool Disturbs(TimeSpan from, TimeSpan to) => !Skipped && Start <= to && from <= (Recovered ?? TimeSpan.MaxValue);
 }

@@ -19,4 +19,7 @@ public sealed class HistoryRecorder(TimeProvider time, TimeSpan lead = default)
 
     /// <summary>Returns the recorded operations, ordered by invocation time.</summary>
     public IReadOnlyList<Operation> Operations() => [.. _operations.OrderBy(o => o.Invoked)];
+
+    /// <summary>Returns the operations that began at or after a moment, in any order.</summary>
+    internal IEnumerable<Operation> Since(TimeSpan moment) => _operations.Where(operation => operation.Invoked >= moment);
 }

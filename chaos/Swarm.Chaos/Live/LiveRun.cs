@@ -3,6 +3,7 @@ using Swarm.Api.Client;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
+using Swarm.Chaos.Recovering;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
@@ -22,8 +23,6 @@ public sealed record LiveOptions(IReadOnlyList<EngineClient> Engines, int AtOnce
 /// </summary>
 public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, TimeProvider time)
 {
-    private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(1);
-
     /// <summary>The time limit for repairs after an interruption.</summary>
     private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(30);
     private readonly LiveContainers _containers = new(options.Engines, scenario.Running!.Names);
@@ -71,42 +70,41 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
         CancellationToken cancellation
     )
     {
-        var history = new HistoryRecorder(time, lead: QuietPeriod);
+        await using var asking = new BackgroundWork(
+            stop => Task.WhenAll(probes.Select(probe => probe.RunAsync(stop, cancellation))),
+            cancellation
+        );
+        var witnesses = probes.ConvertAll(probe => Witness.Of(probe, scenario.Steady));
+        var recovery = new Recovery(witnesses, _ => Task.FromResult<IReadOnlyList<string>>([]), scenario.Steady, time);
+        var baseline = await recovery.TakeBaselineAsync(scenario.Converge, cancellation);
+        var history = new HistoryRecorder(time);
         var faults = new LiveFaults(_containers, before, options.AtOnce, history, time, options.Say);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var asking = Task.WhenAll(probes.Select(probe => probe.RunAsync(history, stop.Token)));
         IReadOnlyList<string> broken = [];
-        TimeSpan faultsTo;
         try
         {
-            try
-            {
-                await faults.RunAsync(plan, scenario.Duration, cancellation);
-            }
-            finally
-            {
-                // Not cancelled, so that an interrupted run leaves nothing broken.
-                using var limit = new CancellationTokenSource(RepairLimit, time);
-                broken = await faults.RepairAsync(limit.Token);
-                broken.ToList().ForEach(options.Say);
-            }
-
-            faultsTo = history.Now;
-            broken = [.. broken, .. await faults.WaitCompleteAsync(scenario.Converge, cancellation)];
-            await Task.Delay(QuietPeriod, time, cancellation);
+            await faults.RunAsync(plan, scenario.Duration, cancellation);
         }
         finally
         {
-            await stop.CancelAsync();
-            await asking;
+            // Not cancelled, so that an interrupted run leaves nothing broken.
+            using var limit = new CancellationTokenSource(RepairLimit, time);
+            broken = await faults.RepairAsync(limit.Token);
+            broken.ToList().ForEach(options.Say);
         }
 
+        var faultsTo = history.Now;
+        broken = [.. broken, .. await faults.WaitCompleteAsync(scenario.Converge, cancellation)];
+        var proof = await recovery.ProveAsync(broken.Count == 0 ? scenario.Converge : TimeSpan.Zero, cancellation);
+        broken = [.. broken, .. proof.Problems];
+        await asking.StopAsync();
+
+        List<FaultEvent> events = [.. faults.Events.Select(fault => fault with { Recovered = proof.From - history.StartedAt })];
         var stack = new StackEvidence(
             [.. before.GroupBy(c => c.Group).Select(g => new StackService(g.Key, g.Count(), g.All(c => c.HasHealthCheck)))],
-            [.. probes.Select(p => new ProbeHistory(p.Spec, p.Samples))],
+            [.. probes.Select(probe => new ProbeHistory(probe.Spec, probe.Answered(baseline, history.StartedAt)))],
             history.Now
         );
-        var evidence = new Evidence { Faults = faults.Events, Stack = stack };
+        var evidence = new Evidence { Faults = events, Stack = stack };
         const string property = "everything that ran runs again";
         return new RunReport
         {
@@ -129,7 +127,7 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
                 .. probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)),
                 FaultsHappened.Check(faults.Events),
             ],
-            Faults = faults.Events,
+            Faults = events,
             Leaders = [],
             Probes = [.. stack.Probes.Select(probe => ProbeFigures.Of(probe, stack.End))],
             Writes = CallFigures.Of([]),

@@ -20,9 +20,15 @@ internal sealed class CommandQuestion(RunCommand run, ProbeSpec spec) : IQuestio
         try
         {
             var (status, output) = await run(spec.Command!, cancellation);
-            return status == 0 ? spec.Lack(output) : Failure(status, output);
+            if (status != 0)
+            {
+                return Failure(status, output);
+            }
+
+            // Tools such as redis-cli exit with 0 after an error, so this is not known to be a wrong answer.
+            return spec.Lack(output) is { } lack ? $"{lack} ({Failure(status, output)})" : null;
         }
-        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or IOException)
+        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or IOException or System.Text.Json.JsonException)
         {
             return e.Message;
         }

@@ -5,6 +5,8 @@ namespace Swarm.Chaos.Probes;
 /// <summary>Sends an HTTP request, whose status and text are the answer.</summary>
 internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion, IDisposable
 {
+    private const int FirstRedirect = 300;
+
     private readonly int _firstError = spec.AcceptsClientErrors ? 500 : 400;
     private readonly HttpCall _call = new(connect);
 
@@ -15,7 +17,12 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
         try
         {
             var (status, text) = await _call.SendAsync(spec.Http!, spec.Request, needsText: spec.Expect is not null, cancellation);
-            return status < _firstError ? spec.Lack(text) : $"status {status}";
+            if (status < FirstRedirect)
+            {
+                return spec.Lack(text);
+            }
+
+            return status < _firstError && spec.Lack(text) is null ? null : $"status {status}";
         }
         catch (Exception e) when (HttpCall.IsFailure(e))
         {

@@ -23,7 +23,11 @@ internal static class ProbeCatalog
         };
 
     public static IReadOnlyList<ProbeSpec> ReadAll(YamlMap scenario, CallReader calls) =>
-        [.. scenario.Maps("probes").Select(probe => Read(probe, calls))];
+        [
+            .. from map in scenario.Maps("probes")
+            let probe = Read(map, calls)
+            select scenario.Has("cycles") ? ProbeLimits.ForCycles(probe, map) : probe,
+        ];
 
     private static ProbeSpec Read(YamlMap map, CallReader calls)
     {

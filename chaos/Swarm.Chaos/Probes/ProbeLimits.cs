@@ -9,11 +9,31 @@ internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan 
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan DefaultGap = TimeSpan.FromSeconds(2);
 
+    /// <summary>At this rate, one second has enough requests to prove a recovery.</summary>
+    private static readonly TimeSpan CycleInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Calls with a timeout of five seconds end before this one.</summary>
+    private static readonly TimeSpan CycleTimeout = TimeSpan.FromSeconds(6);
+
     /// <summary>Network requests are cheap and fast, but a lost first packet is repeated only after a second.</summary>
     public static ProbeLimits Request { get; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1.5), TimeSpan.FromSeconds(3));
 
     /// <summary>A command starts a process in a container.</summary>
     public static ProbeLimits Process { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(6));
+
+    /// <summary>Applies the defaults of a scenario with cycles, where only the limits that the user wrote are enforced.</summary>
+    public static ProbeSpec ForCycles(ProbeSpec spec, YamlMap map) =>
+        spec with
+        {
+            Every = map.Has("every") || spec.Command is not null ? spec.Every : CycleInterval,
+            Timeout = map.Has("timeout") || spec.Timeout > CycleTimeout ? spec.Timeout : CycleTimeout,
+            ExcusesForced = spec.ExcusesForced || !map.Has("errors"),
+            Unset =
+                Unset(map, "timeout", ProbeLimit.Timeout)
+                | Unset(map, "errors", ProbeLimit.Errors)
+                | Unset(map, "longest-gap", ProbeLimit.LongestGap)
+                | Unset(map, "p99", ProbeLimit.P99),
+        };
 
     public ProbeSpec Read(YamlMap map, string name)
     {
@@ -35,4 +55,6 @@ internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan 
 
         return spec;
     }
+
+    private static ProbeLimit Unset(YamlMap map, string key, ProbeLimit limit) => map.Has(key) ? ProbeLimit.None : limit;
 }

@@ -9,16 +9,20 @@ namespace Swarm.Chaos.Probes;
 /// </summary>
 internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider time) : IDisposable
 {
-    private readonly ConcurrentQueue<ProbeSample> _samples = new();
-    private volatile string? _last = "not asked yet";
+    /// <summary>It has its own clock, because the baseline comes before that of the run starts.</summary>
+    private readonly HistoryRecorder _clock = new(time);
+    private readonly ConcurrentQueue<Request> _requests = new();
 
     public ProbeSpec Spec => spec;
 
-    /// <summary>The recorded answers, ordered by the time of the question.</summary>
-    public IReadOnlyList<ProbeSample> Samples => [.. _samples.OrderBy(s => s.Invoked)];
+    /// <summary>Returns the answers to the questions since a moment, in the order of the questions.</summary>
+    /// <param name="zero">The moment from which the times of the result count.</param>
+    public IReadOnlyList<ProbeSample> Answered(DateTimeOffset since, DateTimeOffset zero) =>
+        Samples(Since(since).Where(request => request.Answer is not null), zero);
 
-    /// <summary>The error of the latest answer. <c>null</c> if it was good.</summary>
-    public string? Problem => _last;
+    /// <summary>Returns the answers up to the first question that is still open. Their times count from the given moment.</summary>
+    public IReadOnlyList<ProbeSample> Settled(DateTimeOffset since) =>
+        Samples(Since(since).TakeWhile(request => request.Answer is not null), since);
 
     /// <summary>Asks once and records nothing. Returns the error, or <c>null</c> for a good answer.</summary>
     public async Task<string?> TryAsync(CancellationToken stop)
@@ -35,45 +39,60 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
         }
     }
 
-    /// <summary>Asks until cancelled. Completes when the last question has ended.</summary>
-    public async Task RunAsync(HistoryRecorder history, CancellationToken stop)
+    /// <summary>Asks until <paramref name="stop"/>, and then waits for the open questions, unless the run is interrupted.</summary>
+    public async Task RunAsync(CancellationToken stop, CancellationToken interruption)
     {
         // At most Timeout / Every questions are open at once, because each ends after its time limit.
         var open = new List<Task>();
-        var next = history.Now;
-        try
+        var next = _clock.Now;
+        while (!stop.IsCancellationRequested)
         {
-            while (true)
-            {
-                open.RemoveAll(asked => asked.IsCompleted);
-                open.Add(AskAsync(history, stop));
-                next = next + spec.Every is var planned && planned > history.Now ? planned : history.Now;
-                if (next - history.Now is { Ticks: > 0 } wait)
-                {
-                    await Task.Delay(wait, time, stop);
-                }
-            }
+            open.RemoveAll(asked => asked.IsCompletedSuccessfully);
+            open.Add(AskAsync(interruption));
+            var now = _clock.Now;
+            next = next + spec.Every > now ? next + spec.Every : now;
+            await Task.Delay(next - now, time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            await Task.WhenAll(open);
-        }
+
+        await Task.WhenAll(open);
     }
 
     public void Dispose() => (question as IDisposable)?.Dispose();
 
-    private async Task AskAsync(HistoryRecorder history, CancellationToken stop)
+    private IEnumerable<Request> Since(DateTimeOffset since) => _requests.SkipWhile(request => _clock.StartedAt + request.Invoked < since);
+
+    private List<ProbeSample> Samples(IEnumerable<Request> answered, DateTimeOffset zero)
     {
-        var invoked = history.Now;
+        var lead = zero - _clock.StartedAt;
+        return [.. answered.Select(request => new ProbeSample(request.Invoked - lead, request.Answer!.At - lead, request.Answer.Error))];
+    }
+
+    private async Task AskAsync(CancellationToken interruption)
+    {
+        var request = new Request(_clock.Now);
+        _requests.Enqueue(request);
         try
         {
-            var problem = await TryAsync(stop);
-            _samples.Enqueue(new ProbeSample(invoked, history.Now, problem));
-            _last = problem;
+            var problem = await TryAsync(interruption);
+            request.Answer = new Answer(_clock.Now, problem);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (interruption.IsCancellationRequested)
         {
-            // The run is over. A question without an answer says nothing.
+            // A question that was cut short says nothing.
         }
+        catch (Exception e)
+        {
+            // A question that stayed open would hold up every recovery.
+            request.Answer = new Answer(_clock.Now, e.Message);
+            throw;
+        }
+    }
+
+    private sealed record Answer(TimeSpan At, string? Error);
+
+    private sealed record Request(TimeSpan Invoked)
+    {
+        public Answer? Answer { get; set; }
     }
 }

@@ -39,6 +39,9 @@ public sealed record ProbeSpec
     /// <summary>Whether <see cref="Errors"/> and <see cref="P99"/> leave out the questions that a fault can force to fail.</summary>
     internal bool ExcusesForced { get; init; }
 
+    /// <summary>The limits that the user did not set. Exceeding one of them gives only a remark.</summary>
+    internal ProbeLimit Unset { get; init; }
+
     /// <summary>The error of a question that reaches <see cref="Timeout"/>.</summary>
     internal string Unanswered => $"no answer within {Timeout.TotalSeconds:0.#} s";
 
@@ -53,8 +56,23 @@ public sealed record ProbeSpec
     /// <summary>The probes of several addresses, of which one must answer. Empty for a single address.</summary>
     internal IReadOnlyList<ProbeSpec> AnyOf { get; init; } = [];
 
+    /// <summary>The error of an answer that claims success, but has the wrong text.</summary>
+    internal string Wrong => $"the answer lacks '{Expect}'";
+
+    internal bool Enforces(ProbeLimit limit) => !Unset.HasFlag(limit);
+
     /// <summary>Returns what is wrong with the text of an answer, or <c>null</c>.</summary>
-    internal string? Lack(string answer) => answer.Contains(Expect ?? "", StringComparison.Ordinal) ? null : $"the answer lacks '{Expect}'";
+    internal string? Lack(string answer) => answer.Contains(Expect ?? "", StringComparison.Ordinal) ? null : Wrong;
+}
+
+[Flags]
+internal enum ProbeLimit
+{
+    None = 0,
+    Errors = 1,
+    LongestGap = 2,
+    P99 = 4,
+    Timeout = 8,
 }
 
 /// <summary>A command that questions or judges the application.</summary>

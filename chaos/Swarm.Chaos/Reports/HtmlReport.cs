@@ -11,6 +11,7 @@ public static class HtmlReport
     /// <summary>More verdicts would push the timeline off the first screen.</summary>
     private const int Headlines = 3;
 
+    private const int HeadlineDetails = 2;
     private const int MaxLogLines = 600;
 
     private const string Style = """
@@ -42,6 +43,7 @@ public static class HtmlReport
         foreach (var finding in report.Findings.Where(f => f.Verdict != Verdict.Held).OrderByDescending(f => f.Verdict).Take(Headlines))
         {
             page.Append($"<p class=\"word {finding.Verdict}\">{Text(finding.Property)}: {Text(finding.Summary)}</p>\n");
+            page.AppendJoin("", finding.Details.Take(HeadlineDetails).Select(detail => $"<p>{Text(detail)}</p>\n"));
         }
 
         if (report.Gaps is { } gaps)
@@ -54,6 +56,11 @@ public static class HtmlReport
         page.Append("<h2>Timeline</h2>\n");
         TimelineDrawing.Write(page, report);
         Findings(page, report);
+        if (report.Cycles.Count > 0)
+        {
+            Cycles(page, report);
+        }
+
         if (report.Operations.Count > 0)
         {
             Figures(page, report);
@@ -83,6 +90,20 @@ public static class HtmlReport
             }
 
             page.Append("</td></tr>\n");
+        }
+
+        page.Append("</table>\n");
+    }
+
+    private static void Cycles(StringBuilder page, RunReport report)
+    {
+        page.Append("<h2>After each fault</h2>\n<table>\n");
+        foreach (var cycle in report.Cycles)
+        {
+            page.Append($"<tr><td class=\"word {cycle.Verdict}\">{TextReport.Word(cycle.Verdict)}</td>")
+                .Append($"<td>{cycle.Numbers}. {Text(cycle.Name)}</td><td>{Text(cycle.Outcome)}")
+                .Append(cycle.Repeat is { } command ? $"<pre>{Text(command)}</pre>" : "")
+                .Append("</td></tr>\n");
         }
 
         page.Append("</table>\n");

@@ -40,7 +40,11 @@ public static class JUnitReport
             {
                 xml.WriteStartElement(finding.Verdict == Verdict.Violated ? "failure" : "error");
                 xml.WriteAttributeString("message", ReportText.Printable(finding.Summary));
-                xml.WriteString(ReportText.Printable(string.Join('\n', finding.Details.Append($"repeat with: {report.Command}"))));
+                xml.WriteString(
+                    ReportText.Printable(
+                        string.Join('\n', finding.Details.Concat(report.Repeats.Select(command => $"repeat with: {command}")))
+                    )
+                );
                 xml.WriteEndElement();
             }
 

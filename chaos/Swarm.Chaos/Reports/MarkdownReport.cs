@@ -23,6 +23,17 @@ public static class MarkdownReport
             output.WriteLine($"| {string.Join(" | ", cells.Select(MarkdownText.Plain))} |");
         }
 
+        if (report.Cycles.Count > 0)
+        {
+            output.WriteLine("\n| | fault | afterwards |\n|---|---|---|");
+        }
+
+        foreach (var cycle in report.Cycles)
+        {
+            string[] cells = [TextReport.Word(cycle.Verdict), $"{cycle.Numbers}: {cycle.Name}", cycle.Outcome];
+            output.WriteLine($"| {string.Join(" | ", cells.Select(MarkdownText.Plain))} |");
+        }
+
         output.WriteLine("\n<details><summary>Faults</summary>\n\n| | from | to | fault |\n|---|---|---|---|");
         foreach (var fault in report.Faults)
         {
@@ -34,6 +45,6 @@ public static class MarkdownReport
             );
         }
 
-        output.WriteLine($"\n</details>\n\nRepeat with {MarkdownText.Code(report.Command)}.");
+        output.WriteLine($"\n</details>\n\nRepeat with {string.Join(" or ", report.Repeats.Select(MarkdownText.Code))}.");
     }
 }

@@ -4,12 +4,21 @@ using System.Text;
 namespace Swarm.Chaos.Reports;
 
 /// <summary>Writes the command that repeats a run, so that it can be pasted into a shell.</summary>
-internal static class RepeatCommand
+/// <param name="Before">The words between `swarm chaos` and the seed.</param>
+/// <param name="After">The words after the seed.</param>
+internal sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList<string> After)
 {
-    public static string Of(string path, long seed, IEnumerable<string> flags)
+    public static string Of(string path, long seed, IEnumerable<string> flags) => OfRun(path, flags).For(seed, null);
+
+    public static RepeatCommand OfRun(string path, IEnumerable<string> flags) =>
+        new(["run", path.StartsWith('-') ? "./" + path : path], [.. flags]);
+
+    /// <param name="only">The number of the only fault, or <c>null</c> for all.</param>
+    public string For(long seed, int? only)
     {
-        string[] words = [path.StartsWith('-') ? "./" + path : path, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. flags];
-        return "swarm chaos run " + string.Join(' ', words.Select(Quoted));
+        string[] choice = only is null ? [] : ["--only", $"{only}"];
+        string[] words = [.. Before, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. choice, .. After];
+        return "swarm chaos " + string.Join(' ', words.Select(Quoted));
     }
 
     private static string Quoted(string word)

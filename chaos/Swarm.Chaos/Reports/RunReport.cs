@@ -8,6 +8,10 @@ namespace Swarm.Chaos.Reports;
 public sealed record RunReport
 {
     internal const string Interruption = "it was interrupted";
+    private const string Completed = "the run was completed";
+
+    internal static Finding Interrupted => Finding.Unknown(Completed, Interruption);
+    internal static Finding Stopped => Finding.Unknown(Completed, "it stopped for a finding that later answers did not confirm");
 
     public required string Scenario { get; init; }
     public required string Story { get; init; }
@@ -26,6 +30,9 @@ public sealed record RunReport
 
     /// <summary>The services, data and faults about which the run says nothing, with the reason.</summary>
     public IReadOnlyList<string> Untested { get; init; } = [];
+
+    /// <summary>The judgement after each fault of an application.</summary>
+    public IReadOnlyList<CycleResult> Cycles { get; init; } = [];
 
     /// <summary>The probes of the application under test.</summary>
     public IReadOnlyList<ProbeFigures> Probes { get; init; } = [];
@@ -48,6 +55,9 @@ public sealed record RunReport
     [JsonIgnore]
     public string? Gaps => Untested.Count == 0 ? null : "not tested: " + string.Join(", ", Untested);
 
+    /// <summary>The commands that repeat the faults with a finding, and last the one that repeats the run.</summary>
+    internal IEnumerable<string> Repeats => Cycles.Select(cycle => cycle.Repeat).OfType<string>().Union([Command]);
+
     /// <summary>Returns the report of a run that has no verdict.</summary>
     /// <param name="path">The scenario's file.</param>
     internal static RunReport Unfinished(string scenario, long seed, string path, string reason, DateTimeOffset start)
@@ -64,7 +74,7 @@ public sealed record RunReport
             FaultsTo = TimeSpan.Zero,
             WholeAt = TimeSpan.Zero,
             End = TimeSpan.Zero,
-            Findings = [Finding.Unknown("the run was completed", lines[0], lines.Skip(1))],
+            Findings = [Finding.Unknown(Completed, lines[0], lines.Skip(1))],
             Faults = [],
             Leaders = [],
             Writes = CallFigures.Of([]),
@@ -78,10 +88,5 @@ public sealed record RunReport
         {
             Writes = CallFigures.Of(Operations.Where(operation => operation.IsWrite)),
             Reads = CallFigures.Of(Operations.Where(operation => !operation.IsWrite)),
-            LongestWriteGap = Operations
-                .GroupBy(operation => operation.Workload)
-                .Select(calls => WriteGap.Of(calls, End).Length)
-                .DefaultIfEmpty()
-                .Max(),
         };
 }

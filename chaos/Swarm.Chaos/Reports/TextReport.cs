@@ -18,6 +18,7 @@ public static class TextReport
         }
 
         output.WriteLine();
+        Cycles(report.Cycles, output);
         foreach (var move in Chronicle.Moves(report).Take(Finding.MaxDetails))
         {
             output.WriteLine($"  moved     {move}");
@@ -29,7 +30,11 @@ public static class TextReport
             output.WriteLine($"  reads     {Figures(report.Reads)}");
         }
 
-        output.WriteLine($"  repeat    {report.Command}");
+        foreach (var command in report.Repeats)
+        {
+            output.WriteLine($"  repeat    {command}");
+        }
+
         output.WriteLine();
         output.WriteLine($"{report.Scenario}, seed {report.Seed}: {Word(report.Verdict)}{(report.Gaps is { } gaps ? "; " + gaps : "")}");
     }
@@ -41,6 +46,22 @@ public static class TextReport
             Verdict.Violated => "VIOLATED",
             _ => "UNKNOWN",
         };
+
+    private static void Cycles(IReadOnlyList<CycleResult> cycles, TextWriter output)
+    {
+        if (cycles.Count == 0)
+        {
+            return;
+        }
+
+        var width = cycles.Max(cycle => cycle.Name.Length);
+        foreach (var cycle in cycles)
+        {
+            output.WriteLine($"  {Word(cycle.Verdict), -9} fault {cycle.Numbers, -3} {cycle.Name.PadRight(width)}  {cycle.Outcome}");
+        }
+
+        output.WriteLine();
+    }
 
     private static string Figures(CallFigures f) =>
         $"{f.Ok} ok, {f.Failed} refused, {f.Unknown} unknown; median {Ms(f.Median)}, p99 {Ms(f.P99)}, worst {Ms(f.Worst)}";

@@ -1,10 +1,12 @@
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Faults;
+using Swarm.Chaos.OwnTests;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Timeline;
+using Swarm.Compose.Conversion;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
 using Task = System.Threading.Tasks.Task;
@@ -39,9 +41,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             ReadyMadeClients.RequireSupport(store);
         }
 
-        var images = scenario.Stack is { } stack
-            ? new ImageSupply(stack.Content, stack.Images, options.Images) { Say = options.Say }
-            : null;
+        var images = Images(plan);
         if (images is not null)
         {
             await images.CheckAsync(cancellation);
@@ -51,6 +51,8 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             }
         }
 
+        using var ports = new PublishedPorts(scenario.Stack?.Tests is null ? [] : Versions(plan).SelectMany(version => version.Services));
+        options.Say($"starting lab {options.Lab}");
         LabApi lab;
         try
         {
@@ -68,24 +70,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         try
         {
             using var cluster = new ClusterAccess(lab, time, ClientNode);
-            return await presence.GuardAsync(
-                async token =>
-                {
-                    if (images is not null)
-                    {
-                        await images.LoadAsync(cluster, [.. cluster.Nodes], token);
-                    }
-
-                    if (Needs(fault => fault.NeedsSlowDisks))
-                    {
-                        await lab.ThrottleDiskAsync(cluster.Managers[0], null, token); // refused if the kernel cannot do it
-                    }
-
-                    using var application = await DeployAsync(cluster, token);
-                    return await new LabRun(scenario, seed, options, cluster, application).RunAsync(plan, token);
-                },
-                cancellation
-            );
+            return await presence.GuardAsync(token => RunInLabAsync(cluster, plan, images, ports, token), cancellation);
         }
         finally
         {
@@ -96,14 +81,63 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         }
     }
 
-    /// <summary>Deploys the application, if there is one. Does not wait for its tasks.</summary>
-    private async Task<StackTest?> DeployAsync(ClusterAccess cluster, CancellationToken cancellation)
+    private List<Stack> Versions(IEnumerable<PlannedFault> plan) =>
+        [scenario.Stack!.Content, .. plan.Select(fault => fault.Spec.Version?.Content).OfType<Stack>()];
+
+    /// <summary>Returns the supply for all versions of the application, or <c>null</c> if there is none.</summary>
+    private ImageSupply? Images(IEnumerable<PlannedFault> plan)
     {
-        if (scenario.Stack is not { } spec)
+        if (scenario.Stack is not { } stack)
         {
             return null;
         }
 
+        var versions = Versions(plan);
+        var all = stack.Content with
+        {
+            Services = [.. versions.SelectMany(version => version.Services)],
+            Builds = [.. versions.SelectMany(version => version.Builds)],
+        };
+        return new ImageSupply(all, stack.Images, options.Images) { Say = options.Say };
+    }
+
+    private async Task<RunReport> RunInLabAsync(
+        ClusterAccess cluster,
+        IReadOnlyList<PlannedFault> plan,
+        ImageSupply? images,
+        PublishedPorts ports,
+        CancellationToken cancellation
+    )
+    {
+        if (Needs(fault => fault.NeedsSlowDisks))
+        {
+            await cluster.Lab.ThrottleDiskAsync(cluster.Managers[0], null, cancellation); // refused if the kernel cannot do it
+        }
+
+        var run = new LabRun(scenario, seed, options, cluster, plan);
+        if (scenario.Stack is not { } spec)
+        {
+            return await run.TestClusterAsync(cancellation);
+        }
+
+        options.Say("loading the images");
+        await images!.LoadAsync(cluster, [.. cluster.Nodes], cancellation);
+        options.Say($"deploying {spec.File}");
+        using var application = await DeployAsync(spec, cluster, cancellation);
+        await using var forwarding = new BackgroundWork(stop => ports.RunAsync(application.Shell.Network.ConnectAsync, stop), cancellation);
+        if (spec.Tests is not null)
+        {
+            options.Say(
+                "the tests reach " + string.Join(", ", ports.Descriptions.DefaultIfEmpty("no service: none publishes a fixed TCP port"))
+            );
+        }
+
+        return await run.TestApplicationAsync(application, cancellation);
+    }
+
+    /// <summary>Deploys the application. Does not wait for its tasks.</summary>
+    private async Task<StackTest> DeployAsync(StackSpec spec, ClusterAccess cluster, CancellationToken cancellation)
+    {
         if (scenario.Cluster.DiskBytes is { } free)
         {
             StackDisks.Leave(cluster, free);
@@ -124,7 +158,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         ));
         var (content, nodes) = SeededPlacement.Apply(spec.Content, [.. described], seed);
         var (watch, network) = await new StackSetup(cluster, content, ClientNode!, options.Say) { Nodes = nodes }.DeployAsync(cancellation);
-        return new StackTest(spec, new StackShell(cluster, watch, network, folder.FullName, seed));
+        return new StackTest(spec, new StackShell(cluster, watch, network, folder.FullName, seed), options);
     }
 
     /// <summary>The last worker of a lab with an application. It runs only the client that probes the application.</summary>

@@ -64,7 +64,7 @@ internal sealed class Convergence(ClusterAccess cluster, HistoryRecorder history
         }
     }
 
-    private async Task<IReadOnlyList<string>> FindProblemsAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> FindProblemsAsync(CancellationToken cancellation)
     {
         var stopped = cluster
             .Nodes.Where(n => cluster.Lab.Condition(n) != NodeCondition.Running)

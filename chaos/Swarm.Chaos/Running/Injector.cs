@@ -9,78 +9,55 @@ using Task = System.Threading.Tasks.Task;
 
 namespace Swarm.Chaos.Running;
 
-/// <summary>Injects the planned faults, each at its time, or when the scenario's <c>at-once</c> allows it.</summary>
+/// <summary>Injects and undoes faults, and records them.</summary>
 /// <param name="stack">The application under test, if there is one.</param>
 internal sealed class Injector(Scenario scenario, ClusterAccess cluster, HistoryRecorder history, StackTest? stack, Action<string> say)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The time for which an application that has recovered works undisturbed, so that the next fault finds new writes.</summary>
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(2);
-
     private readonly Claims _claims = new();
     private readonly ConcurrentQueue<FaultEvent> _events = new();
+    private readonly ConcurrentQueue<TimeSpan> _recoveries = new();
 
-    public IReadOnlyList<FaultEvent> Events => [.. _events.OrderBy(e => e.Number)];
+    /// <summary>The faults that have ended, each with the first recovery after it.</summary>
+    public IReadOnlyList<FaultEvent> Events =>
+        [
+            .. _events
+                .OrderBy(fault => fault.Number)
+                .Select(fault => fault with { Recovered = _recoveries.Cast<TimeSpan?>().FirstOrDefault(at => at > fault.Start) }),
+        ];
 
-    /// <summary>What kept the application from recovering between two faults. The later faults are skipped then.</summary>
-    public IReadOnlyList<string> Unrecovered { get; private set; } = [];
+    /// <summary>The rollback that belongs to the latest update to another version.</summary>
+    public IFault? Sequel { get; private set; }
+
+    public void RecordRecovery(TimeSpan at) => _recoveries.Enqueue(at);
+
+    /// <summary>Injects each fault at its time, and completes when all are undone.</summary>
+    public Task RunAsync(IReadOnlyList<PlannedFault> plan, CancellationToken cancellation)
+    {
+        var start = history.Now;
+        return Task.WhenAll([.. plan.Select(AtItsTimeAsync), DelayUntilAsync(start + scenario.Duration, cancellation)]);
+
+        async Task AtItsTimeAsync(PlannedFault planned)
+        {
+            await DelayUntilAsync(start + planned.At, cancellation);
+            await InjectAsync(planned, FaultCatalog.Of(planned.Spec), cancellation);
+        }
+    }
 
     /// <summary>
-    /// Completes when every fault is undone. If cancelled, undoes only those that outlive the lab, which is about to be removed.
+    /// Completes when the fault is undone. If cancelled, undoes it only if it outlives the lab, which is about to be removed. A fault of
+    /// an application waits for its target, unless the scenario needs it at an exact time.
     /// </summary>
-    public async Task RunAsync(IReadOnlyList<PlannedFault> plan, CancellationToken cancellation)
+    public async Task<FaultEvent> InjectAsync(PlannedFault planned, IFault fault, CancellationToken cancellation)
     {
-        var running = new List<Task>();
-        try
-        {
-            await StartEachAsync(plan, running, cancellation);
-        }
-        finally
-        {
-            await Task.WhenAll(running);
-        }
-    }
-
-    private async Task StartEachAsync(IReadOnlyList<PlannedFault> plan, List<Task> running, CancellationToken cancellation)
-    {
-        var (start, end) = (history.Now, TimeSpan.Zero);
-        foreach (var planned in plan)
-        {
-            if (running.Count == scenario.AtOnce || (running.Count > 0 && scenario.AtOnce is not null && planned.At > end))
-            {
-                await Task.WhenAll(running);
-                running.Clear();
-                Unrecovered = await stack!.RecoverAsync(scenario.Converge, cancellation);
-                await Task.Delay(Calm, cluster.Time, cancellation);
-            }
-
-            if (Unrecovered.Count > 0)
-            {
-                _events.Enqueue(
-                    Event(planned, Injection.Skip("the application has not recovered from the fault before"), history.Now, null)
-                );
-                continue;
-            }
-
-            await DelayUntilAsync(start + planned.At, cancellation);
-            end = running.Count == 0 || planned.End > end ? planned.End : end;
-            running.Add(InjectAsync(planned, cancellation));
-        }
-
-        await DelayUntilAsync(start + scenario.Duration, cancellation);
-    }
-
-    /// <summary>A fault of an application waits for its target, unless the scenario needs it at an exact time.</summary>
-    private async Task InjectAsync(PlannedFault planned, CancellationToken cancellation)
-    {
-        var mayWait = stack is not null && (planned.Spec.At is null || scenario.AtOnce == 1);
+        var mayWait = stack is not null && (planned.Spec.At is null || scenario.AtOnce == 1 || scenario.HasCycles);
         var deadline = history.Now + scenario.Converge;
-        var happened = await TryAsync(planned, cancellation);
+        var happened = await TryAsync(planned, fault, cancellation);
         while (happened.Skipped && mayWait && history.Now < deadline)
         {
             await Task.Delay(RetryInterval, cluster.Time, cancellation);
-            happened = await TryAsync(planned, cancellation);
+            happened = await TryAsync(planned, fault, cancellation);
         }
 
         if (happened.Skipped)
@@ -89,9 +66,20 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         }
 
         _events.Enqueue(happened);
+        return happened;
     }
 
-    private async Task<FaultEvent> TryAsync(PlannedFault planned, CancellationToken cancellation)
+    public void Say(string text) => say($"{history.Now.TotalSeconds, 7:0.00} s  {text}");
+
+    public async Task DelayUntilAsync(TimeSpan moment, CancellationToken cancellation)
+    {
+        if (moment - history.Now is { Ticks: > 0 } wait)
+        {
+            await Task.Delay(wait, cluster.Time, cancellation);
+        }
+    }
+
+    private async Task<FaultEvent> TryAsync(PlannedFault planned, IFault fault, CancellationToken cancellation)
     {
         if (planned.Spec.IsAimed)
         {
@@ -108,17 +96,20 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         var context = new FaultContext(cluster, _claims, planned.Spec, new SeededRandom((ulong)planned.Seed), stack?.Watch)
         {
             Shell = stack?.Shell,
+            Began = what => Say($"{planned.Spec.Kind}: {what}"),
         };
-        var (started, injection) = (history.Now, new Injection("failed", null));
+        var (started, injection) = (history.Now, new Injection("not completed", null));
         try
         {
-            injection = await FaultCatalog.Of(planned.Spec).InjectAsync(context, cancellation);
+            Sequel = null;
+            injection = await fault.InjectAsync(context, cancellation);
+            Sequel = injection.Sequel;
             if (injection.Skipped)
             {
                 return Event(planned, injection, started, null);
             }
 
-            Say($"{planned.Spec.Kind}: {injection.What}");
+            Say($"{planned.Spec.Kind}: {injection.Failure ?? injection.What}");
             string? failover = null;
             TimeSpan? due = null;
             if (injection.Undo is { } undo)
@@ -129,7 +120,12 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
                     await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
                     if (planned.Spec.Failover is not null)
                     {
-                        failover = await stack!.Writers.WaitFailoverAsync(planned.Spec, FaultReach.Hits(context, injection), cancellation);
+                        failover = await stack!.Writers.WaitFailoverAsync(
+                            planned.Spec,
+                            FaultReach.Hits(context, injection),
+                            context.TasksBefore,
+                            cancellation
+                        );
                         injection = injection with { What = $"{injection.What}, and {failover ?? "no failover was seen"}" };
                     }
                 }
@@ -154,13 +150,14 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         catch (Exception e) when (e is LabException or IOException or TimeoutException || ClusterAccess.IsNoAnswer(e))
         {
             // An interrupted run must still say that it could not undo a command.
-            if (!injection.OutlivesLab || e is OperationCanceledException)
+            if (cancellation.IsCancellationRequested && (!injection.OutlivesLab || e is OperationCanceledException))
             {
+                _events.Enqueue(FaultReach.Add(Event(planned, injection, started, null), context, injection));
                 cancellation.ThrowIfCancellationRequested();
             }
 
             Say($"{planned.Spec.Kind} failed: {e.Message}");
-            return FaultReach.Add(Event(planned, injection, started, e.Message), context, injection);
+            return FaultReach.Add(Event(planned, injection, started, e.Message), context, injection) with { IsUnended = true };
         }
         finally
         {
@@ -177,14 +174,4 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         {
             IsOptional = stack is null && planned.Spec.At is null,
         };
-
-    private void Say(string text) => say($"{history.Now.TotalSeconds, 7:0.00} s  {text}");
-
-    private async Task DelayUntilAsync(TimeSpan moment, CancellationToken cancellation)
-    {
-        if (moment - history.Now is { Ticks: > 0 } wait)
-        {
-            await Task.Delay(wait, cluster.Time, cancellation);
-        }
-    }
 }

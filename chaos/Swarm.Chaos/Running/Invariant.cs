@@ -11,23 +11,19 @@ internal sealed class Invariant(CommandSpec command, RunCommand run, TimeProvide
     private const int NotExecutable = 126,
         NotFound = 127;
 
-    /// <summary>The trial is short, because an invariant may wait for something that only the run brings about.</summary>
-    private static readonly TimeSpan TrialLimit = TimeSpan.FromSeconds(10),
-        Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    private Finding? _before;
+    private bool _hasPassed;
 
-    public async Task TryAsync(CancellationToken cancellation) => _before = await RunAsync(TrialLimit, cancellation);
+    public async Task TryAsync(TimeSpan limit, CancellationToken cancellation) =>
+        _hasPassed = (await RunAsync(limit, cancellation)).Verdict == Verdict.Held;
 
     public async Task<Finding> CheckAsync(CancellationToken cancellation)
     {
         var found = await RunAsync(Limit, cancellation);
-        if (found.Verdict == Verdict.Violated && found.Summary == _before?.Summary && found.Details.SequenceEqual(_before.Details))
-        {
-            return Finding.Unknown(found.Property, $"{found.Summary}, but it failed in the same way before the faults", found.Details);
-        }
-
-        return found;
+        return found.Verdict == Verdict.Violated && !_hasPassed
+            ? Finding.Unknown(found.Property, $"{found.Summary}, but it did not pass before the faults either", found.Details)
+            : found;
     }
 
     private async Task<Finding> RunAsync(TimeSpan timeout, CancellationToken cancellation)

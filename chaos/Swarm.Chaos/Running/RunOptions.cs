@@ -41,6 +41,9 @@ public sealed record RunOptions
     /// <summary>The directory that commands find in CHAOS_DIR. It is emptied first. <c>null</c> for one that ends with the lab.</summary>
     public string? Folder { get; init; }
 
+    /// <summary>The command that repeats the run. <c>null</c> if that runs <see cref="ScenarioPath"/>.</summary>
+    internal RepeatCommand? Repeat { get; init; }
+
     /// <summary>Receives what a run has seen when it is cancelled.</summary>
     internal Action<RunReport>? Interrupted { get; init; }
 }

@@ -12,6 +12,7 @@ internal sealed class WriterWatch(StackShell shell, IReadOnlyList<StoreWorkload>
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Sample = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private TimeProvider Time => shell.Cluster.Time;
 
@@ -33,12 +34,22 @@ internal sealed class WriterWatch(StackShell shell, IReadOnlyList<StoreWorkload>
     }
 
     /// <summary>Waits for a write that is acknowledged without the tasks that were hit. Describes it, or returns <c>null</c>.</summary>
-    public async Task<string?> WaitFailoverAsync(FaultSpec spec, IReadOnlyList<ServiceHit> hits, CancellationToken cancellation)
+    public async Task<string?> WaitFailoverAsync(
+        FaultSpec spec,
+        IReadOnlyList<ServiceHit> hits,
+        IReadOnlyList<StackTask> before,
+        CancellationToken cancellation
+    )
     {
         // The node may also run members of other stores.
         var named = Target.Names((TaskTarget.Parse(spec.Target) ?? TaskTarget.ParseNodes(spec.Target))?.Service);
         var meant = hits.Where(hit => named.Length == 0 || hit.Names.Append(hit.Service).Intersect(named).Any()).Select(hit => hit.Service);
         var bound = stores.Where(store => store.Spec.Members.Intersect(meant).Any()).ToList();
+        if (bound.Count == 0 && hits.Where(hit => meant.Contains(hit.Service)).ToList() is [{ Of: 1 } single] && IsReplaceable(single))
+        {
+            return await WaitReplacementAsync(single, before, spec.Failover!.Value, cancellation);
+        }
+
         var witnesses = bound.Count > 0 ? bound : [.. stores.Where(store => store.Spec.Members.Count == 0)];
         var since = Time.GetUtcNow();
         while (witnesses.Count > 0 && Time.GetUtcNow() - since < spec.Failover)
@@ -48,6 +59,32 @@ internal sealed class WriterWatch(StackShell shell, IReadOnlyList<StoreWorkload>
             if (others.FirstOrDefault() is { } member)
             {
                 return $"{(member.Length == 0 ? "the application" : member)} took writes";
+            }
+        }
+
+        return null;
+    }
+
+    private bool IsReplaceable(ServiceHit hit) =>
+        shell.Stack.Services.Any(service => service.Name == hit.Service && service.Data.Count == 0);
+
+    /// <summary>A single replica without data fails over when the cluster starts a second one. Both then run for a moment.</summary>
+    private async Task<string?> WaitReplacementAsync(
+        ServiceHit hit,
+        IReadOnlyList<StackTask> before,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
+    {
+        var start = Time.GetTimestamp();
+        while (Time.GetElapsedTime(start) < limit)
+        {
+            var started = shell.Stack.Tasks.ExceptBy(before.Select(task => task.Id), task => task.Id);
+            var replacement = started.FirstOrDefault(task => task.Service == hit.Service && task.IsRunning);
+            await Task.Delay(replacement is null ? PollInterval : Sample, Time, cancellation);
+            if (replacement is not null)
+            {
+                return $"{replacement} took over";
             }
         }
 

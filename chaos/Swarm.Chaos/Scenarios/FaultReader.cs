@@ -1,5 +1,6 @@
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Yaml;
 using Swarm.Lab;
 using Swarm.Lab.Network;
@@ -16,13 +17,18 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
     /// <summary>The defaults for a stack leave it time to recover between two faults of a line.</summary>
     private static readonly Span DefaultPause = new(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(8));
     private static readonly Span DefaultLength = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5));
+    private static readonly Span DefaultOverlap = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2));
 
-    public FaultSpec Read(YamlMap map)
+    public FaultSpec Read(YamlMap map) => Read(map, map.Has("at") ? map.Read("at", Units.Duration, Units.ADuration) : null);
+
+    /// <summary>Reads a line without keys for its time.</summary>
+    public FaultSpec ReadSingle(YamlMap map, TimeSpan at) => Read(map, at);
+
+    private FaultSpec Read(YamlMap map, TimeSpan? at)
     {
         var kind = map.Text("kind");
         var target = TargetOf(map, kind);
         var fault = Find(map, kind, target);
-        var at = map.Has("at") ? map.Read("at", Units.Duration, Units.ADuration) : (TimeSpan?)null;
         if (at >= duration)
         {
             throw map.Wrong("at", $"'at' is after the end of the faults ('duration' is {duration.TotalSeconds:0.#}s)");
@@ -72,6 +78,11 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
         {
             var calls = stack ?? throw map.Wrong("kind", $"'{kind}' needs an application: add 'stack' with a compose file");
             spec = spec with { Command = calls.Line(map, "command") ?? throw map.Missing("command"), Undo = calls.Line(map, "undo") };
+        }
+
+        if (fault is VersionFault)
+        {
+            spec = spec with { Version = Version(map), For = map.Read("for", ReadSpan, Units.ASpan, DefaultOverlap) };
         }
 
         if (spec.IsAimed && target != Target.Node && (TaskTarget.Parse(target) ?? TaskTarget.ParseNodes(target)) is null)
@@ -134,8 +145,25 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
         return kind == CommandFault.Name && map.TextOrNull("in") is { } service ? $"task of {service}" : null;
     }
 
+    private StackVersion Version(YamlMap map)
+    {
+        var files = map.TextsOrNull("stack")!;
+        var calls = stack ?? throw map.Wrong("kind", "'update' needs an application: add 'stack' to the scenario, too");
+        return new StackVersion(files, StackReader.Compose(map, [.. files.Select(file => Path.GetFullPath(file, calls.Folder))]));
+    }
+
     private IFault Find(YamlMap map, string kind, string? target)
     {
+        if (kind == UpdateFault.Name && (map.Has("stack") || map.Has("image")))
+        {
+            if (target is not null || map.Has("image"))
+            {
+                throw map.Wrong("kind", "an update to another version has only 'stack', with the compose files of that version, and 'for'");
+            }
+
+            return new VersionFault();
+        }
+
         if (!FaultCatalog.Kinds.Contains(kind))
         {
             throw map.Wrong("kind", $"unknown fault '{kind}': use one of {string.Join(", ", FaultCatalog.Kinds)}");

@@ -27,12 +27,16 @@ public static class FaultWriter
         stream.Load(scenario);
         var document = stream.Documents.First(document => document.RootNode is YamlMappingNode);
         var root = (YamlMappingNode)document.RootNode;
-        foreach (var (key, value) in settings.Where(setting => setting.Value.Length > 0))
+
+        // Cycles keep their form, because a timeline would enforce limits that the user did not set.
+        var hasCycles = root.Children.Remove(new YamlScalarNode("cycles")) && faults.All(fault => fault.At is not null);
+        foreach (var (key, value) in settings.Where(setting => setting.Value.Length > 0 && (!hasCycles || setting.Key is "name" or "seed")))
         {
             root.Children[new YamlScalarNode(key)] = new YamlScalarNode(value);
         }
 
-        root.Children[new YamlScalarNode("faults")] = new YamlSequenceNode(faults.Select(Write));
+        var lines = hasCycles ? faults.OrderBy(fault => fault.At).GroupBy(fault => fault.At).SelectMany(Cycle) : faults.Select(Write);
+        root.Children[new YamlScalarNode(hasCycles ? "cycles" : "faults")] = new YamlSequenceNode(lines);
         using var text = new StringWriter();
         new YamlStream(document).Save(text, assignAnchors: false);
 
@@ -67,6 +71,11 @@ public static class FaultWriter
         Add("file", fault.File);
         AddCommand(map, "command", fault.Command);
         AddCommand(map, "undo", fault.Undo);
+        if (fault.Version is { } version)
+        {
+            map.Add("stack", new YamlSequenceNode(version.Files.Select(file => new YamlScalarNode(file))));
+        }
+
         if (fault.Which is not null)
         {
             var which = new YamlMappingNode();
@@ -82,6 +91,20 @@ public static class FaultWriter
             {
                 map.Add(key, value);
             }
+        }
+    }
+
+    private static IEnumerable<YamlMappingNode> Cycle(IEnumerable<FaultSpec> together)
+    {
+        foreach (var (i, line) in together.Select(Write).Index())
+        {
+            line.Children.Remove(new YamlScalarNode("at"));
+            if (i > 0)
+            {
+                line.Add("with", "previous");
+            }
+
+            yield return line;
         }
     }
 

@@ -5,6 +5,8 @@ namespace Swarm.Chaos.Scenarios;
 /// <summary>A chaos scenario: a cluster, its workloads and the faults.</summary>
 public sealed record Scenario
 {
+    internal static readonly TimeSpan DefaultSteady = TimeSpan.FromSeconds(1);
+
     /// <summary>The name of the file, without extension. Scenarios with a stack may have another one.</summary>
     public required string Name { get; init; }
 
@@ -29,6 +31,18 @@ public sealed record Scenario
 
     /// <summary>The seed of a run for which none is chosen.</summary>
     public long Seed { get; init; } = 1;
+
+    /// <summary>Indicates that each fault happens once, as soon as the stack has recovered. Their times give only their order.</summary>
+    internal bool HasCycles { get; init; }
+
+    /// <summary>The least length of the baseline and of the period that proves a recovery.</summary>
+    internal TimeSpan Steady { get; init; } = DefaultSteady;
+
+    /// <summary>Indicates that no fault follows the first violation.</summary>
+    internal bool FailsFast { get; init; }
+
+    /// <summary>The number of the only fault that happens, or <c>null</c> for all.</summary>
+    internal int? Only { get; init; }
 }
 
 /// <param name="DiskBytes">The size of each node's disk. <c>null</c> if the nodes share the disk of this machine.</param>

@@ -17,6 +17,12 @@ public static class ScenarioReader
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(30);
     private static readonly ClusterShape DefaultCluster = new(3, 2, null);
 
+    /// <summary>A pause outlasts the timeout of the probes by this time, so that a request which hangs is seen.</summary>
+    private static readonly TimeSpan HangMargin = TimeSpan.FromSeconds(0.5);
+
+    /// <summary>Without a timeout, this suffices for a remark on the requests that wait.</summary>
+    private static readonly TimeSpan ShortestHang = TimeSpan.FromSeconds(3);
+
     /// <exception cref="ScenarioException">The file cannot be read or is invalid.</exception>
     public static Scenario Load(string path)
     {
@@ -73,14 +79,13 @@ public static class ScenarioReader
 
         var story = stack is null ? map.Text("story") : map.TextOrNull("story");
         var cluster = stack is null || map.Has("cluster") ? Cluster(map.Map("cluster"), hasStack: stack is not null) : DefaultCluster;
-        var duration = stack is null
-            ? map.Read("duration", Units.Duration, Units.ADuration)
-            : map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
-        var reader = new FaultReader(cluster, duration, stack is null ? null : StackReader.Calls(stack.Content, folder));
+        var hasCycles = stack is not null && map.Has("cycles");
+        var calls = stack is null ? null : StackReader.Calls(stack.Content, folder);
+        var (faults, duration) = hasCycles ? Cycles(map, cluster, calls!, stack!.Probes) : Timeline(map, cluster, calls);
+        faults = faults.ConvertAll(fault => fault with { Version = fault.Version?.Beside(stack!.Content) });
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
         var lines = stack is null ? map.Maps("workloads") : map.AnyMaps("workloads");
         IReadOnlyList<WorkloadSpec> workloads = [.. lines.Where(line => stack is null || !StoreReader.IsForStore(line)).Select(Workload)];
-        IReadOnlyList<FaultSpec> faults = [.. map.Maps("faults").Select(reader.Read)];
         var scenario = new Scenario
         {
             Name = name,
@@ -91,10 +96,62 @@ public static class ScenarioReader
             Stack = stack,
             Workloads = workloads,
             Faults = faults,
-            AtOnce = stack is not null && map.Number("at-once", 1, MaxAtOnce, 0) is > 0 and var limit ? limit : null,
         };
-        map.End();
-        return scenario;
+        if (stack is not null)
+        {
+            var atOnce = hasCycles
+                ? faults.CountBy(fault => fault.At!.Value).Max(cycle => cycle.Value)
+                : map.Number("at-once", 1, MaxAtOnce, 0);
+            scenario = scenario with
+            {
+                AtOnce = atOnce > 0 ? atOnce : null,
+                HasCycles = hasCycles,
+                Steady = map.Read("steady", Units.Positive, Units.APositive, Scenario.DefaultSteady),
+                FailsFast = map.Read<bool>("fail-fast", text => bool.TryParse(text, out var isOn) ? isOn : null, "true or false", false),
+            };
+        }
+
+        return map.Ended(scenario);
+    }
+
+    private static (List<FaultSpec> Faults, TimeSpan Duration) Timeline(YamlMap map, ClusterShape cluster, CallReader? stack)
+    {
+        var duration = stack is null
+            ? map.Read("duration", Units.Duration, Units.ADuration)
+            : map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
+        return ([.. map.Maps("faults").Select(new FaultReader(cluster, duration, stack).Read)], duration);
+    }
+
+    /// <summary>Cycles are a timeline whose faults are all due at once, and wait for each other.</summary>
+    private static (List<FaultSpec> Faults, TimeSpan Duration) Cycles(
+        YamlMap map,
+        ClusterShape cluster,
+        CallReader stack,
+        IReadOnlyList<ProbeSpec> probes
+    )
+    {
+        if (Array.Find(["faults", "duration", "at-once"], map.Has) is { } key)
+        {
+            throw map.Wrong(key, $"'{key}' belongs to a timeline: with 'cycles', each fault happens once, after the one before");
+        }
+
+        var reader = new FaultReader(cluster, TimeSpan.MaxValue, stack);
+        var timeouts = probes.Where(probe => probe.Enforces(ProbeLimit.Timeout)).Select(probe => probe.Timeout + HangMargin);
+        var hang = timeouts.Append(ShortestHang).Max();
+        var faults = new List<FaultSpec>();
+        foreach (var line in map.Maps("cycles"))
+        {
+            var joins = line.Says("with", "previous") && faults.Count > 0;
+            var fault = reader.ReadSingle(line, joins ? faults[^1].At!.Value : TimeSpan.FromMilliseconds(faults.Count));
+            if (joins && (fault.Version ?? faults[^1].Version) is not null)
+            {
+                throw line.Wrong("with", "an update to another version cannot happen together with another fault");
+            }
+
+            faults.Add(fault.Kind == "pause" && !line.Has("for") ? fault with { For = new Span(hang, hang) } : fault);
+        }
+
+        return (faults, faults.Max(fault => fault.For.High) + TimeSpan.FromMilliseconds(faults.Count));
     }
 
     /// <summary>Reads a scenario for containers in use.</summary>
@@ -104,6 +161,7 @@ public static class ScenarioReader
         var story = map.TextOrNull("story");
         var duration = map.Read("duration", Units.Duration, Units.ADuration, DefaultDuration);
         var converge = map.Read("converge", Units.Duration, Units.ADuration, DefaultConverge);
+        var steady = map.Read("steady", Units.Positive, Units.APositive, Scenario.DefaultSteady);
         var calls = new CallReader(names, folder);
         var running = new RunningSpec(names, ProbeCatalog.ReadAll(map, calls));
         var reader = new FaultReader(DefaultCluster, duration, calls);
@@ -129,6 +187,7 @@ public static class ScenarioReader
             Duration = duration,
             Converge = converge,
             Running = running,
+            Steady = steady,
             Workloads = [],
             Faults = faults,
         };

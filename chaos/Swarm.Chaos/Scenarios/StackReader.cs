@@ -67,7 +67,7 @@ public static class StackReader
             }
         );
 
-    private static Stack Compose(YamlMap map, IReadOnlyList<string> files)
+    internal static Stack Compose(YamlMap map, IReadOnlyList<string> files)
     {
         try
         {

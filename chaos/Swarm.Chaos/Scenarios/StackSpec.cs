@@ -32,6 +32,13 @@ public sealed record StackSpec
 
     internal IReadOnlyList<StoreSpec> Stores { get; init; } = [];
 
+    internal TestSpec? Tests { get; init; }
+
     /// <summary>The time that the application may take to become healthy before the first fault.</summary>
     public required TimeSpan Start { get; init; }
 }
+
+/// <summary>A team's own tests, which run on this machine.</summary>
+/// <param name="CountsDuring">Whether they must also pass during a fault.</param>
+/// <param name="Grace">How long they may still fail after a recovery. <c>null</c> if the user has not said so.</param>
+internal sealed record TestSpec(CommandSpec Command, bool CountsDuring, TimeSpan? Grace);

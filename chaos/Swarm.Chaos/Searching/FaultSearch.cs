@@ -45,14 +45,14 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
         return null;
     }
 
-    /// <summary>Names what each fault hit, and leaves out those that were skipped.</summary>
+    /// <summary>Names what each fault hit, and leaves out those that did not happen.</summary>
     private static List<FaultSpec> AsTheyHappened(Scenario varied, RunReport report)
     {
         var happened =
             from planned in FaultPlan.Draw(varied, varied.Seed)
             let seen = report.Faults.FirstOrDefault(fault => fault.Number == planned.Number)
-            where seen?.Skipped != true
-            select !planned.Spec.IsAimed ? planned.Spec with { Target = seen?.Target ?? planned.Spec.Target } : planned.Spec;
+            where seen is { Skipped: false }
+            select !planned.Spec.IsAimed ? planned.Spec with { Target = seen.Target ?? planned.Spec.Target } : planned.Spec;
         return happened.ToList() is [_, ..] some ? some : [.. varied.Faults];
     }
 

@@ -14,6 +14,8 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
 
     public KnownProgram? Program => Members[0].Program;
 
+    public int Tasks => Members.Sum(member => member.Service.Replicas ?? 0);
+
     /// <summary>Whether it has only one task.</summary>
     public bool IsSingle => Members is [{ Service.Replicas: 1 }];
 
@@ -37,11 +39,7 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
         {
             // Sentinels have the image of their servers. Services of one application that only share an image stay apart.
             var members = group.Select(service => Describe(project, stack, service, images));
-            foreach (
-                var kind in members.GroupBy(member =>
-                    (member.Program, member.Program is null && member.Service.Data.Count == 0 ? member.Name : "")
-                )
-            )
+            foreach (var kind in members.GroupBy(member => (member.Program, member.StandsAlone ? member.Name : "")))
             {
                 var own = group.FindAll(service => kind.Any(member => member.Name == service.Key));
                 parts.Add(
@@ -126,6 +124,9 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
 internal sealed record PartMember(Described Service, KnownProgram? Program, int Port, string HealthCheck, string Settings)
 {
     public string Name => Service.Name;
+
+    /// <summary>Whether it cannot be a member of a store. Two web servers with one image do different work.</summary>
+    public bool StandsAlone => Program?.IsStore != true && Program != KnownProgram.Sentinel && Service.Data.Count == 0;
 
     /// <summary>Whether its settings name another member.</summary>
     public bool IsFollower { get; init; }

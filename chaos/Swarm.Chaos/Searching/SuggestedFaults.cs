@@ -6,32 +6,35 @@ namespace Swarm.Chaos.Searching;
 /// <summary>Chooses the faults that a stack should survive one by one: first those that lose data, then those that cause outages.</summary>
 internal sealed partial class SuggestedFaults
 {
-    /// <summary>The seconds after which a request counts as hanging. Calls with a timeout of five seconds end before.</summary>
-    public const int Timeout = 6;
-
     private const int MaxParts = 3;
     private const string Writer = ", which: writer";
 
     /// <summary>In seconds, as all times here. Most stores elect a leader within a few, and some wait for a lease of 30.</summary>
     private const int Election = 8,
-        Failover = 45,
-        Hang = Timeout + 2,
-        Lossy = 3,
+        Failover = 45;
+
+    /// <summary>A hang outlasts leases and timeouts of five seconds.</summary>
+    private const int Hang = 8,
+        Lossy = 2,
         PowerOff = 1,
         NodeOff = 5,
-        Pause = 2;
+        Replacement = 20;
 
     /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
     private const int SentinelDiscovery = 12,
         SentinelPatience = 30;
 
-    private readonly List<string> _lines = [];
+    /// <summary>The quick faults, then those that last, and in the end those that move tasks to the same node.</summary>
+    private static readonly string[] Order = ["lost-answer", "update", "kill", "refuse", "slow", "pause", "power-cut", "isolate"];
+
+    private readonly List<string> _first = [];
+    private readonly List<(string Kind, string Text)> _rest = [];
 
     /// <param name="canCutPower">Whether the run has root, which power cuts and pauses of containers need.</param>
     public SuggestedFaults(IReadOnlyList<StackPart> parts, bool canCutPower)
     {
         var sentinel = parts.FirstOrDefault(part => part.Program == KnownProgram.Sentinel);
-        End = sentinel is null ? Pause : SentinelDiscovery;
+        Steady = sentinel is null ? null : SentinelDiscovery;
         foreach (var store in parts.Where(part => part.HasData).Take(MaxParts))
         {
             AddStore(store, Election + (sentinel is not null && store.Client == "redis" ? Patience(sentinel) : 0), canCutPower);
@@ -48,38 +51,39 @@ internal sealed partial class SuggestedFaults
                 AddDependency(part, canCutPower);
             }
 
-            foreach (var member in part.Members.Where(member => member.Service.Replicas != 1))
-            {
-                Add("update", $"service {member.Name}");
-            }
+            part.Members.ToList().ForEach(member => Add("update", $"service {member.Name}"));
         }
 
-        var others = parts
-            .Where(part => !part.HasData && part != sentinel)
-            .OrderByDescending(part => part.Members[0].Port > 0)
-            .Take(MaxParts)
-            .ToList();
-        others.ForEach(part => Add("kill", $"task of {part.Names}"));
-        if (others.Count > 0)
+        var others = parts.Where(part => !part.HasData && part != sentinel).OrderByDescending(part => part.Members[0].Port > 0).ToList();
+        foreach (var (i, part) in others.Index())
         {
-            Add("kill", $"node of {others.MinBy(part => part.IsSingle)!.Names}", NodeOff);
+            AddStateless(
+                part,
+                isMain: i < MaxParts,
+                hasCallers: parts.Count > 1 && (part.Members[0].IsNamed || part.Program?.IsStore == true)
+            );
+        }
+
+        if (others.Find(part => !part.IsSingle) is { } replicated)
+        {
+            _rest.Add(("isolate", Line("kill", $"node of {replicated.Names}", NodeOff)));
         }
 
         if (others.Count > 0 && parts.FirstOrDefault(part => part.Program?.IsStore == true) is { } slowed && parts.Count > 1)
         {
-            Add("slow", $"service {slowed.Names}", Pause, ", delay: 200ms");
+            Add("slow", $"service {slowed.Names}", Lossy, ", delay: 200ms");
         }
     }
 
-    public IReadOnlyList<string> Lines => _lines;
+    public IReadOnlyList<string> Lines => [.. _first, .. _rest.OrderBy(line => Array.IndexOf(Order, line.Kind)).Select(line => line.Text)];
 
-    /// <summary>When the next fault would begin if none had to wait.</summary>
-    public int End { get; private set; }
-
-    /// <summary>The length of the longest fault.</summary>
-    public int Longest { get; private set; }
+    /// <summary>The time that the stack needs to be ready for a fault, or <c>null</c> for the default.</summary>
+    public int? Steady { get; }
 
     private static string Aim(StackPart store) => store.IsSingle ? "" : Writer;
+
+    private static string Line(string kind, string target, int length = 0, string more = "") =>
+        $"- {{ kind: {kind}, target: \"{target}\"{more}{(length > 0 ? $", for: {length}s" : "")} }}";
 
     private static int Patience(StackPart sentinel)
     {
@@ -89,36 +93,56 @@ internal sealed partial class SuggestedFaults
 
     private void AddStore(StackPart store, int partition, bool canCutPower)
     {
-        if (!store.IsSingle && canCutPower)
-        {
-            _lines.Add("# If all members can lose power together:");
-            _lines.Add("# " + Line("power-cut", $"nodes of {store.Names}", PowerOff, ""));
-        }
-
         if (!store.IsSingle)
         {
-            Add("isolate", $"node of {store.Primaries}", partition, $"{Writer}, failover: {Failover}s");
-            Longest = Math.Max(Longest, partition + Failover);
+            _first.Add(Line("isolate", $"node of {store.Primaries}", partition, $"{Writer}, failover: {Failover}s"));
         }
 
-        // One power cut may come just after a flush.
-        for (var cuts = store.IsSingle && canCutPower ? 2 : 1; cuts > 0; cuts--)
-        {
-            Add(canCutPower ? "power-cut" : "kill", $"node of {store.Names}", PowerOff, Aim(store));
-        }
-
+        _first.Add(Line(canCutPower ? "power-cut" : "kill", $"node of {store.Names}", PowerOff, Aim(store)));
         if (!canCutPower)
         {
-            _lines.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
+            _first.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
+        }
+        else if (store.IsSingle)
+        {
+            Add("power-cut", $"node of {store.Names}", PowerOff); // the first one may have come just after a flush
+        }
+        else
+        {
+            _first.AddRange("# If all members can lose power together:", "# " + Line("power-cut", $"nodes of {store.Names}", PowerOff));
         }
 
         Add("kill", $"task of {store.Names}", more: Aim(store));
     }
 
+    private void AddStateless(StackPart part, bool isMain, bool hasCallers)
+    {
+        if (isMain)
+        {
+            Add("kill", $"task of {part.Names}");
+        }
+
+        // A node without power closes no connection, so the callers keep theirs.
+        if (part.IsSingle && hasCallers)
+        {
+            Add("kill", $"node of {part.Names}", PowerOff);
+        }
+
+        // The cluster then starts a second task while the first still runs.
+        if (part.IsSingle)
+        {
+            Add("isolate", $"node of {part.Names}", PowerOff, $", failover: {Replacement}s");
+        }
+    }
+
     /// <summary>Compose files rarely say who calls whom, so each service beside another one counts as a dependency.</summary>
     private void AddDependency(StackPart part, bool canPause)
     {
-        if (part.HasData || part.Members[0].IsCalled)
+        if (part.HasData)
+        {
+            _first.Insert(0, Line("lost-answer", $"service {part.Names}", Lossy)); // the quickest fault that can damage data
+        }
+        else if (part.Members[0].IsCalled)
         {
             Add("lost-answer", $"service {part.Names}", Lossy);
         }
@@ -131,7 +155,7 @@ internal sealed partial class SuggestedFaults
 
         if (!canPause)
         {
-            _lines.Add($"# As root, also pause {part.Names}, which finds calls without a timeout.");
+            _rest.Add(("pause", $"# As root, also pause {part.Names}, which finds calls without a timeout."));
         }
         else if (part.HasData)
         {
@@ -147,18 +171,11 @@ internal sealed partial class SuggestedFaults
         }
         else
         {
-            Add("pause", $"service {part.Names}", Hang);
+            Add("pause", $"service {part.Names}");
         }
     }
 
-    private void Add(string kind, string target, int length = 0, string more = "")
-    {
-        _lines.Add(Line(kind, target, length, more));
-        (End, Longest) = (End + length + Pause, Math.Max(Longest, length));
-    }
-
-    private string Line(string kind, string target, int length, string more) =>
-        $"- {{ kind: {kind}, target: \"{target}\"{more}, at: {End}s{(length > 0 ? $", for: {length}s" : "")} }}";
+    private void Add(string kind, string target, int length = 0, string more = "") => _rest.Add((kind, Line(kind, target, length, more)));
 
     [GeneratedRegex(@"(?:down-after-milliseconds \S+ |DOWN_AFTER_MILLISECONDS=)([0-9]{1,8})\b")]
     private static partial Regex DownAfter();

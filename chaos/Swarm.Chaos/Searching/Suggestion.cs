@@ -38,11 +38,14 @@ public static partial class Suggestion
         string name,
         IReadOnlyDictionary<string, ImageFacts> images,
         bool canCutPower
-    )
+    ) => Write(project, new SuggestionOptions(name, files, images, canCutPower));
+
+    /// <exception cref="ComposeException">The project is invalid.</exception>
+    internal static string Write(ComposeProject project, SuggestionOptions options)
     {
         var stack = StackConversion.ConvertWithBuilds(project);
-        var parts = StackPart.Of(project, stack, images);
-        var faults = new SuggestedFaults(parts, canCutPower);
+        var parts = StackPart.Of(project, stack, options.Images);
+        var faults = new SuggestedFaults(parts, options.CanCutPower);
         if (faults.Lines.Count == 0)
         {
             throw new ComposeException("the stack has no service that keeps running, so there is nothing to break");
@@ -51,32 +54,43 @@ public static partial class Suggestion
         var restart = parts
             .SelectMany(part => part.Members)
             .Max(member => (member.Service.RestartDelay ?? TimeSpan.Zero) + member.Service.FirstCheck);
-        var recovery = Start + (int)restart.TotalSeconds;
-        var outage = faults.Longest + recovery;
-        string[] lines =
+        List<string> lines =
         [
-            $"name: {Quoted(name)}",
-            $"stack: {OneOrList(files)}",
+            $"name: {Quoted(options.Name)}",
+            $"stack: {OneOrList(options.Files)}",
             .. Cluster(stack, parts),
-            $"duration: {faults.End}s",
-            $"converge: {recovery}s",
-            "at-once: 1   # each fault waits until the stack has recovered from the one before",
-            .. Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads).DefaultIfEmpty(AnyWorkload)),
-            .. Probes(parts, outage),
-            .. Section("faults", faults.Lines),
+            $"converge: {Start + (int)restart.TotalSeconds}s   # the time that a recovery may take",
         ];
+        if (faults.Steady is { } steady)
+        {
+            lines.Add($"steady: {steady}s   # the time in which the sentinels find the replicas");
+        }
+
+        if (!options.HasTests)
+        {
+            lines.Add("fail-fast: true   # no fault follows the first violation");
+            lines.AddRange(Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads).DefaultIfEmpty(AnyWorkload)));
+        }
+
+        string[] update = options.UpdateTo.Count == 0 ? [] : [$"- {{ kind: update, stack: {OneOrList(options.UpdateTo)} }}"];
+        lines.AddRange([.. Probes(parts, options.HasTests), .. Section("cycles", [.. update, .. faults.Lines])]);
         return string.Join('\n', lines) + '\n';
     }
 
     /// <summary>Gives each member a node of its own, and the nodes the labels that constraints ask for.</summary>
     private static IEnumerable<string> Cluster(Stack stack, IReadOnlyList<StackPart> parts)
     {
+        var isConstrained = stack.Services.Any(service =>
+            service.Spec.TaskTemplate!.Placement is { Constraints.Count: > 0 } or { MaxReplicas: > 0 }
+        );
         var workers = parts
             .Where(part => part.HasData)
-            .Select(part => part.Members.Sum(member => member.Service.Replicas ?? 0) - Managers)
-            .Append(Workers)
+            .Select(part => part.Tasks - Managers)
+            .Append(isConstrained ? Workers : Math.Clamp(parts.Sum(part => part.Tasks) - Managers, 0, Workers))
             .Max();
-        var nodes = SuggestedNodes.For(stack, Managers, workers);
+
+        // A single task with data never leaves its node.
+        var nodes = SuggestedNodes.For(stack, parts is [{ IsSingle: true, HasData: true }] && !isConstrained ? 1 : Managers, workers);
         var labels = nodes
             .Where(node => node.Labels.Count > 0)
             .Select(node =>
@@ -112,23 +126,22 @@ public static partial class Suggestion
         }
     }
 
-    /// <param name="outage">The seconds for which a service without a second task may be away.</param>
-    private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts, int outage)
+    /// <param name="hasTests">Whether the probes only show the recovery, so that they have no limits.</param>
+    private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts, bool hasTests)
     {
+        var limits = hasTests ? "" : ", <<: *limits";
         var questions = parts
-            .Where(part => part.Client is null || part.IsSingle)
+            .Where(part => part.Client is null || part.IsSingle || hasTests)
             .Select(part => (part.Names, Text: Question(part)))
             .ToList();
         var lines = questions.ConvertAll(question =>
             question.Text is null
                 ? $"# {question.Names}: no port and no health check is known, so nothing asks it"
-                : $"- {{ {question.Text}, <<: *limits }}"
+                : $"- {{ {question.Text}{limits} }}"
         );
         if (questions.TrueForAll(question => question.Text is null) && parts.All(part => part.Client is null))
         {
-            lines.Add(
-                $"- {{ command: \"true\", in: {parts[0].Members[0].Name}, <<: *limits }}   # replace by a command that checks something"
-            );
+            lines.Add($"- {{ command: \"true\", in: {parts[0].Members[0].Name}{limits} }}   # replace by a command that checks something");
         }
 
         if (!lines.Exists(IsItem))
@@ -136,14 +149,13 @@ public static partial class Suggestion
             return Section("probes", lines);
         }
 
-        var gap = parts is [{ IsSingle: false, HasData: false }] ? SuggestedFaults.Timeout : outage;
-        string[] limits =
+        return
         [
-            "# A fault excuses errors, except in a rolling update and for a request that hangs because another service does.",
-            "# The gap allows a restart or a failover. Lower it to what you promise, and add probes for requests that do real work.",
-            $"x-limits: &limits {{ longest-gap: {gap}s, errors: 0%, excuse: forced, timeout: {SuggestedFaults.Timeout}s, p99: 5s }}",
+            "# A fault excuses errors until the recovery, except in a rolling update. Add probes for requests that do real work,",
+            "# and the times that you promise, such as `timeout: 2s` and `longest-gap: 10s`. Without them, slow answers are only remarks.",
+            "x-limits: &limits { errors: 0%, excuse: forced }",
+            .. Section("probes", lines),
         ];
-        return [.. limits, .. Section("probes", lines)];
     }
 
     /// <summary>Returns the keys of a probe that any member may answer, or <c>null</c>.</summary>
@@ -191,4 +203,21 @@ public static partial class Suggestion
     /// <summary>An address of the container itself, as health checks use it. Clients for HTTP need no scheme.</summary>
     [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?!:\$)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]
     private static partial Regex LocalAddress();
+}
+
+/// <param name="Files">The compose files, as the scenario names them.</param>
+/// <param name="Images">What is known about the images, by their names.</param>
+/// <param name="CanCutPower">Whether the scenario may need root.</param>
+internal sealed record SuggestionOptions(
+    string Name,
+    IReadOnlyList<string> Files,
+    IReadOnlyDictionary<string, ImageFacts> Images,
+    bool CanCutPower
+)
+{
+    /// <summary>The compose files of another version, or none.</summary>
+    public IReadOnlyList<string> UpdateTo { get; init; } = [];
+
+    /// <summary>Whether a team's tests judge the stack. They may empty its stores, so it gets no workloads.</summary>
+    public bool HasTests { get; init; }
 }

@@ -39,6 +39,7 @@ public static class Variation
         {
             var first = order[(int)((((seed - 2) * Rounds) + round) % order.Count)];
             var at = dice.Between(scenario.Duration * (round + 0.75) / (Rounds + 1), scenario.Duration * (round + 1.25) / (Rounds + 1));
+            at = scenario.HasCycles ? TimeSpan.FromMilliseconds(faults.Count) : at;
             var together = dice.Shuffled(pool)
                 .Where(line => TaskTarget.Parse(line.Target) is not null)
                 .Prepend(first)
@@ -52,7 +53,10 @@ public static class Variation
         {
             Faults = faults,
             AtOnce = atOnce,
-            Duration = faults.Select(fault => fault.At!.Value + fault.For.High).Append(scenario.Duration).Max(),
+            Duration = faults
+                .Select(fault => fault.At!.Value + fault.For.High)
+                .Append(scenario.HasCycles ? Partition : scenario.Duration)
+                .Max(),
         };
     }
 
@@ -86,6 +90,7 @@ public static class Variation
             var whole = stores.Exists(store => store.Name == name) ? $"task of {name}" : $"service {name}";
             yield return Line("kill", $"task of {name}");
             yield return Line("stop", $"task of {name}");
+            yield return Line("update", $"service {name}");
             yield return Line("pause", $"task of {name}", Short);
             yield return Line("kill", $"node of {name}", Short);
             yield return Line("lost-answer", whole, Short) with
@@ -114,6 +119,11 @@ public static class Variation
             yield return Line("power-cut", node, Short);
             yield return Line("disk-full", node, Short);
             yield return Line("isolate", node, partition);
+        }
+
+        foreach (var single in services.Except(stores).Where(service => service.Replicas == 1))
+        {
+            yield return Line("isolate", $"node of {single.Name}", Partition);
         }
 
         foreach (var group in MemberGroups.Of(stack).Select(names => stores.FindAll(store => names.Contains(store.Name))))

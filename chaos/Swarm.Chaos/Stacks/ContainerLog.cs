@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Swarm.Api.Client;
@@ -6,14 +7,14 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Stacks;
 
-/// <summary>Collects the output of one container across failures of its node. Not thread-safe.</summary>
+/// <summary>Collects the output of one container across failures of its node. Only one thread at a time may add to it.</summary>
 internal sealed class ContainerLog(ClusterAccess cluster, StackTask task)
 {
     private const int MaxLines = 10_000;
     private const int MaxLength = 1000;
     private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(5);
 
-    private readonly Queue<(DateTimeOffset At, string Text)> _lines = new();
+    private readonly ConcurrentQueue<(DateTimeOffset At, string Text)> _lines = new();
     private DateTimeOffset _latest;
 
     public static DateTimeOffset? TimeOf(string? text) =>
@@ -56,7 +57,7 @@ internal sealed class ContainerLog(ClusterAccess cluster, StackTask task)
         _lines.Enqueue((at, text.Length > MaxLength ? text[..MaxLength] + "…" : text));
         if (_lines.Count > MaxLines)
         {
-            _lines.Dequeue();
+            _lines.TryDequeue(out _);
         }
     }
 }

@@ -48,7 +48,7 @@ internal static class SeededPlacement
     private static bool Suits(PlacedNode node, StackService service) =>
         NodeConstraint.Of(service).All(constraint => constraint.Allows(node));
 
-    private static StackService WithPreference(StackService service)
+    public static StackService WithPreference(StackService service)
     {
         var template = service.Spec.TaskTemplate!;
         var placement = template.Placement ?? new Placement();

@@ -33,33 +33,35 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
                 await new Membership(cluster).ChangeAsync(node.Name, spec => spec with { Labels = labels }, cancellation);
             }
 
-            await DeployAsync(manager, stack with { Services = [], Networks = [.. stack.Networks.Select(Provided)] }, cancellation);
+            await DeployAsync(manager, stack with { Services = [], Networks = [.. stack.Networks.Select(Provided)] }, say, cancellation);
             var network = await PlaceClientAsync(manager, cancellation);
-            var ids = await DeployAsync(manager, stack, cancellation);
-            var groups = MemberGroups.Of(stack);
-            var services = ids.Zip(
-                    stack
-                        .Services.Select(ServiceDescription.Of)
-                        .Select(service =>
-                            service with
-                            {
-                                Peers =
-                                [
-                                    .. groups
-                                        .Where(group => group.Contains(service.Name))
-                                        .SelectMany(group => group)
-                                        .Except([service.Name]),
-                                ],
-                            }
-                        )
-                )
-                .ToDictionary();
-            return (new StackWatch(cluster, services), network);
+            return (new StackWatch(cluster, await DeployAsync(manager, stack, say, cancellation)), network);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException or TimeoutException)
         {
             throw new RunException($"cannot deploy the stack: {e.Message}", e);
         }
+    }
+
+    /// <summary>Deploys a stack, and describes its services by their IDs.</summary>
+    internal static async Task<Dictionary<string, Histories.StackService>> DeployAsync(
+        EngineClient manager,
+        Stack stack,
+        Action<string> warn,
+        CancellationToken cancellation
+    )
+    {
+        var options = new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false);
+        var ids = await new StackDeployment(manager, stack, options, static _ => { }, warn).DeployAsync(cancellation);
+        var groups = MemberGroups.Of(stack);
+        var services =
+            from service in stack.Services.Select(ServiceDescription.Of)
+            let members = groups.FirstOrDefault(names => names.Contains(service.Name)) ?? []
+            select service with
+            {
+                Peers = [.. members.Except([service.Name])],
+            };
+        return ids.Zip(services).ToDictionary();
     }
 
     /// <summary>The lab stands for the cluster, so it has the networks that the stack expects there.</summary>
@@ -68,15 +70,6 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
         {
             Request = network.Request ?? new() { Name = network.Name, Driver = "overlay" },
         };
-
-    private async Task<IReadOnlyList<string>> DeployAsync(EngineClient manager, Stack part, CancellationToken cancellation) =>
-        await new StackDeployment(
-            manager,
-            part,
-            new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false),
-            static _ => { },
-            say
-        ).DeployAsync(cancellation);
 
     /// <summary>
     /// Starts a sleeping container on the client's node, and closes this node for all other tasks. It is a service, because

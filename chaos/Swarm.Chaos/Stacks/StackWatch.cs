@@ -19,8 +19,10 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
     private readonly ConcurrentDictionary<string, string> _nodes = new(StringComparer.Ordinal);
     private volatile IReadOnlyList<StackTask> _tasks = [];
+    private volatile IReadOnlyDictionary<string, StackService> _services = services;
+    private volatile string? _responsive;
 
-    public IReadOnlyCollection<StackService> Services => [.. services.Values];
+    public IReadOnlyCollection<StackService> Services => [.. _services.Values];
 
     /// <summary>The tasks that should run.</summary>
     public IReadOnlyList<StackTask> Tasks => _tasks;
@@ -30,15 +32,15 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         new Dictionary<string, IReadOnlyList<string>>();
 
     public async Task ReadAddressesAsync(CancellationToken cancellation) =>
-        VirtualAddresses = (await cluster.Client(cluster.Managers[0]).ServicesAsync(cancellation))
-            .Where(s => services.ContainsKey(s.ID))
+        VirtualAddresses = (await Manager.ServicesAsync(cancellation))
+            .Where(s => _services.ContainsKey(s.ID))
             .ToDictionary(
-                s => services[s.ID].Name,
+                s => _services[s.ID].Name,
                 s => (IReadOnlyList<string>)[.. (s.Endpoint?.VirtualIPs ?? []).Select(a => (a.Addr ?? "").Split('/')[0])]
             );
 
     /// <summary>Returns what keeps the stack from being complete, or nothing.</summary>
-    public IReadOnlyList<string> Missing() => [.. services.Values.Where(s => !s.IsJob).SelectMany(s => Missing(s, _tasks))];
+    public IReadOnlyList<string> Missing() => [.. _services.Values.Where(s => !s.IsJob).SelectMany(s => Missing(s, _tasks))];
 
     internal static IEnumerable<string> Missing(StackService service, IReadOnlyList<StackTask> tasks)
     {
@@ -60,7 +62,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
 
     /// <summary>The services that are not complete, by their IDs.</summary>
     public IReadOnlyList<KeyValuePair<string, StackService>> Incomplete =>
-        [.. services.Where(s => !s.Value.IsJob && Missing(s.Value, _tasks).Any())];
+        [.. _services.Where(s => !s.Value.IsJob && Missing(s.Value, _tasks).Any())];
 
     /// <summary>Returns the name of a task's node, or an empty string.</summary>
     public string NodeOf(TaskInspect task) => _nodes.GetValueOrDefault(task.NodeID ?? "") ?? "";
@@ -85,7 +87,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     /// <summary>Updates the view. Returns false if no manager responds.</summary>
     public async Task<bool> LookAsync(CancellationToken cancellation)
     {
-        foreach (var manager in cluster.Managers)
+        foreach (var manager in cluster.Managers.OrderByDescending(name => name == _responsive))
         {
             using var limit = new CancellationTokenSource(AnswerLimit, cluster.Time);
             using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
@@ -94,7 +96,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
                 var found = (
                     await cluster.Client(manager).TasksAsync(both.Token, new KeyValuePair<string, string>("desired-state", "running"))
                 )
-                    .Where(t => services.ContainsKey(t.ServiceID ?? ""))
+                    .Where(t => _services.ContainsKey(t.ServiceID ?? ""))
                     .ToList();
                 if (found.Any(t => t.NodeID is { Length: > 0 } id && !_nodes.ContainsKey(id)))
                 {
@@ -105,6 +107,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
                 }
 
                 _tasks = [.. found.Select(Describe).OrderBy(t => t.Service, StringComparer.Ordinal).ThenBy(t => t.Slot)];
+                _responsive = manager;
                 return true;
             }
             catch (Exception e) when (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested)
@@ -116,7 +119,47 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         return false;
     }
 
-    internal string IdOf(string service) => services.First(one => one.Value.Name == service).Key;
+    /// <summary>The manager that has responded last.</summary>
+    internal Api.Client.EngineClient Manager => cluster.Client(_responsive ?? cluster.Managers[0]);
+
+    /// <summary>The services by their IDs.</summary>
+    internal IReadOnlyDictionary<string, StackService> Expected => _services;
+
+    internal string IdOf(string service) => _services.First(one => one.Value.Name == service).Key;
+
+    /// <summary>Follows an update to another version. Services that it does not name stay as they are.</summary>
+    internal void Expect(IEnumerable<KeyValuePair<string, StackService>> changed) =>
+        _services = changed.UnionBy(_services, service => service.Value.Name).ToDictionary();
+
+    /// <summary>Asks the managers and the nodes what does not run. The managers learn late that a fault has ended a container.</summary>
+    /// <param name="alive">Containers that are known to run.</param>
+    internal async Task<IReadOnlyList<string>> MissingAsync(IEnumerable<TaskContainer> alive, CancellationToken cancellation)
+    {
+        if (!await LookAsync(cancellation))
+        {
+            return ["no manager responds"];
+        }
+
+        if (Missing() is [_, ..] missing)
+        {
+            return missing;
+        }
+
+        try
+        {
+            var unknown = Tasks
+                .Where(task => task.IsRunning && !IsOfJob(task))
+                .ExceptBy(alive.Select(container => container.Task.Id), task => task.Id);
+            var containers = await Task.WhenAll(unknown.Select(task => TaskContainer.InspectAsync(cluster, task, cancellation)));
+            return [.. containers.Where(container => !container.IsAlive).Select(container => $"{container.Task} has ended")];
+        }
+        catch (IOException e)
+        {
+            return [e.Message];
+        }
+    }
+
+    internal bool IsOfJob(StackTask task) => _services[IdOf(task.Service)].IsJob;
 
     /// <summary>Returns the tasks that the managers remember, including those that have ended. Empty if no manager responds.</summary>
     internal async Task<IReadOnlyList<StackTask>> PastAsync(CancellationToken cancellation)
@@ -124,7 +167,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         try
         {
             var all = await cluster.AskAsync((client, token) => client.TasksAsync(token), AnswerLimit, cancellation);
-            return [.. all.Where(task => services.ContainsKey(task.ServiceID ?? "")).Select(Describe)];
+            return [.. all.Where(task => _services.ContainsKey(task.ServiceID ?? "")).Select(Describe)];
         }
         catch (TimeoutException)
         {
@@ -135,7 +178,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     private StackTask Describe(TaskInspect task) =>
         new(
             task.ID,
-            services[task.ServiceID!].Name,
+            _services[task.ServiceID!].Name,
             task.Slot ?? 0,
             NodeOf(task),
             task.Status?.ContainerStatus?.ContainerID ?? "",

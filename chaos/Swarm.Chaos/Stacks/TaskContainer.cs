@@ -38,6 +38,16 @@ internal sealed class TaskContainer
             .Where(fields => fields[0] != "lo")
             .Sum(fields => long.Parse(fields[9], CultureInfo.InvariantCulture));
 
+    /// <summary>Whether it has a TCP socket in the state 0A, listening, outside 127.0.0.0/8 (proc_net_tcp.rst).</summary>
+    public bool Listens() =>
+        Directory
+            .GetFiles($"/proc/{Details.State.Pid}/net", "tcp*")
+            .SelectMany(File.ReadLines)
+            .Any(line =>
+                line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, var local, _, "0A", ..]
+                && !local.Contains("7F:", StringComparison.Ordinal)
+            );
+
     /// <exception cref="IOException">The node does not answer, or no longer has the container.</exception>
     public static async Task<TaskContainer> InspectAsync(ClusterAccess cluster, StackTask task, CancellationToken cancellation)
     {

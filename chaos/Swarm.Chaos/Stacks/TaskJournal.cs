@@ -12,6 +12,10 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
 
     private readonly ConcurrentDictionary<string, Entry> _entries = new();
 
+    /// <summary>The containers that run, also those that the managers have given up.</summary>
+    public IEnumerable<TaskContainer> Alive =>
+        _entries.Values.Select(entry => entry.Container).OfType<TaskContainer>().Where(container => container.IsAlive);
+
     /// <summary>Examines the containers that the managers know, so that their volumes are marked.</summary>
     public Task LookAsync(CancellationToken cancellation) =>
         Task.WhenAll(Entries(stack.Tasks).Select(entry => ExamineAsync(entry, cancellation)));
@@ -46,13 +50,18 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
                     await entry.Log.ReadAsync(follow: false, cancellation);
                 })
         );
+        RecordEnds(past);
+        return Known(zero);
+    }
+
+    /// <summary>Records how containers have ended. The managers remember only the last few of each task.</summary>
+    public void RecordEnds(IEnumerable<StackTask> past)
+    {
         foreach (var task in past.Where(task => task.State is "failed" or "complete" or "shutdown" && _entries.ContainsKey(task.Container)))
         {
             var wasUnhealthy = task.Error?.Contains("unhealthy", StringComparison.Ordinal) == true;
             _entries[task.Container].End = new TaskEnd(task.ExitStatus, WasStopped: task.State == "shutdown", wasUnhealthy);
         }
-
-        return Known(zero);
     }
 
     /// <summary>Returns the containers as far as they were seen, without asking the cluster.</summary>

@@ -9,6 +9,9 @@ internal interface IStoreModel
     /// <summary>The requests that read everything.</summary>
     IReadOnlyList<StoreRequest> Reads { get; }
 
+    /// <summary>The time in which its clients go through their requests once. Faults could otherwise cut every round short.</summary>
+    TimeSpan FirstRound => TimeSpan.Zero;
+
     /// <summary>Performs the writes of the trial that are still missing. Returns what failed, or <c>null</c>.</summary>
     Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation);
 
@@ -23,15 +26,20 @@ internal interface IStoreModel
     Operation Understand(Operation operation, string answer, StoreValues values);
 
     /// <param name="history">All operations, in the order of their starts.</param>
-    /// <param name="final">The last reads, of each key through each member, after all writes have ended.</param>
+    /// <param name="final">The last reads, of each key through each member, after all acknowledged writes.</param>
     Judgement Judge(string property, IReadOnlyList<Operation> history, IReadOnlyList<Operation> final, TimeProvider time);
 }
 
 /// <param name="Anomalies">The operations that prove a violation, each with a word such as "lost".</param>
 internal sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation, string> Anomalies)
 {
-    /// <summary>How long the finding must stay the same before it is final. A member may still be catching up.</summary>
-    public TimeSpan Patience { get; init; }
+    /// <summary>What is certain as long as a member or a queue may still catch up. <c>null</c> if the finding is final.</summary>
+    public Judgement? Meanwhile { get; init; }
+
+    public Judgement Certain => Meanwhile ?? this;
+
+    /// <summary>Returns an unknown verdict that later reads may decide.</summary>
+    public static Judgement Open(Finding finding) => Of(finding) with { Meanwhile = Of(finding) };
 
     public static Judgement Of(Finding finding) => new(finding, new Dictionary<Operation, string>());
 
@@ -66,9 +74,6 @@ internal sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation,
             return null;
         }
 
-        return Of(Finding.Unknown(property, "the store could not be read in the end", unread)) with
-        {
-            Patience = TimeSpan.MaxValue,
-        };
+        return Open(Finding.Unknown(property, "the store could not be read in the end", unread));
     }
 }

@@ -11,6 +11,7 @@ namespace Swarm.Chaos.Stores;
 internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUse) : IStoreModel
 {
     private const int Attempts = 100;
+    private const double Overstay = 1.5;
 
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(4);
 
@@ -18,6 +19,8 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
     private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(10);
 
     public IReadOnlyList<StoreRequest> Reads => [];
+
+    public TimeSpan FirstRound => hasUse && lease <= ShortLease ? lease.Value * Overstay : TimeSpan.Zero;
 
     public static LockModel FromYaml(YamlMap map, int index, Dictionary<string, CallSpec> operations) =>
         new(
@@ -40,6 +43,7 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
     {
         // A request that timed out may still acquire the lock. Without a lease, it would never be released.
         var doubts = new Queue<Operation>();
+        var outstays = false;
         while (true)
         {
             yield return Acquire(values);
@@ -55,9 +59,9 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
                 continue;
             }
 
-            foreach (
-                var request in acquire.Outcome == Outcome.Ok ? Holding(acquire, dice, Challenges(values, last, doubts)) : [Release(acquire)]
-            )
+            var isHeld = acquire.Outcome == Outcome.Ok;
+            outstays ^= isHeld;
+            foreach (var request in isHeld ? Holding(acquire, outstays, dice, Challenges(values, last, doubts)) : [Release(acquire)])
             {
                 yield return request;
             }
@@ -118,14 +122,14 @@ internal sealed partial class LockModel(string name, TimeSpan? lease, bool hasUs
         return $"{second} was not refused while {first.Value} held the lock: name the text of a refusal with 'refused', or set 'lease'";
     }
 
-    /// <summary>Half of the holders outstay a short lease, as a process does that hangs.</summary>
-    private IEnumerable<StoreRequest> Holding(Operation acquire, SeededRandom dice, IEnumerable<StoreRequest> challenges)
+    /// <summary>Every other holder of a client, beginning with the first, outstays a short lease, as a process does that hangs.</summary>
+    private IEnumerable<StoreRequest> Holding(Operation acquire, bool outstays, SeededRandom dice, IEnumerable<StoreRequest> challenges)
     {
         StoreRequest[] uses = hasUse ? [Use(acquire)] : [];
         var hold = dice.Between(LongestHold / 2, LongestHold);
         if (lease is { } length && length <= ShortLease)
         {
-            (hold, challenges) = (length * (dice.Chance(0.5) ? 1.5 : 0.8), []);
+            (hold, challenges) = (length * (outstays ? Overstay : 0.8), []);
         }
 
         var afterwards = challenges.Concat(uses).Append(Release(acquire));

@@ -5,7 +5,9 @@ namespace Swarm.Chaos.Stores;
 /// <summary>Compares the adds of a set with all its lists.</summary>
 internal sealed class SetHistory
 {
-    /// <summary>The size of a page is a multiple of 50, or a smaller one of 5.</summary>
+    public const int SmallPage = 30;
+
+    /// <summary>The size of a page is a multiple of 50, and that of a small one a multiple of 5.</summary>
     private const int RoundSize = 50,
         SmallRoundSize = 5;
 
@@ -39,8 +41,8 @@ internal sealed class SetHistory
         Lost = missing.FindAll(add => !members.ContainsKey(add.Value!));
         Partial = missing.FindAll(add => members.ContainsKey(add.Value!));
         Appeared = _adds.FindAll(add => add.Outcome == Outcome.Failed && WasListed(add));
-        var usual = CopiesInTrial();
-        Duplicated = _adds.FindAll(add => _listed.GetValueOrDefault(add.Value!).Copies > usual);
+        UsualCopies = CopiesInTrial();
+        Duplicated = _adds.FindAll(add => _listed.GetValueOrDefault(add.Value!).Copies > UsualCopies);
     }
 
     public IReadOnlyList<Operation> Acknowledged { get; }
@@ -55,6 +57,9 @@ internal sealed class SetHistory
     public IReadOnlyList<Operation> Appeared { get; }
 
     public IReadOnlyList<Operation> Duplicated { get; }
+
+    /// <summary>How often each value was listed before the faults.</summary>
+    public int UsualCopies { get; }
 
     public int Count(Outcome outcome) => _adds.Count(add => add.Outcome == outcome && !add.IsTrial);
 
@@ -86,16 +91,13 @@ internal sealed class SetHistory
         var isStuck =
             later[^1].Values!.Count == size
             && later.Count(list => list.Values!.Count == size && list.Invoked < Acknowledged[^1].Invoked) >= EqualLists;
-        var unit = size < RoundSize ? SmallRoundSize : RoundSize;
+        var unit = size <= SmallPage ? SmallRoundSize : RoundSize;
         return isStuck && size > 0 && size % unit == 0 ? size : null;
     }
 
-    /// <summary>Returns the times for which a member certainly lacked a value that all have in the end.</summary>
-    public IReadOnlyList<Absence> Absences()
-    {
-        var kept = Acknowledged.Except(Lost).Except(Partial).ToList();
-        return [.. _lists.GroupBy(list => list.Node).SelectMany(lists => Absences(kept, lists))];
-    }
+    /// <summary>Returns the times for which a member certainly lacked the value of one of some acknowledged adds.</summary>
+    public IReadOnlyList<Absence> Absences(IReadOnlyList<Operation> adds) =>
+        [.. _lists.GroupBy(list => list.Node).SelectMany(lists => Absences([.. adds], lists))];
 
     private static List<Absence> Absences(List<Operation> adds, IEnumerable<Operation> lists)
     {

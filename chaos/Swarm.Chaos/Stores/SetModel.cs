@@ -12,6 +12,9 @@ internal sealed class SetModel(string name) : IStoreModel
 
     private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(3);
 
+    /// <summary>A slow workload takes up to this time to exceed the small pages, so that a stuck queue is not taken for one.</summary>
+    private static readonly TimeSpan SlowTrialTime = TimeSpan.FromSeconds(30);
+
     /// <summary>A store may answer before it has replayed its log.</summary>
     private static readonly TimeSpan Replay = TimeSpan.FromSeconds(5);
 
@@ -32,12 +35,14 @@ internal sealed class SetModel(string name) : IStoreModel
     public Task<string?> TryAsync(StoreTrial trial, CancellationToken cancellation)
     {
         var start = trial.Time.GetTimestamp();
-        var wanted = (int)Math.Clamp(trial.Spec.Clients * TrialTime / trial.Spec.Every, 1, TrialValues);
         var adds = Enumerable
-            .Range(0, wanted)
+            .Range(0, TrialValues)
             .Skip(trial.Earlier.Count(operation => operation.IsProgress))
-            .TakeWhile(done => done == 0 || trial.Time.GetElapsedTime(start) < TrialTime);
+            .TakeWhile(done => done == 0 || Fits(done, done > SetHistory.SmallPage ? TrialTime : SlowTrialTime));
         return trial.CallAsync(adds.Select(_ => Add(trial.Values)), cancellation);
+
+        bool Fits(int done, TimeSpan limit) =>
+            trial.Spec.Every * (done + 1) <= limit * trial.Spec.Clients && trial.Time.GetElapsedTime(start) < limit;
     }
 
     public string? Misfit(Operation read, IReadOnlyList<Operation> trial)
@@ -67,12 +72,12 @@ internal sealed class SetModel(string name) : IStoreModel
     {
         var lists = final.Where(list => list.Outcome == Outcome.Ok).ToList();
         var set = new SetHistory([.. history.Union(lists)], lists);
-        var absences = set.Absences();
+        var absences = set.Absences([.. set.Acknowledged.Except(set.Lost).Except(set.Partial)]);
         var lasting = Lasting(set, absences);
         if (lasting.All(kind => kind.Operations.Count == 0) && set.FullPage() is { } size)
         {
-            var reason = $"the lists stopped growing at exactly {size} values, like a full page: 'list' must return all pages";
-            return Judgement.Of(Finding.Unknown(property, reason)) with { Patience = TimeSpan.MaxValue };
+            var reason = $"the lists stopped growing at exactly {size} values: the application is stuck, or 'list' returns only one page";
+            return Judgement.Open(Finding.Unknown(property, reason));
         }
 
         AnomalyKind[] pending =
@@ -83,7 +88,17 @@ internal sealed class SetModel(string name) : IStoreModel
         var sizes = lists.Select(list => $"{list}: {list.Values!.Count} values");
         if (Judgement.Violated(property, [.. pending, .. lasting], sizes) is { } violated)
         {
-            return violated with { Patience = lists.Count < final.Count ? TimeSpan.MaxValue : Patience(set) };
+            var missing = set.Lost.Count + set.Partial.Count;
+            if (missing == 0 || (lists.Count == final.Count && IsOverdue(set)))
+            {
+                return violated;
+            }
+
+            var waiting = Finding.Unknown(
+                property,
+                $"{missing} of {set.Acknowledged.Count} acknowledged writes are missing, and may still appear"
+            );
+            return violated with { Meanwhile = Judgement.Violated(property, lasting) ?? Judgement.Of(waiting) };
         }
 
         return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, Summary(set, absences)));
@@ -97,6 +112,7 @@ internal sealed class SetModel(string name) : IStoreModel
         $"none of {set.Acknowledged.Count} acknowledged writes is lost; "
         + $"{set.Count(Outcome.Failed)} refused, {set.Count(Outcome.Unknown)} unknown"
         + (set.Duplicated.Count == 0 ? "" : $", {set.Duplicated.Count} stored more than once")
+        + (set.UsualCopies == 1 ? "" : $"; each value is listed {set.UsualCopies} times, also before the faults")
         + (absences.Count == 0 ? "" : "; " + Invisible(absences));
 
     private StoreRequest Add(StoreValues values) => new(StoreRequest.Add, name, values.Next());
@@ -130,13 +146,8 @@ internal sealed class SetModel(string name) : IStoreModel
     }
 
     /// <summary>A value that no list has shown may still wait in a queue.</summary>
-    private TimeSpan Patience(SetHistory set)
-    {
-        if (set.Lost.Count + set.Partial.Count == 0)
-        {
-            return TimeSpan.Zero;
-        }
-
-        return (Late + Replay) ?? (set.Lost.Any(set.WasListed) ? Replay : TimeSpan.MaxValue);
-    }
+    private bool IsOverdue(SetHistory set) =>
+        Late is null
+            ? set.Absences(set.Lost).Any(absence => absence.WasShown && absence.Length > Replay)
+            : set.Absences([.. set.Lost, .. set.Partial]).Any(absence => absence.Length > Late + Replay);
 }

@@ -22,17 +22,18 @@ internal sealed class StoreClient(
     private static readonly TimeSpan ProgramStart = TimeSpan.FromSeconds(10);
 
     private IStoreConnection? _connection;
+    private volatile Operation? _sent;
 
     public int Number => number;
     public string Member => place.Member;
 
+    /// <summary>The latest operation as it was sent, without its outcome. Other threads may read it.</summary>
+    public Operation? Sent => _sent;
+
     public async Task<Operation> CallAsync(StoreRequest request, CancellationToken cancellation)
     {
         var invoked = history.Now;
-        var (outcome, text) = await AskAsync(request, cancellation);
-        var completed = history.Now;
-        var isOk = outcome == Outcome.Ok;
-        var operation = new Operation
+        _sent = new Operation
         {
             Workload = spec.Name,
             Client = number,
@@ -40,12 +41,19 @@ internal sealed class StoreClient(
             Key = request.Key,
             Node = Member,
             Invoked = invoked,
-            Completed = completed,
-            Outcome = outcome,
+            Completed = invoked,
+            Outcome = Outcome.Unknown,
             Expected = request.Old,
             Value = request.Value,
-            IsUnsent = outcome == Outcome.Failed && _connection is null,
             Arguments = request.Arguments,
+        };
+        var (outcome, text) = await AskAsync(request, cancellation);
+        var isOk = outcome == Outcome.Ok;
+        var operation = _sent with
+        {
+            Completed = history.Now,
+            Outcome = outcome,
+            IsUnsent = outcome == Outcome.Failed && _connection is null,
             Error = isOk ? null : Shortened(text),
         };
         operation = isOk ? spec.Model.Understand(operation, text, values) : operation;

@@ -8,6 +8,12 @@ namespace Swarm.Chaos.Stores;
 /// <summary>Runs the clients of one workload against a store of the application, and judges what they saw.</summary>
 internal sealed class StoreWorkload : IDisposable
 {
+    /// <summary>Clients are this many times slower while a verdict waits for a queue, which would otherwise grow with each fault.</summary>
+    private const int Relief = 4;
+
+    /// <summary>The least number of writes by each client between two lists, unless they take longer than a second.</summary>
+    private const int WritesPerList = 5;
+
     /// <summary>The further pause after an operation that failed, so that an outage does not fill the history.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(200);
 
@@ -23,6 +29,9 @@ internal sealed class StoreWorkload : IDisposable
     /// <summary>One client for each member that only lists, because a list that hangs must not stop the writes.</summary>
     private readonly List<StoreClient> _listers;
 
+    /// <summary>One client for each member that reads for a verdict while the others go on.</summary>
+    private readonly List<StoreClient> _judges;
+
     /// <summary>Has its own clock, because the first operations happen before that of the run starts.</summary>
     private readonly HistoryRecorder _history;
 
@@ -30,6 +39,7 @@ internal sealed class StoreWorkload : IDisposable
     private readonly ConcurrentDictionary<StoreClient, TimeSpan> _written = new();
 
     private volatile string? _lastError;
+    private volatile bool _isBehind;
     private bool _hasWritten;
     private TimeSpan _trialEnd;
 
@@ -37,12 +47,13 @@ internal sealed class StoreWorkload : IDisposable
     public StoreWorkload(StoreSpec spec, IReadOnlyList<IClientPlace> places, TimeProvider time)
     {
         (Spec, _time, _values, _history) = (spec, time, new StoreValues(spec.Index, spec.Count), new HistoryRecorder(time));
-        var listed = spec.Model.Reads is [{ ReturnsMany: true }] ? places.DistinctBy(place => place.Member) : [];
+        var members = places.DistinctBy(place => place.Member).ToList();
+        var listed = spec.Model.Reads is [{ ReturnsMany: true }] ? members : [];
         var all = places
-            .Concat(listed.Select(place => place.Another()))
+            .Concat(listed.Concat(members).Select(place => place.Another()))
             .Select((place, i) => new StoreClient(spec, i + 1, place, _values, _history, time))
             .ToList();
-        (_clients, _listers) = (all[..places.Count], all[places.Count..]);
+        (_clients, _listers, _judges) = (all[..places.Count], all[places.Count..^members.Count], all[^members.Count..]);
     }
 
     public StoreSpec Spec { get; }
@@ -61,7 +72,7 @@ internal sealed class StoreWorkload : IDisposable
 
         if (_hasWritten)
         {
-            problems = (await ReadAllAsync(cancellation)).ConvertAll(read => StoreTrial.Problem(read) ?? Misfit(read));
+            problems = (await ReadAllAsync(Readers, cancellation)).ConvertAll(read => StoreTrial.Problem(read) ?? Misfit(read));
         }
 
         _trialEnd = _history.Now;
@@ -81,48 +92,100 @@ internal sealed class StoreWorkload : IDisposable
     public IEnumerable<string> Writers(DateTimeOffset since) =>
         _written.Where(write => _history.StartedAt + write.Value >= since).Select(write => write.Key.Member).Distinct();
 
-    /// <summary>Returns a problem unless a write that began after a moment was acknowledged.</summary>
-    public string? Unwritten(DateTimeOffset since) => Writers(since).Any() ? null : $"{Spec.Name}: no write is acknowledged: {_lastError}";
+    /// <summary>Returns the answers of each member that has taken writes since a moment, up to its first open operation.</summary>
+    public IEnumerable<IReadOnlyList<ProbeSample>> Settled(DateTimeOffset since)
+    {
+        var (from, members) = (since - _history.StartedAt, Writers(since).ToList());
+        if (members.Count == 0)
+        {
+            var waited = _history.Now - from;
+            return
+            [
+                [new ProbeSample(waited, waited, $"no write is acknowledged: {_lastError}")],
+            ];
+        }
+
+        var (ended, open) = Since(from);
+        var all = ended.Concat(open).Where(operation => operation.Client <= _clients.Count).OrderBy(operation => operation.Invoked);
+        return members.ConvertAll(member =>
+            all.Where(operation => operation.Node == member)
+                .TakeWhile(operation => !open.Contains(operation))
+                .Select(operation => new ProbeSample(operation.Invoked - from, operation.Completed - from, Failure(operation)))
+                .ToList()
+        );
+    }
 
     /// <param name="zero">The moment from which the times of the result count.</param>
     public List<Operation> Operations(DateTimeOffset zero) => Shifted(_history.Operations(), zero);
 
-    /// <summary>Reads the store until the verdict is final, at most for <paramref name="limit"/>.</summary>
+    /// <summary>Reads the store until the verdict on the writes so far is final, at most for <paramref name="limit"/>.</summary>
     /// <param name="zero">The moment from which the times of the result count.</param>
-    public async Task<(Finding Finding, IReadOnlyList<Operation> Operations)> FinishAsync(
-        DateTimeOffset zero,
-        TimeSpan limit,
-        CancellationToken cancellation
-    )
+    public async Task<Judgement> JudgeAsync(DateTimeOffset zero, TimeSpan limit, CancellationToken cancellation)
     {
-        var (start, changed, summary) = (_history.Now, _history.Now, "");
+        var start = _history.Now;
         while (true)
         {
-            var asked = _history.Now;
-            var final = Shifted(await ReadAllAsync(cancellation), zero);
-            var history = Operations(zero);
-            var judged = Spec.Model.Judge(Spec.Name, history, final, _time);
-            if (judged.Finding.Summary != summary)
+            var waited = _history.Now - start;
+            var judged = Judge(await ReadAllAsync(_judges, cancellation), start, zero);
+            var isDone = judged.Certain.Finding.Verdict == Verdict.Violated || judged.Meanwhile is null;
+            if (isDone || waited >= limit)
             {
-                (changed, summary) = (asked, judged.Finding.Summary);
+                _isBehind = false;
+                return isDone ? judged.Certain : judged;
             }
 
-            if (asked - changed >= judged.Patience || asked - start >= limit)
-            {
-                return (
-                    judged.Finding,
-                    history.ConvertAll(operation => operation with { Anomaly = judged.Anomalies.GetValueOrDefault(operation) })
-                );
-            }
-
-            await Task.Delay(RereadInterval, _time, cancellation);
+            _isBehind = waited > RereadInterval;
+            await Task.Delay(_isBehind ? RereadInterval : Backoff, _time, cancellation);
         }
+    }
+
+    /// <summary>Judges what the clients have seen, without asking the store.</summary>
+    public Judgement JudgeSeen(DateTimeOffset zero)
+    {
+        var lists = _history
+            .Operations()
+            .Where(operation => operation.Values is not null)
+            .GroupBy(list => list.Node, (_, own) => own.Last())
+            .ToList();
+        return Judge(lists, lists.Select(list => list.Invoked).Append(_history.Now).Min(), zero).Certain;
     }
 
     public void Dispose()
     {
         _clients.ForEach(client => client.Dispose());
         _listers.ForEach(client => client.Dispose());
+        _judges.ForEach(client => client.Dispose());
+    }
+
+    /// <summary>A working store refuses a taken lock or an outdated value, and a command cannot tell that from an error.</summary>
+    private static string? Failure(Operation operation) =>
+        operation switch
+        {
+            { IsUnsent: true } or { Kind: OperationKind.Add or OperationKind.Write or OperationKind.Read } => operation.Error,
+            { Kind: OperationKind.Transfer or OperationKind.Acquire, Outcome: Outcome.Unknown } => operation.Error,
+            _ => null,
+        };
+
+    private (List<Operation> Ended, List<Operation> Open) Since(TimeSpan moment)
+    {
+        var sent = _clients.Select(client => client.Sent).OfType<Operation>().Where(operation => operation.Invoked >= moment).ToList();
+        var ended = _history.Since(moment).ToList();
+        return (ended, sent.FindAll(one => !ended.Exists(other => other.Client == one.Client && other.Invoked == one.Invoked)));
+    }
+
+    /// <summary>The clients may still run, so a write that had not ended at <paramref name="cutoff"/> may or may not show.</summary>
+    private Judgement Judge(List<Operation> final, TimeSpan cutoff, DateTimeOffset zero)
+    {
+        var now = _history.Now;
+        var (ended, open) = Since(TimeSpan.Zero);
+        var history = ended
+            .Where(operation => operation.IsWrite || operation.Completed <= now)
+            .Select(operation =>
+                operation.IsWrite && operation.Completed > cutoff ? operation with { Outcome = Outcome.Unknown } : operation
+            )
+            .Concat(open)
+            .OrderBy(operation => operation.Invoked);
+        return Spec.Model.Judge(Spec.Name, Shifted(history, zero), Shifted(final, zero), _time);
     }
 
     private List<Operation> Shifted(IEnumerable<Operation> operations, DateTimeOffset zero)
@@ -151,12 +214,12 @@ internal sealed class StoreWorkload : IDisposable
         return await Spec.Model.TryAsync(new StoreTrial(Spec, client, _values, _history.Operations(), _time), cancellation);
     }
 
-    private async Task<List<Operation>> ReadAllAsync(CancellationToken cancellation)
+    private async Task<List<Operation>> ReadAllAsync(IEnumerable<StoreClient> readers, CancellationToken cancellation)
     {
         var reads = new List<Operation>();
         foreach (var read in Spec.Model.Reads)
         {
-            reads.AddRange(await Task.WhenAll(Readers.Select(client => client.CallAsync(read, cancellation))));
+            reads.AddRange(await Task.WhenAll(readers.Select(client => client.CallAsync(read, cancellation))));
         }
 
         return reads;
@@ -176,7 +239,7 @@ internal sealed class StoreWorkload : IDisposable
             }
 
             last = await client.CallAsync(request, CancellationToken.None);
-            pause = dice.Between(TimeSpan.Zero, Spec.Every * 2);
+            pause = dice.Between(TimeSpan.Zero, Spec.Every * 2) * (_isBehind ? Relief : 1);
             if (last.Outcome != Outcome.Ok)
             {
                 (_lastError, pause) = (last.Error, pause + Backoff);
@@ -188,15 +251,17 @@ internal sealed class StoreWorkload : IDisposable
         }
     }
 
+    /// <summary>The loss of a value that a list has shown is certain sooner, because it can no longer wait in a queue.</summary>
     private async Task ListAsync(StoreClient client, CancellationToken stop)
     {
+        var least = Spec.Every * WritesPerList < RereadInterval ? Spec.Every * WritesPerList : RereadInterval;
         try
         {
             while (true)
             {
                 var list = await client.CallAsync(Spec.Model.Reads[0], stop);
                 var pause = PausePerValue * (list.Values?.Count ?? 0);
-                await Task.Delay(pause > RereadInterval ? pause : RereadInterval, _time, stop);
+                await Task.Delay(pause > least ? pause : least, _time, stop);
             }
         }
         catch (Exception e) when ((e is IOException || ClusterAccess.IsNoAnswer(e)) && stop.IsCancellationRequested)

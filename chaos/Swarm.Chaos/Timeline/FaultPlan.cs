@@ -56,7 +56,18 @@ public static class FaultPlan
             }
         }
 
-        return [.. planned.OrderBy(f => f.At).Select((f, i) => new PlannedFault(i + 1, f.Spec, f.At, f.For, f.Seed))];
+        if (scenario.Only < 1 || scenario.Only > planned.Count)
+        {
+            throw new ScenarioException($"{scenario.Name} has no fault {scenario.Only}: choose one from 1 to {planned.Count}");
+        }
+
+        return
+        [
+            .. planned
+                .OrderBy(fault => fault.At)
+                .Select((fault, i) => new PlannedFault(i + 1, fault.Spec, fault.At, fault.For, fault.Seed) { IsCycle = scenario.HasCycles })
+                .Where(fault => fault.Number == (scenario.Only ?? fault.Number)),
+        ];
     }
 
     /// <summary>The random choices of a single fault do not depend on the other lines, so that these can be removed.</summary>

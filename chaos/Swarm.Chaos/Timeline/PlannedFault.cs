@@ -10,8 +10,19 @@ public sealed record PlannedFault(int Number, FaultSpec Spec, TimeSpan At, TimeS
 {
     public TimeSpan End => At + For;
 
+    /// <summary>Indicates that it has no time of its own.</summary>
+    internal bool IsCycle { get; init; }
+
+    /// <summary>A name that is the same in every run, such as "kill task of db".</summary>
+    internal string Name =>
+        Spec switch
+        {
+            { Kind: UpdateFault.Name, Version: { } version } => $"{Spec.Kind} to {version}",
+            _ => $"{Spec.Kind} {Spec.Target}".TrimEnd(),
+        };
+
     public override string ToString() =>
-        $"{Number, 3}. {At.TotalSeconds, 6:0.00} s  {Spec.Kind}{(Spec.Target is null ? "" : " " + Spec.Target)}"
+        $"{Number, 3}. {(IsCycle ? "" : $"{At.TotalSeconds, 6:0.00} s  ")}{Name}"
         + (Spec.To is null ? "" : $", to {Spec.To}")
         + (Spec.Name is null ? "" : $", name {Spec.Name}")
         + (For > TimeSpan.Zero ? $" for {For.TotalSeconds:0.00} s" : "")

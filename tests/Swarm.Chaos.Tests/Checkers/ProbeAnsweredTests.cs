@@ -100,7 +100,7 @@ public sealed class ProbeAnsweredTests
 
     [Fact]
     public void Probe_without_any_good_answer_is_violated() =>
-        Assert.Equal("none of 100 questions had a good answer", Check(Samples(0, 10), [], replicas: 1).Summary);
+        Assert.Equal(Verdict.Violated, Check(Samples(0, 10), [], replicas: 1).Verdict);
 
     [Fact]
     public void Probe_that_asked_nothing_is_unknown() => Assert.Equal(Verdict.Unknown, Check([], [], replicas: 1).Verdict);
@@ -115,7 +115,9 @@ public sealed class ProbeAnsweredTests
         Assert.Same(web, OutageCause.Find(outage, [web, cache, later], "web"));
         Assert.Same(cache, OutageCause.Find(outage, [web, cache, later], "cache"));
         Assert.Null(OutageCause.Find(outage, [later, web with { Skipped = true }], "web"));
-        Assert.Null(OutageCause.Find(outage with { From = Seconds(40), Noticed = Seconds(41) }, [web], "web"));
+        Assert.Null(
+            OutageCause.Find(outage with { From = Seconds(40), Noticed = Seconds(41) }, [web with { Recovered = Seconds(8) }], "web")
+        );
     }
 
     [Fact]
@@ -161,7 +163,7 @@ public sealed class ProbeAnsweredTests
     [InlineData("kill", "web", 7, "Connection reset", "no fault explains it")]
     [InlineData("pause", "web", 4, "no answer within 2 s", null)]
     [InlineData("pause", "db", 4, "status 503", null)]
-    [InlineData("pause", "db", 4, "no answer within 2 s", "Give the calls of web to db a timeout")]
+    [InlineData("pause", "db", 4, "no answer within 2 s", "web must give up on db sooner")]
     [InlineData("update", "web", 4, "Connection reset", "On SIGTERM")]
     [InlineData("update", "web", 4, "Connection refused", null)]
     public void Fault_excuses_only_the_errors_that_it_forces(string kind, string service, double at, string error, string? advice)
@@ -181,6 +183,73 @@ public sealed class ProbeAnsweredTests
     {
         var fault = Kill("web", 1, 1) with { Undoing = Seconds(start) };
         Assert.Equal(verdict, Check(Samples(5, 8), [fault], replicas: 1, probe: Web with { Errors = 1 }).Verdict);
+    }
+
+    [Theory]
+    [InlineData(6.0, Verdict.Held)]
+    [InlineData(5.5, Verdict.Violated)]
+    [InlineData(null, Verdict.Unknown)]
+    public void Excuse_ends_with_the_recovery(double? recovered, Verdict verdict)
+    {
+        var fault = Kill("web", 1, 1) with { Recovered = recovered is { } at ? Seconds(at) : null };
+        Assert.Equal(verdict, Check(Samples(5, 6), [fault], replicas: 1, probe: Web with { Errors = 0, ExcusesForced = true }).Verdict);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_fault_excuses_a_wrong_answer(bool hasLimit)
+    {
+        var probe = Web with { Errors = 0, ExcusesForced = true, Expect = "42", Unset = hasLimit ? ProbeLimit.None : ProbeLimit.Errors };
+        var samples = Samples(0, 0);
+        samples[50] = Sample(5, 0.01, probe.Lack("41"));
+        var finding = Check(samples, [Kill("web", 1, 1) with { End = Seconds(8) }], replicas: 1, probe: probe);
+        Assert.Equal(Verdict.Violated, finding.Verdict);
+        Assert.Contains("No fault excuses a wrong answer", finding.Details[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("web", Verdict.Violated)]
+    [InlineData("web db", Verdict.Held)]
+    public void Second_version_excuses_errors_only_if_it_replaces_a_single_server(string servers, Verdict verdict)
+    {
+        var update = Kill("web", 2, 2) with { Kind = "update", End = Seconds(8), IsOnTasks = true, ChangesVersion = true };
+        update = update with { Hits = [.. update.Hits, new("db", 1, 1)], ReplacedServers = servers.Split(' ') };
+        var samples = Samples(0, 0);
+        samples[50] = Sample(5, 0.01, "status 500");
+        Assert.Equal(verdict, Check(samples, [update], replicas: 2, probe: Web with { Errors = 0, ExcusesForced = true }).Verdict);
+    }
+
+    [Fact]
+    public void Limits_that_the_user_did_not_set_give_remarks()
+    {
+        var probe = Web with { Errors = 0, ExcusesForced = true, Unset = ProbeLimit.Timeout | ProbeLimit.LongestGap };
+        var samples = Samples(5, 8).ConvertAll(sample => sample.IsGood ? sample : sample with { Error = probe.Unanswered });
+        var pause = Kill("db", 1, 1) with { Kind = "pause", End = Seconds(8), IsOnTasks = true };
+        var finding = Check(samples, [pause], replicas: 1, probe: probe);
+        Assert.Equal(Verdict.Held, finding.Verdict);
+        Assert.Matches("^Remark: .* Set the probe's 'timeout'", finding.Details[^1]);
+    }
+
+    [Fact]
+    public void Longer_gap_in_a_stall_does_not_hide_a_certain_one()
+    {
+        var samples = Samples(1, 4).Take(50).Concat(Samples(5, 9).Skip(50)).ToList();
+        var stalls = new Stalls([(Seconds(5), Seconds(9))]);
+        Assert.Equal(Verdict.Violated, Check(samples, [], replicas: 1, probe: Web with { Errors = 1 }, stalls: stalls).Verdict);
+    }
+
+    [Fact]
+    public void Probe_that_is_down_in_the_end_does_not_hold_without_limits() =>
+        Assert.Equal(Verdict.Unknown, Check(Samples(5, 10), [], replicas: 1, probe: Web with { Unset = ~ProbeLimit.None }).Verdict);
+
+    [Fact]
+    public void Outage_after_a_failure_of_the_lab_is_unknown()
+    {
+        var broken = new Stalls([]).WithBrokenLab(Seconds(4.95), Seconds(10), "w1 did not start");
+        var finding = Check(Samples(5, 10), [Kill("web", 1, 1)], replicas: 1, stalls: broken);
+        Assert.Equal(Verdict.Unknown, finding.Verdict);
+        Assert.EndsWith("w1 did not start", finding.Details[0], StringComparison.Ordinal);
     }
 
     private static Finding Check(

@@ -8,7 +8,7 @@ public sealed class InvariantTests
 {
     [Theory]
     [InlineData(0, 1, "same", Verdict.Violated)]
-    [InlineData(1, 1, "other", Verdict.Violated)]
+    [InlineData(1, 1, "other", Verdict.Unknown)]
     [InlineData(1, 1, "same", Verdict.Unknown)]
     [InlineData(0, 127, "other", Verdict.Unknown)]
     [InlineData(1, 0, "same", Verdict.Held)]
@@ -20,7 +20,7 @@ public sealed class InvariantTests
             (_, _) => Task.FromResult(results.Dequeue()),
             TimeProvider.System
         );
-        await invariant.TryAsync(CancellationToken.None);
+        await invariant.TryAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
         Assert.Equal(verdict, (await invariant.CheckAsync(CancellationToken.None)).Verdict);
     }
 }

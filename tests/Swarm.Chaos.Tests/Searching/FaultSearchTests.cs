@@ -78,7 +78,7 @@ public sealed class FaultSearchTests : IDisposable
     [InlineData("kind: disk-slow, target: node of db, iops: 20, at: 1s")]
     public void Written_fault_is_read_as_the_same(string line)
     {
-        var before = Suggest().Split("faults:")[0];
+        var before = Suggest().Split("cycles:")[0];
         var fault = Assert.Single(Read($"{before}faults: [{{ {line} }}]\n").Faults);
         Assert.Equal(fault, Assert.Single(Read(FaultWriter.Replace(new StringReader(before), "found", [fault])).Faults));
     }

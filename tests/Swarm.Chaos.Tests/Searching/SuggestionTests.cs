@@ -1,3 +1,4 @@
+using Swarm.Chaos.Probes;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 
@@ -10,7 +11,7 @@ public sealed class SuggestionTests
     [InlineData(
         "sentinel",
         "store: redis, in: [primary, replica]",
-        "kind: isolate, target: \"node of primary\", which: writer, failover: 45s, at: 12s, for: 10s"
+        "kind: isolate, target: \"node of primary\", which: writer, failover: 45s, for: 10s"
     )]
     [InlineData("sentinel", "tcp: \"sentinel:26379\"", "kind: kill, target: \"task of primary, replica\"")]
     [InlineData("etcd", "kind: register, store: etcd, in: [etcd1, etcd2, etcd3]", "isolate, target: \"node of etcd1, etcd2, etcd3\"")]
@@ -31,11 +32,24 @@ public sealed class SuggestionTests
         using var folder = new StackFolder("services: { ads: { image: a, expose: [80] }, worker: { image: b, deploy: { replicas: 2 } } }");
         var scenario = folder.Read(folder.Suggest());
         Assert.Equal(
-            ["lost-answer service ads", "pause service ads", "pause task of worker.1", "pause task of worker.2", "update service worker"],
+            [
+                "lost-answer service ads",
+                "update service ads",
+                "update service worker",
+                "pause service ads",
+                "pause task of worker.1",
+                "pause task of worker.2",
+                "isolate node of ads",
+            ],
             scenario.Faults.Where(fault => fault.Kind != "kill").Select(fault => $"{fault.Kind} {fault.Target}")
         );
         var probe = Assert.Single(scenario.Stack!.Probes);
-        Assert.True(probe is { Errors: 0, ExcusesForced: true } && probe.P99 < probe.Timeout && probe.Timeout < scenario.Faults[1].For.Low);
+        Assert.True(
+            probe is { Errors: 0, ExcusesForced: true }
+                && probe.P99 < probe.Timeout
+                && probe.P99 < scenario.Faults.First(fault => fault.Kind == "pause").For.Low
+        );
+        Assert.Equal(ProbeLimit.LongestGap | ProbeLimit.P99 | ProbeLimit.Timeout, probe.Unset);
         Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, fault => fault.Kind == "pause");
     }
 
@@ -65,6 +79,13 @@ public sealed class SuggestionTests
         var faults = folder.Read(folder.Suggest()).Faults;
         Assert.Contains(faults, fault => fault is { HitsWriter: true, Failover: not null });
         Assert.Equal(faults, folder.Read(FaultWriter.Replace(new StringReader(folder.Suggest()), "x", faults)).Faults);
+    }
+
+    [Fact]
+    public void Web_servers_with_one_image_are_asked_one_by_one()
+    {
+        using var folder = StackFolder.OfExample("pytest");
+        Assert.Equal(["http ads", "http web"], folder.Read(folder.Suggest()).Stack!.Probes.Select(probe => probe.Name).Order());
     }
 
     [Fact]
@@ -118,7 +139,9 @@ public sealed class SuggestionTests
         var varied = Enumerable.Range(2, 30).Select(seed => Variation.Draw(scenario, seed)).ToList();
         Assert.All(varied, one => Assert.Equal(1, one.AtOnce));
         Assert.Equal(6, varied.Take(2).SelectMany(one => one.Faults).Count(fault => fault.Kind is "power-cut" or "isolate"));
-        Assert.All(varied.SelectMany(one => one.Faults), fault => Assert.Matches("^(leader|(node|task) of nats.)$", fault.Target));
+        Assert.All(varied.SelectMany(one => one.Faults).Where(fault => fault.Kind != "update"), fault =>
+            Assert.Matches("^(leader|(node|task) of nats.)$", fault.Target)
+        );
         var bolder = Enumerable.Range(2, 3).SelectMany(seed => Variation.Draw(scenario with { AtOnce = 3 }, seed).Faults);
         Assert.Contains(bolder, fault => fault is { Kind: "power-cut", Target: "nodes of nats1, nats2, nats3" });
     }

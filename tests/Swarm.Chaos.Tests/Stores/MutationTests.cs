@@ -62,6 +62,16 @@ public sealed class MutationTests
         Assert.All(Histories("lock"), history => Assert.InRange(history.Latest.Invoked.TotalSeconds, 20, 41));
 
     [Fact]
+    public void First_holder_outstays_its_lease_whatever_the_seed()
+    {
+        var granted = Histories("lease").First().Early;
+        var holds = Enumerable
+            .Range(1, 20)
+            .Select(seed => Models["lease"].Requests(new SeededRandom((ulong)seed), new StoreValues(0), () => granted).ElementAt(2).After);
+        Assert.All(holds, hold => Assert.True(hold > Lease && hold <= Models["lease"].FirstRound));
+    }
+
+    [Fact]
     public void Holder_keeps_its_lock_until_the_store_is_back()
     {
         var last = Histories("lock").First().Early;

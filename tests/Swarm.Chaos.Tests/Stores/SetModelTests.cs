@@ -30,7 +30,7 @@ public sealed class SetModelTests
         var judged = new SetModel("s").Judge("set", Adds, [.. lists.Split(' ').Select(List)], TimeProvider.System);
         Assert.Equal(verdict, judged.Finding.Verdict);
         Assert.Equal(anomaly, string.Concat(judged.Anomalies.Select(pair => $"{pair.Key.Value} {pair.Value}")));
-        Assert.Equal(waitsToTheLimit, judged.Patience == TimeSpan.MaxValue);
+        Assert.Equal(waitsToTheLimit, judged.Meanwhile is not null);
     }
 
     [Fact]
@@ -56,6 +56,7 @@ public sealed class SetModelTests
 
     [Theory]
     [InlineData(20, Verdict.Unknown)]
+    [InlineData(35, Verdict.Violated)]
     [InlineData(200, Verdict.Unknown)]
     [InlineData(199, Verdict.Violated)]
     public void List_that_stops_at_a_round_size_is_taken_for_a_page(int size, Verdict verdict)
@@ -71,12 +72,23 @@ public sealed class SetModelTests
         Assert.Equal(verdict, new SetModel("s").Judge("set", [.. adds, .. lists], [lists[^1]], TimeProvider.System).Finding.Verdict);
     }
 
+    [Theory]
+    [InlineData("ab", 4000, Verdict.Unknown)]
+    [InlineData("ab", 6000, Verdict.Violated)]
+    [InlineData("a", 6000, Verdict.Unknown)]
+    public void Value_that_was_listed_is_in_no_queue_so_its_loss_is_soon_final(string first, int later, Verdict certain)
+    {
+        var last = List("a") with { Invoked = Ops.Ms(later), Completed = Ops.Ms(later) };
+        var judged = new SetModel("s").Judge("set", [.. Adds, List(first), List("a")], [last], TimeProvider.System);
+        Assert.Equal(certain, judged.Certain.Finding.Verdict);
+    }
+
     [Fact]
-    public void Value_that_was_listed_is_in_no_queue_so_its_loss_is_soon_final() =>
-        Assert.Equal(
-            TimeSpan.FromSeconds(5),
-            new SetModel("s").Judge("set", [.. Adds, List("ab")], [List("a")], TimeProvider.System).Patience
-        );
+    public void Values_that_are_always_stored_twice_are_named()
+    {
+        var judged = new SetModel("s").Judge("set", [.. Adds, List("aabb") with { IsTrial = true }], [List("aabb")], TimeProvider.System);
+        Assert.Contains("each value is listed 2 times", judged.Finding.Summary, StringComparison.Ordinal);
+    }
 
     private static StoreValues Sent(int count)
     {

@@ -122,8 +122,42 @@ public sealed class StoreClientTests : IDisposable
         using var workload = Workload("kind: set, add: 'echo {value} >> data', list: cat data");
         Assert.Empty(await workload.TryAsync(CancellationToken.None));
         _folder.Write("data", "");
-        var (finding, operations) = await workload.FinishAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
-        Assert.Equal((Verdict.Violated, "lost"), (finding.Verdict, operations[0].Anomaly));
+        var (finding, anomalies) = await workload.JudgeAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
+        Assert.Equal((Verdict.Violated, "lost"), (finding.Verdict, anomalies.First().Value));
+
+        // An interrupted run cannot wait for a store that may still replay its log, but it names the missing writes.
+        var seen = workload.JudgeSeen(TimeProvider.System.GetUtcNow()).Finding;
+        Assert.Equal(Verdict.Unknown, seen.Verdict);
+        Assert.Contains("acknowledged writes are missing", seen.Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Store_is_judged_while_writes_are_open()
+    {
+        // An add stores its value, and then withholds its answer while the file 'hold' exists.
+        using var workload = Workload(
+            "kind: set, every: 1m, list: cat data, add: 'echo {value} >> data; while [ -e hold ]; do touch held; sleep 0.01; done'"
+        );
+        Assert.Empty(await workload.TryAsync(CancellationToken.None));
+        _folder.Write("hold", "");
+        await using var clients = new BackgroundWork(stop => workload.RunAsync(1, stop), CancellationToken.None);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!File.Exists(_folder.PathOf("held")))
+        {
+            await Task.Delay(10, limit.Token);
+        }
+
+        var judged = await workload.JudgeAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
+        File.Delete(_folder.PathOf("hold"));
+        Assert.Equal(Verdict.Held, judged.Finding.Verdict);
+        Assert.EndsWith("1 unknown", judged.Finding.Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Trial_of_a_slow_workload_exceeds_small_pages()
+    {
+        using var workload = Workload("kind: set, every: 2s, add: 'echo {value} >> data', list: head -15 data");
+        Assert.Contains("has 15 of", Assert.Single(await workload.TryAsync(CancellationToken.None)), StringComparison.Ordinal);
     }
 
     private StoreSpec Spec(string workload) =>

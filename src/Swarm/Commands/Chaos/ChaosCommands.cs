@@ -23,6 +23,8 @@ internal static class ChaosCommands
     public static Command Build(Cli cli) =>
         new("chaos", "Inject faults into an application or a cluster, and judge what happened")
         {
+            new TestCommand(cli).Build(),
+            new FaultCommand(cli).Build(),
             Run(cli),
             Plan(cli),
             SearchCommands.Suggest(cli),

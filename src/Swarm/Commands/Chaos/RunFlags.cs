@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Chaos.Reports;
 
 namespace Swarm.Commands.Chaos;
 
@@ -29,6 +30,8 @@ internal sealed class RunFlags(Cli cli)
         HelpName = "format",
     };
 
+    private readonly Option<int?> _only = new("--only") { Description = "Number of the only fault to apply", HelpName = "number" };
+    private readonly Option<bool> _failFast = new("--fail-fast") { Description = "Stop at the first violation by an application" };
     private readonly Option<bool> _offline = Labs.LabLifeCommands.Offline();
     private readonly Option<bool> _internet = Labs.LabLifeCommands.Internet();
 
@@ -54,17 +57,40 @@ internal sealed class RunFlags(Cli cli)
         return command;
     }
 
-    /// <summary>Adds the options of a single run.</summary>
-    public Command AddAllTo(Command command)
+    /// <summary>Adds the options of a single run in a lab.</summary>
+    public Command AddSingleTo(Command command)
     {
         command.Add(_keep);
         command.Add(_format);
-        command.Add(_live);
-        command.Add(_atOnce);
+        command.Add(_only);
+        command.Add(_failFast);
         return AddTo(command);
     }
 
-    public ScenarioRuns Read(ParseResult parsed) =>
+    /// <summary>Also adds the options for containers in use.</summary>
+    public Command AddAllTo(Command command)
+    {
+        command.Add(_live);
+        command.Add(_atOnce);
+        return AddSingleTo(command);
+    }
+
+    /// <summary>Returns the flags that a repetition of the run needs, as they were given.</summary>
+    public IEnumerable<string> Repeated(ParseResult parsed, params Option[] more) =>
+        more.Concat([_offline, _internet])
+            .SelectMany(
+                IEnumerable<string> (option) =>
+                {
+                    if (option is Option<bool> flag)
+                    {
+                        return parsed.GetValue(flag) ? [flag.Name] : [];
+                    }
+
+                    return (parsed.GetResult(option)?.Tokens ?? []).SelectMany(token => new[] { option.Name, token.Value });
+                }
+            );
+
+    public ScenarioRuns Read(ParseResult parsed, RepeatCommand? repeat = null) =>
         new(
             cli,
             new RunSettings(
@@ -81,6 +107,9 @@ internal sealed class RunFlags(Cli cli)
             {
                 Offline = parsed.GetValue(_offline),
                 Internet = parsed.GetValue(_internet),
+                Only = parsed.GetValue(_only),
+                FailsFast = parsed.GetValue(_failFast),
+                Repeat = repeat,
             }
         );
 }

@@ -32,6 +32,11 @@ internal sealed record RunSettings(
 {
     public bool Offline { get; init; }
     public bool Internet { get; init; }
+    public int? Only { get; init; }
+    public bool FailsFast { get; init; }
+
+    /// <summary>Repeats a run that has no scenario file.</summary>
+    public RepeatCommand? Repeat { get; init; }
 }
 
 /// <summary>Runs scenarios, and reports to the terminal and to files.</summary>
@@ -41,9 +46,17 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     private TextWriter Progress => settings.Format == ReportFormat.Text ? cli.Out : cli.Error;
 
     /// <summary>Returns the worst verdict. Runs all seeds, except that it stops after the first if its lab is kept.</summary>
-    public async Task<Verdict> RunAsync(string path, IReadOnlyList<long> seeds, CancellationToken cancellation)
+    public Task<Verdict> RunAsync(string path, IReadOnlyList<long> seeds, CancellationToken cancellation) =>
+        RunAsync(Load(path, seeds), path, seeds, cancellation);
+
+    public async Task<Verdict> RunAsync(Scenario scenario, string path, IReadOnlyList<long> seeds, CancellationToken cancellation)
     {
-        var scenario = Load(path, seeds);
+        if (settings.FailsFast && scenario.Stack is null)
+        {
+            throw new CommandException($"{path} has no 'stack', so it is judged only in the end: omit --fail-fast", Cli.UsageError);
+        }
+
+        scenario = scenario with { Only = settings.Only, FailsFast = scenario.FailsFast || settings.FailsFast };
         CheckConsent(scenario, path);
         await PrepareAsync(scenario, cancellation);
         Withdraw(scenario.Name, seeds.DefaultIfEmpty(scenario.Seed), path, "it has not begun");
@@ -97,6 +110,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
             ReportFiles.Write(folder, partial ?? Unfinished(scenario.Name, seed, path, RunReport.Interruption));
+            partial?.Write(settings.Format, cli.Out);
             throw;
         }
         catch (Exception e)
@@ -142,8 +156,11 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         }
     }
 
-    private RunReport Unfinished(string name, long seed, string path, string reason) =>
-        RunReport.Unfinished(name, seed, path, reason, cli.Time.GetUtcNow());
+    private RunReport Unfinished(string name, long seed, string path, string reason)
+    {
+        var report = RunReport.Unfinished(name, seed, path, reason, cli.Time.GetUtcNow());
+        return report with { Command = settings.Repeat?.For(seed, settings.Only) ?? report.Command };
+    }
 
     private Task<RunReport> RunInLabAsync(
         Scenario scenario,
@@ -171,6 +188,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
                 ScenarioPath = path,
                 Images = settings.Images,
                 Say = say,
+                Repeat = settings.Repeat,
                 Interrupted = interrupted,
                 Logs = Path.Combine(folder, "logs"),
                 Folder = Path.Combine(folder, "run"),

@@ -5,9 +5,11 @@ using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Tree;
 using Swarm.Engine.Configuration;
 using Swarm.Lab;
 using Swarm.Lab.Images;
+using Swarm.Lab.Processes;
 
 namespace Swarm.Commands.Chaos;
 
@@ -17,31 +19,62 @@ internal static class SearchCommands
     private const int DefaultRuns = 20;
     private const int DefaultRepeats = 10;
 
+    public static Argument<string[]> ComposeFiles() =>
+        new("COMPOSE-FILE") { Description = "Compose files of the application", Arity = ArgumentArity.OneOrMore };
+
+    public static Option<string[]> UpdateTo() =>
+        new("--update-to")
+        {
+            Description = "Compose file of a second version to roll out and back. Further ones override it",
+            HelpName = "file",
+        };
+
     public static Command Suggest(Cli cli)
     {
-        var file = new Argument<string[]>("COMPOSE-FILE")
-        {
-            Description = "Compose files of the application",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var (files, updateTo) = (ComposeFiles(), UpdateTo());
         return cli.Local(
-            new Command("suggest", "Print the scenario worth trying first for a compose file") { file },
+            new Command("suggest", "Print the scenario worth trying first for a compose file") { files, updateTo },
             async (parsed, cancellation) =>
             {
-                var paths = parsed.GetRequiredValue(file);
-                var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(paths[0])));
-                var name = string.IsNullOrEmpty(folder) ? "app" : folder;
-                var project = StackReader.Merge([.. paths.Select(Path.GetFullPath)]);
-                var engines = new MachineEngines(LabHost.Default(cli.Time), () => cli.Connect(parsed));
-                var images = await ImageFacts.FindAsync(
-                    StackConversion.ConvertWithBuilds(project),
-                    engines,
-                    cli.Error.WriteLine,
+                var (project, options) = await ExamineAsync(
+                    cli,
+                    parsed,
+                    parsed.GetRequiredValue(files),
+                    "survives",
+                    updateTo,
                     cancellation
                 );
-                await cli.Out.WriteAsync(Suggestion.Write(project, paths, name + "-survives", images, Environment.IsPrivilegedProcess));
+                await cli.Out.WriteAsync(Suggestion.Write(project, options));
                 return 0;
             }
+        );
+    }
+
+    /// <summary>Collects what a suggestion needs.</summary>
+    /// <param name="suffix">Follows the project's folder in the name of the scenario.</param>
+    public static async Task<(ComposeProject Project, SuggestionOptions Options)> ExamineAsync(
+        Cli cli,
+        ParseResult parsed,
+        string[] paths,
+        string suffix,
+        Option<string[]> updateTo,
+        CancellationToken cancellation
+    )
+    {
+        var folder = Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(paths[0])));
+        var project = StackReader.Merge([.. paths.Select(Path.GetFullPath)]);
+        var next = parsed.GetValue(updateTo) ?? [];
+        if (next.Length > 0)
+        {
+            StackConversion.ConvertWithBuilds(StackReader.Merge([.. next.Select(Path.GetFullPath)])); // reports its mistakes
+        }
+
+        var engines = new MachineEngines(LabHost.Default(cli.Time), () => cli.Connect(parsed));
+        var images = await ImageFacts.FindAsync(StackConversion.ConvertWithBuilds(project), engines, cli.Error.WriteLine, cancellation);
+        var isRoot = Environment.IsPrivilegedProcess && UserSession.Current is null;
+        return (
+            project,
+            new SuggestionOptions($"{(string.IsNullOrEmpty(folder) ? "app" : folder)}-{suffix}", paths, images, isRoot) { UpdateTo = next }
         );
     }
 

@@ -1,0 +1,166 @@
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Scenarios;
+
+namespace Swarm.Chaos.OwnTests;
+
+/// <summary>Runs a team's tests, never twice at the same time, because they may share their data.</summary>
+/// <param name="run">If it is cancelled, it kills the tests and returns their output so far.</param>
+/// <param name="logs">The folder for the output of runs that failed, or <c>null</c>.</param>
+internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, TimeProvider time)
+{
+    /// <summary>The failures before the faults that are final, and the passes that outweigh a failure after a recovery.</summary>
+    private const int Repeats = 3;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long the first run waits for the probes, which may never be answered.</summary>
+    private static readonly TimeSpan ProbeWait = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan FirstLimit = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Margin = TimeSpan.FromMinutes(1);
+
+    private long? _firstTry;
+    private int _failedTries;
+    private Failure? _lastDuring;
+
+    /// <summary>The time of one run before the faults.</summary>
+    public TimeSpan Duration { get; private set; }
+
+    public IReadOnlyList<string> LastFailure { get; private set; } = [];
+
+    private TimeSpan Limit => Duration == TimeSpan.Zero ? FirstLimit : (Duration * Repeats) + Margin;
+
+    /// <summary>Returns whether the tests pass on a stack that may still be starting. They must then pass again.</summary>
+    /// <param name="isReady">Whether all probes are answered.</param>
+    /// <exception cref="RunException">They do not pass without a fault.</exception>
+    public async Task<bool> TryAsync(bool isReady, Action<string> say, CancellationToken cancellation)
+    {
+        _firstTry ??= time.GetTimestamp();
+        if (!isReady && time.GetElapsedTime(_firstTry.Value) < ProbeWait)
+        {
+            return false;
+        }
+
+        say($"running the tests: {spec.Command}");
+        if (await RunAsync(cancellation) is { } failure)
+        {
+            LastFailure = [$"the tests fail: {failure.Reason}", .. Quote(failure, "baseline")];
+            if (isReady && ++_failedTries == Repeats)
+            {
+                throw new RunException("before any fault, " + string.Join("\n  ", LastFailure));
+            }
+
+            await Task.Delay(RetryInterval, time, cancellation);
+            return false;
+        }
+
+        var start = time.GetTimestamp();
+        if (await RunAsync(cancellation) is { } again)
+        {
+            throw new RunException(
+                $"the tests passed once and then failed without a fault ({again.Reason}): they must be repeatable on the same data\n  "
+                    + string.Join("\n  ", Quote(again, "baseline"))
+            );
+        }
+
+        Duration = time.GetElapsedTime(start);
+        return true;
+    }
+
+    /// <summary>Runs the tests again and again until <paramref name="stop"/>, and waits for the last run.</summary>
+    public async Task<Finding> DuringAsync(string fault, Task stop, CancellationToken cancellation)
+    {
+        var (runs, failures, first) = (0, 0, (List<string>?)null);
+        do
+        {
+            runs++;
+            if (await RunAsync(cancellation) is { } failure)
+            {
+                (failures, _lastDuring) = (failures + 1, failure);
+                first ??= [failure.Reason, .. Quote(failure, $"during {fault}")];
+            }
+
+            await Task.Delay(Pause, time, cancellation);
+        } while (!stop.IsCompleted);
+
+        var (property, summary) = ($"tests during {fault}", $"{runs - failures} of {runs} passed");
+        return first is not null && spec.CountsDuring ? Finding.Violated(property, summary, first) : Finding.Held(property, summary);
+    }
+
+    /// <summary>Runs the tests after a recovery. If they fail, repeats them to find out whether that lasts.</summary>
+    /// <param name="recovered">When the period began that proved the recovery. The grace counts from then.</param>
+    /// <param name="steady">The time for which they must keep passing.</param>
+    /// <param name="limit">The time after which a failure lasts.</param>
+    public async Task<(Finding Finding, bool Passes)> AfterAsync(
+        string fault,
+        DateTimeOffset? recovered,
+        TimeSpan steady,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
+    {
+        var (property, start) = ($"tests after {fault}", time.GetUtcNow());
+        var graceEnd = recovered + spec.Grace;
+        var (passes, last) = (0, _lastDuring?.Began >= graceEnd ? _lastDuring : null);
+        var output = last is null ? null : Quote(last, $"after {fault}");
+        while (passes < (last is null ? 1 : Repeats) || time.GetUtcNow() - (last?.Ended ?? start) < steady)
+        {
+            passes++;
+            if (await RunAsync(cancellation) is { } failure)
+            {
+                (passes, last) = (0, failure);
+                output ??= Quote(failure, $"after {fault}");
+                if (failure.Began >= start + limit && failure.Began >= (graceEnd ?? start))
+                {
+                    return (Finding.Violated(property, $"keep failing ({failure.Reason})", output), false);
+                }
+            }
+
+            await Task.Delay(Pause, time, cancellation);
+        }
+
+        if (last is null || output is null)
+        {
+            return (Finding.Held(property, "passed"), true);
+        }
+
+        var summary = $"failed for {(last.Ended - (recovered ?? start)).TotalSeconds:0.0} s, then passed";
+        if (last.Began >= graceEnd)
+        {
+            return (Finding.Violated(property, summary, output), true);
+        }
+
+        const string question = "The application may be slow to recover, or have lost something. If you accept that time, set --grace.";
+        return (last.Ended <= graceEnd ? Finding.Held(property, summary) : Finding.Unknown(property, summary, [question, .. output]), true);
+    }
+
+    /// <summary>Saves the output of a failure, and returns its end. There is room for two more lines in a finding.</summary>
+    private List<string> Quote(Failure failure, string phase)
+    {
+        List<string> lines = [.. failure.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(Finding.MaxDetails - 3)];
+        if (logs is not null)
+        {
+            var path = Path.Combine(Directory.CreateDirectory(logs).FullName, "tests.log");
+            File.AppendAllText(path, $"--- {phase}: {failure.Reason}\n{failure.Output}\n");
+            lines.Add($"whole output: {Path.Combine(logs, Path.GetFileName(path))}");
+        }
+
+        return lines;
+    }
+
+    /// <summary>Returns <c>null</c> if the tests pass.</summary>
+    private async Task<Failure?> RunAsync(CancellationToken cancellation)
+    {
+        using var limit = new CancellationTokenSource(Limit, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        var began = time.GetUtcNow();
+        var (status, output) = await run(spec.Command, both.Token);
+        cancellation.ThrowIfCancellationRequested();
+        var reason = limit.IsCancellationRequested ? $"no end within {Limit.TotalSeconds:0} s" : $"exit status {status}";
+        return status == 0 ? null : new Failure(reason, output, began, time.GetUtcNow());
+    }
+
+    private sealed record Failure(string Reason, string Output, DateTimeOffset Began, DateTimeOffset Ended);
+}

@@ -1,0 +1,41 @@
+using Swarm.Chaos.Histories;
+
+namespace Swarm.Chaos.Recovering;
+
+/// <summary>The requests of a client since its failures last exceeded the tolerance.</summary>
+/// <param name="Break">The failed request before the period, or <c>null</c> if there is none.</param>
+/// <param name="Needed">The number of requests that prove it.</param>
+internal sealed record SteadyPeriod(ProbeSample? Break, int Requests, int Failures, int Needed)
+{
+    /// <summary>A run of good answers can be luck. Once one has ended in a failure, the period must be this many times as long.</summary>
+    private const int Growth = 3;
+
+    /// <summary>The limit of that growth.</summary>
+    private const int MaxGrowth = 10;
+
+    public TimeSpan From => Break?.Invoked ?? TimeSpan.Zero;
+
+    public bool IsProven => Requests >= Needed;
+
+    /// <param name="samples">In the order of the requests.</param>
+    /// <param name="tolerance">The share of the requests that may fail.</param>
+    public static SteadyPeriod Of(IEnumerable<ProbeSample> samples, int least, double tolerance)
+    {
+        var period = new SteadyPeriod(null, 0, 0, least);
+        foreach (var sample in samples)
+        {
+            var (requests, failures) = (period.Requests + 1, period.Failures + (sample.IsGood ? 0 : 1));
+            if (failures < requests && failures <= tolerance * Math.Max(period.Needed, requests))
+            {
+                period = period with { Requests = requests, Failures = failures };
+            }
+            else
+            {
+                var luck = Math.Min(period.Requests, period.Needed);
+                period = new SteadyPeriod(sample, 0, 0, Math.Clamp(Growth * luck, period.Needed, MaxGrowth * least));
+            }
+        }
+
+        return period;
+    }
+}

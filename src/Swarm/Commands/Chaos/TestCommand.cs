@@ -1,0 +1,113 @@
+using System.CommandLine;
+using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Reports;
+using Swarm.Chaos.Scenarios;
+using Swarm.Chaos.Searching;
+using Swarm.Chaos.Yaml;
+using Swarm.Compose;
+
+namespace Swarm.Commands.Chaos;
+
+/// <summary>`swarm chaos test`: runs a team's own tests under the suggested faults.</summary>
+internal sealed class TestCommand(Cli cli)
+{
+    private readonly Argument<string[]> _files = SearchCommands.ComposeFiles();
+    private readonly Option<string[]> _updateTo = SearchCommands.UpdateTo();
+    private readonly Option<long?> _seed = new("--seed")
+    {
+        Description = "Seed of the targets and the placement (default 1)",
+        HelpName = "number",
+    };
+    private readonly Option<bool> _during = new("--during") { Description = "Demand that the tests also pass during each fault" };
+    private readonly Option<string?> _grace = new("--grace")
+    {
+        Description = "Time for which the tests may still fail after a recovery",
+        HelpName = "duration",
+    };
+    private readonly Option<string?> _converge = new("--converge")
+    {
+        Description = "Time that a recovery may take (default: 40s plus the restart delay and the first health check)",
+        HelpName = "duration",
+    };
+    private readonly Option<string[]> _images = new("--images")
+    {
+        Description = "Archive of 'swarm save' with images of the stack",
+        HelpName = "file",
+    };
+    private readonly RunFlags _flags = new(cli);
+
+    public Command Build()
+    {
+        var tests = new TrailingCommand(
+            _files,
+            "Command that runs the tests on this machine, against the published ports",
+            isRequired: true
+        );
+        var command = new Command("test", "Run your own tests before, during and after each suggested fault")
+        {
+            _files,
+            tests.Argument,
+            _seed,
+            _during,
+            _grace,
+            _converge,
+            _updateTo,
+            _images,
+        };
+        return cli.Local(_flags.AddSingleTo(command), (parsed, cancellation) =>
+            ChaosCommands.WithVerdictAsync(cli, () => RunAsync(parsed, tests, cancellation))
+        );
+    }
+
+    private static TimeSpan? Duration(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } text)
+        {
+            return null;
+        }
+
+        return Units.Duration(text) ?? throw new CommandException($"{option.Name} must be {Units.ADuration}, not '{text}'", Cli.UsageError);
+    }
+
+    private async Task<Verdict> RunAsync(ParseResult parsed, TrailingCommand trailing, CancellationToken cancellation)
+    {
+        var (files, command) = trailing.Read(parsed);
+        var tests = new TestSpec(
+            CommandSpec.Parse(command, null, Environment.CurrentDirectory),
+            parsed.GetValue(_during),
+            Duration(parsed, _grace)
+        );
+        var scenario = await SuggestAsync(parsed, files, cancellation);
+        var converge = Duration(parsed, _converge) ?? scenario.Converge;
+        scenario = scenario with
+        {
+            Story = $"{tests.Command} must pass while {scenario.Stack!.File} goes through {scenario.Faults.Count} faults.",
+            Seed = parsed.GetValue(_seed) ?? scenario.Seed,
+            Converge = converge,
+            Stack = scenario.Stack with
+            {
+                Tests = tests,
+                Start = scenario.Stack.Start + converge,
+                Images = [.. (parsed.GetValue(_images) ?? []).Select(Path.GetFullPath)],
+            },
+        };
+        var flags = _flags.Repeated(parsed, _during, _grace, _converge, _updateTo, _images);
+        var runs = _flags.Read(parsed, new RepeatCommand(["test", .. files], [.. flags, "--", .. command]));
+        return await runs.RunAsync(scenario, files[0], [], cancellation);
+    }
+
+    private async Task<Scenario> SuggestAsync(ParseResult parsed, string[] files, CancellationToken cancellation)
+    {
+        try
+        {
+            var (project, options) = await SearchCommands.ExamineAsync(cli, parsed, files, "tests", _updateTo, cancellation);
+            using var text = new StringReader(Suggestion.Write(project, options with { HasTests = true }));
+            return ScenarioReader.Read("the suggested scenario", text);
+        }
+        catch (Exception e) when (e is ComposeException or IOException)
+        {
+            throw new ScenarioException(e.Message, e); // status 1 would mean a violation
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using Microsoft.Extensions.Time.Testing;
+using Swarm.Chaos.Histories;
+using Swarm.Chaos.Recovering;
+
+namespace Swarm.Chaos.Tests.Recovering;
+
+public sealed class RecoveryTests
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+
+    private readonly FakeTimeProvider _time = new();
+
+    /// <summary>Says whether a request fails, by its number since the tasks have run.</summary>
+    private Func<int, bool> _fails = _ => false;
+
+    private DateTimeOffset _complete;
+
+    [Theory]
+    [InlineData("....", true)]
+    [InlineData("xxx....", true)]
+    [InlineData("....x", false)]
+    [InlineData("...x....", false)]
+    [InlineData("...x.........", true)]
+    public void Good_answers_that_ended_in_a_failure_lengthen_the_proof(string answers, bool isProven) =>
+        Assert.Equal(isProven, SteadyPeriod.Of(answers.Select((answer, i) => Sample(i, answer == 'x')), least: 4, tolerance: 0).IsProven);
+
+    [Theory]
+    [InlineData(4, 5, 0)]
+    [InlineData(1, 15, 0)]
+    [InlineData(1, 5, 0.5)]
+    public async Task Pool_with_dead_connections_does_not_recover(int dead, int size, double tolerance)
+    {
+        var recovery = await WithBaselineAsync(tolerance);
+        _fails = request => request % size < dead;
+        var proof = await _time.DriveAsync(() => recovery.ProveAsync(Limit, CancellationToken.None));
+        Assert.Null(proof.From);
+        Assert.Matches(@"^web: \d+ of \d+ requests failed: status 503$", Assert.Single(proof.Problems));
+    }
+
+    [Fact]
+    public async Task Period_that_begins_just_within_the_limit_may_end_after_it()
+    {
+        var recovery = await WithBaselineAsync(0);
+        _fails = request => request <= 199;
+        Assert.Equal(
+            _time.GetUtcNow() + (Interval * 199),
+            (await _time.DriveAsync(() => recovery.ProveAsync(Limit, CancellationToken.None))).From
+        );
+    }
+
+    [Fact]
+    public async Task Failures_that_the_baseline_had_do_not_prevent_a_recovery()
+    {
+        _fails = request => request % 4 == 3;
+        var recovery = await WithBaselineAsync(0.5);
+        Assert.NotNull((await _time.DriveAsync(() => recovery.ProveAsync(Limit, CancellationToken.None))).From);
+    }
+
+    [Fact]
+    public async Task Good_answers_prove_nothing_while_a_task_is_missing()
+    {
+        var recovery = await WithBaselineAsync(0);
+        _complete = DateTimeOffset.MaxValue;
+        Assert.Equal(["web has 1 of 2 tasks"], (await _time.DriveAsync(() => recovery.ProveAsync(Limit, CancellationToken.None))).Problems);
+    }
+
+    [Fact]
+    public async Task Application_that_fails_without_a_fault_has_no_baseline()
+    {
+        _fails = request => request % 4 == 3;
+        var refusal = await Assert.ThrowsAsync<RunException>(() => WithBaselineAsync(0));
+        Assert.StartsWith("the baseline failed", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private static ProbeSample Sample(int number, bool fails) => new(Interval * number, Interval * number, fails ? "status 503" : null);
+
+    private async Task<Recovery> WithBaselineAsync(double tolerance)
+    {
+        var witness = new Witness("web", 20, tolerance, since => [
+                [.. Enumerable.Range(0, (int)((_time.GetUtcNow() - since) / Interval)).Select(i => Sample(i, _fails(i)))],
+            ]);
+        var recovery = new Recovery(
+            [witness],
+            _ => Task.FromResult<IReadOnlyList<string>>(_time.GetUtcNow() < _complete ? ["web has 1 of 2 tasks"] : []),
+            TimeSpan.FromSeconds(1),
+            _time
+        );
+        await _time.DriveAsync(() => recovery.TakeBaselineAsync(Limit, CancellationToken.None));
+        return recovery;
+    }
+}
