@@ -89,6 +89,10 @@ public sealed class DataChaosTests : IDisposable
     public Task Gallery_finds_two_bugs_and_their_twins_hold() =>
         Task.WhenAll(ScoreAsync("pay-twice", "writes are stored more than once"), ScoreAsync("transfer", "another total than 10000"));
 
+    [Fact]
+    public Task Gallery_finds_a_broken_migration_and_a_pool_that_stays_broken() =>
+        Task.WhenAll(ScoreAsync("migration", "no such column: name"), ScoreAsync("dead-pool", "no recovery within"));
+
     private async Task ScoreAsync(string bug, string verdict)
     {
         var script = Path.GetFullPath("../../../../../chaos/examples/bugs/run", AppContext.BaseDirectory);

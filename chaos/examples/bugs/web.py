@@ -2,6 +2,7 @@
 
 import http.server
 import os
+import signal
 import socketserver
 import sqlite3
 import threading
@@ -10,6 +11,9 @@ from collections.abc import Callable
 from typing import Any
 
 FIXED = os.environ.get("FIXED") == "1"
+
+# The first process of a container ignores a signal that it does not handle.
+signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
 
 
 class RefusedError(Exception):

@@ -6,6 +6,6 @@ cluster: { managers: 1 }
 duration: 4s
 x-limits: &limits { errors: 0% }
 probes:
-  - { http: "http://web/page", <<: *limits }
+  - { http: "http://web/page", timeout: 3s, <<: *limits }
 faults:
   - { kind: pause, target: task of ads, at: 0s, for: 4s }
