@@ -69,6 +69,13 @@ public sealed class ImageSaver
     {
         using var content = new ImageExport(_store);
         content.Lease(_images.Values.SelectMany(entry => entry.Image.Blobs).Concat(_indexes.Values.SelectMany(entry => entry.Index.Blobs)));
+
+        // Until the lease, a removal could delete the blobs.
+        if (_images.Keys.Where(id => !_store.State.Images.ContainsKey(id)).ToList() is [var removed, ..])
+        {
+            throw ImageStore.NoSuchImage(removed.ToString());
+        }
+
         var archive = new LayoutArchive(_store.Blobs);
         foreach (var (index, names) in _indexes.Values)
         {

@@ -122,6 +122,17 @@ public sealed class ImageStoreTests
     }
 
     [Fact]
+    public async Task Image_that_is_removed_before_its_save_begins_is_not_found()
+    {
+        using var fixture = await ImageFixture.OpenAsync();
+        await fixture.LoadBusyboxAsync();
+        var saver = fixture.Images.Save(["busybox"]);
+        fixture.Images.Remove("busybox", false, true, fixture);
+        var refusal = Assert.ThrowsAny<EngineException>(() => saver.WriteTo(Stream.Null, default));
+        Assert.StartsWith("No such image", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Saved_configuration_has_the_creation_time_of_the_image()
     {
         using var fixture = await ImageFixture.OpenAsync();
