@@ -113,16 +113,23 @@ publish_quick() {
 publish_native() {
     say "building the native binary (five to ten minutes on two cores)"
     # The value is hexadecimal, and matches the compiler's --parallelism in Swarm.csproj.
-    DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@"
+    DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@" -p:StripSymbols=false
+    [ ! -e "$1/swarm" ] || split_symbols "$1/swarm"
     # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
     publish Swarm.Shim "$@"
+}
+
+# split_symbols PROGRAM: moves the names of its functions to PROGRAM.dbg, where perf and gdb find them.
+split_symbols() {
+    "${objcopy:-objcopy}" --only-keep-debug "$1" "$1.dbg"
+    "${objcopy:-objcopy}" --strip-unneeded "--add-gnu-debuglink=$1.dbg" "$1"
 }
 
 # publish_cross FOLDER ARCH. The engine's assembly contains the init of containers, so no intermediate file is shared with other builds.
 publish_cross() {
     local target=${processors[$2]}-linux-gnu
     install_missing "$target-gcc:gcc-${target//_/-}" "/usr/$target/lib/libc.a:libc6-dev-$2-cross"
-    publish_native "$1" --runtime "linux-${2/amd/x}" --artifacts-path "$root/artifacts/cross/$2" \
+    objcopy=$target-objcopy publish_native "$1" --runtime "linux-${2/amd/x}" --artifacts-path "$root/artifacts/cross/$2" \
         "-p:InitFlags=--target=$target" "-p:ObjCopyName=$target-objcopy"
 }
 

@@ -6,7 +6,7 @@ peers=${root:?}/artifacts/peers
 fetch_docker() {
     local mirror name
     mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Label: Debian' | sed -n 1p)
-    mmdebstrap --quiet --variant=extract --include=docker.io,iptables,procps trixie "$1" "$mirror" || return
+    mmdebstrap --quiet --variant=extract --include=docker.io,iptables,procps "${DOCKER_SUITE:-trixie}" "$1" "$mirror" || return
     for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "$1/usr/sbin/$name"; done
 }
 

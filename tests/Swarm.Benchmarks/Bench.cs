@@ -37,12 +37,12 @@ internal static class Bench
     }
 
     /// <summary>Runs a script whose $0 is a client of the lab. Returns the seconds that it took.</summary>
-    public static async Task<double> ShellAsync(LabApi lab, string client, string folder, string script)
+    public static async Task<double> ShellAsync(LabApi? lab, string client, string folder, string script)
     {
         var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, client])
         {
             WorkingDirectory = folder,
-            Environment = { ["DOCKER_HOST"] = lab.Paths("m1").DockerHost },
+            Environment = { ["DOCKER_HOST"] = lab?.Paths("m1").DockerHost },
         };
         var watch = Stopwatch.StartNew();
         using var process = Process.Start(start)!;
@@ -61,6 +61,14 @@ internal static class Bench
         var line = File.ReadLines($"/proc/{lab.Record.Node(node).Daemon!.Pid}/status")
             .Single(one => one.StartsWith("VmHWM:", StringComparison.Ordinal));
         return double.Parse(line["VmHWM:".Length..^"kB".Length], CultureInfo.InvariantCulture) / 1024;
+    }
+
+    public static List<int> Daemons(LabApi lab) => [.. lab.Record.Nodes.Select(node => node.Daemon!.Pid)];
+
+    public static async Task<long> TermAsync(LabApi lab)
+    {
+        using var client = lab.Connect("m1");
+        return (await client.ConsensusAsync(digest: false, CancellationToken.None)).Term;
     }
 
     /// <summary>Returns the user and system time of processes.</summary>

@@ -9,6 +9,9 @@ namespace Swarm.Benchmarks;
 /// <param name="Client">The contender's own command line.</param>
 internal sealed record Contender(string Name, string Binary, string Daemon, string Client)
 {
+    /// <summary>A command that prepares each lab.</summary>
+    public string Setup { get; init; } = "true";
+
     public bool IsSwarm => Daemon == Binary;
 
     public static Contender Swarm(string binary) => new("Swarm", binary, binary, binary);
@@ -38,6 +41,7 @@ internal sealed record Contender(string Name, string Binary, string Daemon, stri
         var lab = await LabApi.UpAsync(Bench.Host, options, static _ => { }, CancellationToken.None);
         try
         {
+            await Bench.ShellAsync(lab, Client, "/", Setup + " >/dev/null");
             await measure(lab);
         }
         finally

@@ -12,8 +12,8 @@ internal static class OneNodeBenchmark
     private const double MiB = 1048576;
 
     /// <summary>Both daemons give memory back once they are idle.</summary>
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(45);
+    internal static readonly TimeSpan Settling = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20);
 
     public static Task MeasureAsync(Contender contender, int runs, Results results) => contender.InLabAsync("bench1", 1, 0, async lab =>
         {
@@ -56,7 +56,7 @@ internal static class OneNodeBenchmark
 
     private static List<int> Processes(LabApi lab) => [.. lab.Processes("m1").Select(process => process.Identity.Pid)];
 
-    private static double Memory(IEnumerable<int> processes) => processes.Sum(pid => ProcFs.ProportionalSetSize(pid) ?? 0) / MiB;
+    internal static double Memory(IEnumerable<int> processes) => processes.Sum(pid => ProcFs.ProportionalSetSize(pid) ?? 0) / MiB;
 
     private static bool IsShim(int pid)
     {

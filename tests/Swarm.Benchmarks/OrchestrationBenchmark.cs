@@ -25,7 +25,6 @@ internal static class OrchestrationBenchmark
             await AddAsync($"rolling update of {Updated} tasks, one at a time", "s", run => UpdatedAsync(client, $"updated-{run}"));
             await AddAsync($"drain of a node with a third of {Replicas} tasks", "s", run => DrainedAsync(lab, client, $"drained-{run}"));
             await AddAsync($"`docker service logs` of {LogTasks} tasks", "lines/s", run => LoggedAsync(lab, client, $"logged-{run}"));
-            await AddAsync("worker killed: its tasks run elsewhere", "s", run => LostAsync(lab, client, $"lost-{run}"));
 
             async Task AddAsync(string what, string unit, Func<int, Task<double>> measure) =>
                 results.Add(what, await Bench.RepeatAsync(runs, measure), unit, contender.Name);
@@ -85,19 +84,6 @@ internal static class OrchestrationBenchmark
             (await w1.ContainersAsync(all: false, c)).Count == 0 && await Bench.RunsAsync(client, name, Replicas, id, c)
         );
         await SetAvailabilityAsync(client, "w1", "active");
-        await Bench.RemoveAsync(client, name);
-        return took;
-    }
-
-    private static async Task<double> LostAsync(LabApi lab, EngineClient client, string name)
-    {
-        await Bench.StartAsync(client, Bench.Sleepers(name, Replicas));
-        var w1 = (await NodeAsync(client, "w1", None)).ID;
-        var watch = Stopwatch.StartNew();
-        await lab.KillAsync(["w1"], daemonOnly: false, None);
-        var took = await Bench.UntilAsync(watch, "all tasks run elsewhere", c => Bench.RunsAsync(client, name, Replicas, w1, c));
-        await lab.RestartAsync(["w1"], None);
-        await Bench.UntilAsync(Stopwatch.StartNew(), "w1 is ready", async c => (await NodeAsync(client, "w1", c)).Status?.State == "ready");
         await Bench.RemoveAsync(client, name);
         return took;
     }

@@ -14,6 +14,11 @@ var binary = Path.GetFullPath(named);
 var runs = args.Length > 0 && int.TryParse(args[0], out var number) ? number : 3;
 var results = new Results();
 List<Contender> contenders = [Contender.Swarm(binary)];
+if (Environment.GetEnvironmentVariable("SWARM_EARLIER") is { } earlier)
+{
+    contenders.Add(Contender.Swarm(Path.GetFullPath(earlier)) with { Name = "the earlier Swarm" });
+}
+
 if (Environment.GetEnvironmentVariable("DOCKER_NODE") is { } dockerNode)
 {
     contenders.Add(Contender.Docker(binary, dockerNode));
@@ -24,11 +29,14 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["containers"] = OnEach(ContainerBenchmark.MeasureAsync),
     ["node"] = OnEach(OneNodeBenchmark.MeasureAsync),
     ["services"] = OnEach(ServiceBenchmark.MeasureAsync),
+    ["writes"] = InTurns(contenders, WriteBenchmark.MeasureAsync),
+    ["managers"] = InTurns(contenders.Where(one => one.IsSwarm), IdleManagerBenchmark.MeasureAsync),
+    ["labs"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureSmallAsync),
     ["stack"] = OnEach(StackBenchmark.MeasureAsync),
     ["orchestration"] = OnEach(OrchestrationBenchmark.MeasureAsync),
     ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
     ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),
-    ["large"] = () => LargeLabBenchmark.MeasureAsync(binary, runs, results),
+    ["large"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureLargeAsync),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(binary, runs, results),
     ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
@@ -88,5 +96,14 @@ Func<Task> OnEach(Func<Contender, int, Results, Task> measure) =>
         foreach (var contender in contenders)
         {
             await measure(contender, runs, results);
+        }
+    };
+
+Func<Task> InTurns(IEnumerable<Contender> some, Func<Contender, Results, Task> measure) =>
+    async () =>
+    {
+        foreach (var contender in Enumerable.Range(0, runs).SelectMany(_ => some))
+        {
+            await measure(contender, results);
         }
     };

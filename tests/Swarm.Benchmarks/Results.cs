@@ -9,12 +9,14 @@ internal sealed class Results
     private const string Swarm = "Swarm";
     private readonly List<Measurement> _all = [];
 
-    /// <param name="samples">One value per run. Reported as median, minimum and maximum.</param>
+    /// <param name="samples">One value per run, added to those of earlier calls. Reported as median, minimum and maximum.</param>
     /// <param name="subject">The program that was measured.</param>
     public void Add(string what, IReadOnlyList<double> samples, string unit, string subject = Swarm)
     {
-        var measurement = new Measurement(what, subject, [.. samples.Order()], unit);
+        var earlier = _all.Find(one => one.What == what && one.Subject == subject);
+        var measurement = new Measurement(what, subject, [.. samples.Concat(earlier?.Sorted ?? []).Order()], unit);
         Console.Error.WriteLine($"{what}: {subject} {measurement}");
+        _all.RemoveAll(one => one == earlier);
         _all.Add(measurement);
     }
 
