@@ -55,7 +55,8 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
 
     internal void Take(Assignments assignments)
     {
-        if (assignments.NetworksIndex == 0)
+        // A manager waits only for the acknowledgement of tables, so a message about tasks alone needs none.
+        if (assignments is { NetworksIndex: 0 } or { Complete: false, Networks.IsEmpty: true, RemovedNetworks.IsEmpty: true })
         {
             return;
         }

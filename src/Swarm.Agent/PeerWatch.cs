@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Swarm.Agent;
 
 /// <summary>Finds the nodes that do not answer while no leader does it, so that this node sends them no requests.</summary>
-/// <param name="findSilent">Asks all other nodes, and returns the ids of those that do not answer.</param>
+/// <param name="findSilent">Asks the nodes that have endpoints, and returns the ids of those that do not answer.</param>
 internal sealed class PeerWatch(
     LeaderContact contact,
     NetworkApplier networks,

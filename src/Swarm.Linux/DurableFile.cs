@@ -14,7 +14,14 @@ public static partial class DurableFile
     /// Writes a temporary file next to <paramref name="path"/>, syncs it, renames it and syncs the directory.
     /// </summary>
     /// <param name="mode">Permission bits of the file, set before any content is written.</param>
-    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = UnixFileMode.UserRead | UnixFileMode.UserWrite)
+    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = UnixFileMode.UserRead | UnixFileMode.UserWrite) =>
+        Replace(WriteBeside(path, content, mode, syncs: true), path);
+
+    /// <summary>Replaces a file that must survive a killed process whole, but means nothing after a power cut.</summary>
+    internal static void WriteUnsynced(string path, ReadOnlySpan<byte> content) =>
+        File.Move(WriteBeside(path, content, UnixFileMode.UserRead | UnixFileMode.UserWrite, syncs: false), path, overwrite: true);
+
+    private static string WriteBeside(string path, ReadOnlySpan<byte> content, UnixFileMode mode, bool syncs)
     {
         var temporary = path + ".tmp";
         File.Delete(temporary);
@@ -30,7 +37,10 @@ public static partial class DurableFile
             using (var file = new FileStream(temporary, options))
             {
                 file.Write(content);
-                Sync(file.SafeFileHandle);
+                if (syncs)
+                {
+                    Sync(file.SafeFileHandle);
+                }
             }
         }
         catch
@@ -39,7 +49,7 @@ public static partial class DurableFile
             throw;
         }
 
-        Replace(temporary, path);
+        return temporary;
     }
 
     /// <summary>Renames a synced file to <paramref name="path"/>, replacing it, and syncs the directory.</summary>

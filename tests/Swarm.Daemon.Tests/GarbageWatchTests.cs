@@ -5,7 +5,7 @@ public sealed class GarbageWatchTests
     private const long MiB = 1 << 20;
 
     [Theory]
-    [InlineData(37, 13, true, true)] // little memory is live, so a collection takes a few milliseconds
+    [InlineData(37, 13, true, false)] // the burst may only be waiting for a CPU
     [InlineData(37, 13, false, false)]
     [InlineData(2400, 30, true, true)] // garbage of large requests
     [InlineData(2400, 30, false, true)] // also while other requests are running
@@ -18,6 +18,23 @@ public sealed class GarbageWatchTests
         watch.ShouldCollect(100 * MiB, kept * MiB);
         watch.End(100 * MiB);
         Assert.Equal(expected, watch.ShouldCollect((isOver ? 100 : 200) * MiB, held * MiB));
+    }
+
+    [Fact]
+    public void A_small_heap_is_trimmed_once_after_a_lasting_calm()
+    {
+        var watch = new GarbageWatch(0, 13 * MiB);
+
+        var trims = Enumerable
+            .Range(1, 3 * GarbageWatch.CalmSamples)
+            .Where(_ =>
+            {
+                var collects = watch.ShouldCollect(0, 20 * MiB);
+                watch.End(0);
+                return collects;
+            });
+
+        Assert.Equal([GarbageWatch.CalmSamples], trims.ToList());
     }
 
     [Fact]

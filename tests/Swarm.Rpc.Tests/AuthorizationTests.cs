@@ -281,7 +281,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         }
     }
 
-    private async Task CallAsync<TRequest, TResponse>(Method<TRequest, TResponse> method, PeerChannel channel)
+    private async Task CallAsync<TRequest, TResponse>(RpcMethod<TRequest, TResponse> method, PeerChannel channel)
         where TRequest : class
         where TResponse : class
     {

@@ -26,6 +26,9 @@ internal sealed class GarbageWatch(long allocated, long held)
     /// <summary>Number of samples after which garbage is collected although steady work continues.</summary>
     internal const int SteadySamples = 4;
 
+    /// <summary>Number of calm samples after which a burst is over. A daemon that waits for a busy CPU looks calm for a few.</summary>
+    internal const int CalmSamples = 10;
+
     private long _lastAllocated = allocated;
     private long _allocatedAtTrim = -Burst; // startup counts as a burst
 
@@ -34,6 +37,7 @@ internal sealed class GarbageWatch(long allocated, long held)
     private long _needed = held,
         _retained = held;
     private int _samples;
+    private int _calmSamples;
 
     /// <summary>Whether a burst of work had ended by the last sample.</summary>
     public bool IsIdle { get; private set; }
@@ -41,7 +45,9 @@ internal sealed class GarbageWatch(long allocated, long held)
     /// <summary>Takes a sample and returns whether to collect now.</summary>
     public bool ShouldCollect(long allocated, long held)
     {
-        IsIdle = allocated - _lastAllocated <= Calm && allocated - _allocatedAtTrim >= Burst;
+        var isCalm = allocated - _lastAllocated <= Calm && allocated - _allocatedAtTrim >= Burst;
+        _calmSamples = (IsIdle ? 0 : _calmSamples) + (isCalm ? 1 : 0);
+        IsIdle = isCalm && (_calmSamples >= CalmSamples || IsLarge(held, _needed));
         (_needed, _retained) = (Math.Min(_needed, held), Math.Min(_retained, held));
         _samples = IsLarge(held, _retained) ? _samples + 1 : 0;
         return IsIdle ? _needed < SmallHeap || IsLarge(held, _needed) : held - _retained >= LargeGarbage || _samples >= SteadySamples;

@@ -110,6 +110,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
             namespaces,
             Specs,
             seccomp,
+            new FirstCompilations(time),
             _runtime,
             _shims,
             Cgroups

@@ -32,6 +32,7 @@ internal sealed class ContainerStarter(
     ContainerNamespaces namespaces,
     SpecWriter specs,
     SeccompCache seccomp,
+    FirstCompilations compilations,
     OciRuntime runtimes,
     ShimLauncher shims,
     CgroupLayout cgroups
@@ -47,15 +48,21 @@ internal sealed class ContainerStarter(
     /// <exception cref="EngineException">Another failure that the user can act on.</exception>
     public async Task<(ContainerRun Run, int Pid)> StartAsync(Container container, CancellationToken cancellation)
     {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             var release = await runtimes.ReleaseAsync(container.Record, cancellation);
             release.RequireSupported();
             var host = container.Record.HostConfig;
             var profile = await specs.AppArmor.ChooseAsync(SecurityOptions.Parse(host.SecurityOpt).AppArmor, host.Privileged, cancellation);
-            var input = await PrepareAsync(container, cancellation);
+            var input = await PrepareAsync(container, cancellation) with { Runtime = release, AppArmorProfile = profile };
             var record = input.Container;
-            var (spec, uncompiled) = specs.Write(input with { Runtime = release, AppArmorProfile = profile });
+            var (spec, uncompiled) = specs.Write(input);
+            if (uncompiled is not null && await compilations.WaitAsync(uncompiled, ended.Task, cancellation))
+            {
+                (spec, uncompiled) = specs.Write(input);
+            }
+
             var bundle = PrepareBundle(record.Id, spec);
 
             // The state already has the exit of the previous run. From here on an exit record belongs to this run.
@@ -100,6 +107,10 @@ internal sealed class ContainerStarter(
             await resources.ReleaseAsync(container.Id, container.RootLeases > 0, cancellation);
             container.Network = null;
             throw;
+        }
+        finally
+        {
+            ended.SetResult();
         }
     }
 

@@ -111,7 +111,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         string[] variables =
         [
             .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
-            .. NodeRoots.Variables,
+            .. NodeRoots.Variables(lab.Online),
             .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
         ];
         var mounts = new NodeMounts(host, lab.Name, Paths);

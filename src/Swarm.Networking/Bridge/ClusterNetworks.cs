@@ -25,7 +25,7 @@ internal sealed class ClusterNetworks(
 
     /// <summary>
     /// Applies new tables. Endpoints that are gone lose their names first, then their rules, then their forwarding
-    /// entries. New endpoints can be reached before they get names. The tables are durable before anything else
+    /// entries. New endpoints can be reached before they get names. The tables are saved before anything else
     /// changes, and the next start finishes what a crash interrupts.
     /// </summary>
     /// <exception cref="NetworkFault">A network could not be created. The others are up to date.</exception>
@@ -157,7 +157,11 @@ internal sealed class ClusterNetworks(
     /// <summary>Returns a table with only the services and endpoints that both tables have.</summary>
     private static NetworkTable Intersect(NetworkTable before, NetworkTable now)
     {
-        if (before.Services.Keys.All(now.Services.ContainsKey) && before.Endpoints.Keys.All(now.Endpoints.ContainsKey))
+        // The ingress network has no names.
+        if (
+            now.Network.Ingress
+            || (before.Services.Keys.All(now.Services.ContainsKey) && before.Endpoints.Keys.All(now.Endpoints.ContainsKey))
+        )
         {
             return before;
         }

@@ -96,12 +96,24 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
 
     /// <summary>Returns the ids of the nodes that do not answer, or <c>null</c> if this node is not on an ingress network.</summary>
     /// <param name="isFullSize">Whether the questions are as large as the network allows.</param>
-    public async Task<ImmutableArray<string>?> FindSilentAsync(bool isFullSize, CancellationToken cancellation)
+    public Task<ImmutableArray<string>?> FindSilentAsync(bool isFullSize, CancellationToken cancellation) =>
+        FindSilentAsync(_ => true, isFullSize, cancellation);
+
+    /// <summary>Asks only the nodes that have endpoints, since this one sends no requests to the others.</summary>
+    public Task<ImmutableArray<string>?> FindSilentServersAsync(CancellationToken cancellation)
+    {
+        var servers = tables().Values.SelectMany(table => table.Endpoints.Values).Select(endpoint => endpoint.NodeId).ToHashSet();
+        return FindSilentAsync(servers.Contains, isFullSize: false, cancellation);
+    }
+
+    private async Task<ImmutableArray<string>?> FindSilentAsync(Predicate<string> isAsked, bool isFullSize, CancellationToken cancellation)
     {
         if (FindPeers() is not var (peers, mtu))
         {
             return null;
         }
+
+        peers.RemoveAll(peer => !isAsked(peer.Id));
 
         var answers = await Task.WhenAll(
             peers.Select(peer => AskAsync(peer.Address, isFullSize ? mtu : FrameBytes, Attempts, cancellation))
@@ -109,7 +121,7 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
         return [.. peers.Where((_, index) => !answers[index]).Select(peer => peer.Id)];
     }
 
-    /// <summary>Returns the ids of nodes that answer only some questions, or <c>null</c> as <see cref="FindSilentAsync"/> does.</summary>
+    /// <summary>Returns the ids of nodes that answer only some questions, or <c>null</c> without an ingress network.</summary>
     public async Task<ImmutableArray<string>?> FindLossyAsync(CancellationToken cancellation)
     {
         if (FindPeers() is not var (peers, _))
@@ -141,6 +153,12 @@ internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<stri
 
     private async Task<int> CountLostAsync(SocketAddress peer, CancellationToken cancellation)
     {
+        // A peer cannot answer before it has heard of this node's join, and that is no loss.
+        if (!await AskAsync(peer, FrameBytes, Attempts, cancellation))
+        {
+            return Series;
+        }
+
         List<Task<bool>> questions = [];
         while (questions.Count < Series)
         {

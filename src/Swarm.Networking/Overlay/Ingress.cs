@@ -7,6 +7,7 @@ using Swarm.Networking.Ipam;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 using Swarm.Networking.Ports;
+using Targets = System.Collections.Generic.Dictionary<Swarm.Networking.Overlay.IngressPort, Swarm.Networking.Overlay.IngressTarget>;
 
 namespace Swarm.Networking.Overlay;
 
@@ -40,6 +41,9 @@ internal sealed partial class Ingress(
     private readonly HashSet<IngressPort> _refused = [];
     private HashSet<IPAddress> _avoided = [];
     private State? _applied;
+
+    /// <summary>The table of the last <see cref="Apply"/>, if that published all its ports.</summary>
+    private (string NodeId, NetworkTable Table)? _complete;
     private (string NetworkId, PhysicalAddress Mac)? _local;
 
     private sealed record State(
@@ -47,7 +51,7 @@ internal sealed partial class Ingress(
         IReadOnlyList<IPNetwork> LocalSubnets,
         HashSet<IPAddress> Endpoints,
         IReadOnlyList<IPAddress> Own,
-        Dictionary<IngressPort, IngressTarget> Ports
+        Targets Ports
     );
 
     /// <summary>Whether other programs had some of the ports at the last <see cref="Apply"/>.</summary>
@@ -78,7 +82,7 @@ internal sealed partial class Ingress(
         overlays.AddLocal(table.Network.Id, MacAddresses.Of(own[0]), overlays.Route.FindLink(_link)!.Index);
 
         var endpoints = table.Endpoints.Values.SelectMany(TableServices.Addresses).ToHashSet();
-        var ports = Claim(IngressPorts.Of(nodeId, table));
+        var (replaced, ports) = ClaimChanged(nodeId, table);
         var index = route.FindLink(_link)!.Index;
         // The kernel still has the entries of an earlier run.
         var known = _applied?.Endpoints ?? [.. route.Entries(index).Select(entry => entry.Address).OfType<IPAddress>()];
@@ -95,7 +99,7 @@ internal sealed partial class Ingress(
             _routing.Hide(own, index);
         }
 
-        UpdateRules(new State(overlay, localSubnets, endpoints, own, ports));
+        UpdateRules(new State(overlay, localSubnets, endpoints, own, _applied?.Ports ?? []), replaced, ports);
         var gone = known.Except(endpoints).ToList();
         route.Remove([.. gone.Select(address => RouteTo(address, index))], []);
         route.Remove([.. gone.Select(address => new LinkEntry(LinkEntryKind.Neighbour, index, MacAddresses.Of(address), address))]);
@@ -103,6 +107,7 @@ internal sealed partial class Ingress(
         var avoided = TableServices.Avoided(table);
         flows.QueueAvoided(avoided.Except(_avoided));
         _avoided = avoided;
+        _complete = HasRefusedPorts ? null : (nodeId, table);
     }
 
     /// <summary>
@@ -219,14 +224,28 @@ internal sealed partial class Ingress(
         }
     }
 
+    /// <summary>Returns the former and the new ports of the services that have changed, or of all if that is not known.</summary>
+    private (Targets Replaced, Targets Claimed) ClaimChanged(string nodeId, NetworkTable table)
+    {
+        (var complete, _complete) = (_complete, null);
+        if (_applied is null || complete?.NodeId != nodeId)
+        {
+            return (new Targets(_applied?.Ports ?? []), Claim(IngressPorts.Of(nodeId, table, table.Services.Keys), _claimed));
+        }
+
+        var changed = TableDifference.ServicesOf(complete.Value.Table, table);
+        var replaced = IngressPorts.Of(nodeId, complete.Value.Table, changed);
+        return (replaced, Claim(IngressPorts.Of(nodeId, table, changed), replaced.Keys));
+    }
+
     /// <summary>
     /// Claims the ports on the host, so that no other program can listen there and be cut off. A port that is taken is
     /// published by the other nodes only.
     /// </summary>
     /// <returns>The claimed ports.</returns>
-    private Dictionary<IngressPort, IngressTarget> Claim(Dictionary<IngressPort, IngressTarget> wanted)
+    private Targets Claim(Targets wanted, IEnumerable<IngressPort> former)
     {
-        Release(_claimed.Where(port => !wanted.ContainsKey(port)).ToList());
+        Release(former.Where(port => !wanted.ContainsKey(port)).ToList());
         _refused.IntersectWith(wanted.Keys);
         List<Condition> taken = [];
         foreach (var (port, target) in wanted)
@@ -273,15 +292,26 @@ internal sealed partial class Ingress(
         }
     }
 
-    private void UpdateRules(State now)
+    /// <param name="now">Still has the former ports.</param>
+    private void UpdateRules(State now, Targets replaced, Targets ports)
     {
         var before = _applied;
         _applied = null; // until the change succeeds
+        foreach (var port in replaced.Keys)
+        {
+            now.Ports.Remove(port);
+        }
+
+        foreach (var (port, target) in ports)
+        {
+            now.Ports[port] = target;
+        }
+
         if (before is null || !before.LocalSubnets.SequenceEqual(now.LocalSubnets))
         {
             Reload(now);
         }
-        else if (_rules.Change(before.Ports, now.Ports) is { IsEmpty: false } change)
+        else if (_rules.Change(replaced, ports) is { IsEmpty: false } change)
         {
             try
             {
@@ -296,8 +326,8 @@ internal sealed partial class Ingress(
 
         _applied = now;
         flows.QueuePublished([
-            .. now
-                .Ports.Where(pair => before?.Ports.GetValueOrDefault(pair.Key) is not { Backends.Length: > 0 })
+            .. ports
+                .Where(pair => replaced.GetValueOrDefault(pair.Key) is not { Backends.Length: > 0 })
                 .SelectMany(pair =>
                     pair.Value.Backends.Select(backend => new PortForward(
                         new PortMapping(pair.Key.Protocol, pair.Value.Port, null, pair.Key.Number),

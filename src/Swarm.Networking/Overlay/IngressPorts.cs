@@ -20,13 +20,14 @@ internal sealed record IngressTarget(int Port, IPAddress[] Backends)
 /// <summary>Reads published ports from the table of the ingress network.</summary>
 internal static class IngressPorts
 {
-    public static Dictionary<IngressPort, IngressTarget> Of(string nodeId, NetworkTable table)
+    public static Dictionary<IngressPort, IngressTarget> Of(string nodeId, NetworkTable table, IEnumerable<string> serviceIds)
     {
         var ports = new Dictionary<IngressPort, IngressTarget>();
         var serving = TableServices.Serving(table);
         var families = table.Network.Pools.Select(pool => IPNetwork.Parse(pool.Subnet).IsIPv6()).Distinct().ToList();
-        foreach (var (id, service) in table.Services)
+        foreach (var id in serviceIds.Where(table.Services.ContainsKey))
         {
+            var service = table.Services[id];
             var all = serving[id].ToList();
             var local = service.LocalFirst ? all.Where(endpoint => endpoint.NodeId == nodeId).ToList() : [];
             var chosen = (local.Count > 0 ? local : all).SelectMany(TableServices.Addresses).ToList();

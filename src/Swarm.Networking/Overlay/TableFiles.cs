@@ -8,7 +8,7 @@ namespace Swarm.Networking.Overlay;
 
 /// <summary>
 /// Keeps this node's network tables and its id in files, so that a restarted daemon can work before a manager sends new
-/// tables.
+/// tables. Tables are not synced: the exec root need not survive a power cut, and by default is in memory.
 /// </summary>
 internal sealed class TableFiles
 {
@@ -45,7 +45,7 @@ internal sealed class TableFiles
         {
             try
             {
-                DurableFile.Write(Path.Combine(_folder, id), Codec.Serialize(table));
+                DurableFile.WriteUnsynced(Path.Combine(_folder, id), Codec.Serialize(table));
                 _outdated.Remove(id);
             }
             catch (IOException full) when (LinuxError.IsNoSpace(full))

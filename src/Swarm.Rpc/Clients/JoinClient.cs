@@ -144,7 +144,7 @@ public sealed class JoinClient(TimeProvider time)
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         string remote,
         RootCertificate? root,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         TRequest request,
         CancellationToken cancellation
     )

@@ -52,7 +52,7 @@ public sealed class NodeVolumesClient(RpcChannels channels, string address, stri
     }
 
     private Task CallAsync<T>(
-        Method<OpaqueBytes, OpaqueBytes> method,
+        RpcMethod<OpaqueBytes, OpaqueBytes> method,
         T request,
         Stream input,
         Stream output,

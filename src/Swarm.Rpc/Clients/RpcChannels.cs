@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
+using Swarm.Rpc.Wire;
 using Swarm.Security;
 
 namespace Swarm.Rpc.Clients;
@@ -53,7 +54,7 @@ public sealed class RpcChannels : IDisposable
     /// </exception>
     internal async Task<TResponse> CallAsync<TRequest, TResponse>(
         string address,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         TRequest request,
         TimeSpan timeout,
         CancellationToken cancellation,
@@ -78,7 +79,7 @@ public sealed class RpcChannels : IDisposable
     internal async Task<TResponse> CallNodeAsync<TRequest, TResponse>(
         string address,
         string nodeId,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         TRequest request,
         TimeSpan timeout,
         CancellationToken cancellation
@@ -118,7 +119,7 @@ public sealed class RpcChannels : IDisposable
     /// <inheritdoc cref="CallAsync"/>
     internal IAsyncEnumerable<TResponse> StreamAsync<TRequest, TResponse>(
         string address,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         TRequest request,
         TimeSpan waitTimeout,
         CancellationToken cancellation,
@@ -126,12 +127,12 @@ public sealed class RpcChannels : IDisposable
     )
         where TRequest : class
         where TResponse : class =>
-        ReceiveAsync(
+        ReceiveAsync<TResponse>(
             address,
             nodeId,
             (invoker, options) =>
             {
-                var call = invoker.AsyncServerStreamingCall(method, null, options, request);
+                var call = invoker.AsyncServerStreamingCall(method.Untyped, null, options, request);
                 return (call, call.ResponseStream);
             },
             waitTimeout,
@@ -145,7 +146,7 @@ public sealed class RpcChannels : IDisposable
     /// <inheritdoc cref="StreamAsync"/>
     internal async IAsyncEnumerable<TResponse> DuplexAsync<TRequest, TResponse>(
         string address,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         IAsyncEnumerable<TRequest> requests,
         TimeSpan waitTimeout,
         string nodeId,
@@ -158,12 +159,12 @@ public sealed class RpcChannels : IDisposable
         var sending = Task.CompletedTask;
         try
         {
-            var responses = ReceiveAsync(
+            var responses = ReceiveAsync<TResponse>(
                 address,
                 nodeId,
                 (invoker, options) =>
                 {
-                    var call = invoker.AsyncDuplexStreamingCall(method, null, options);
+                    var call = invoker.AsyncDuplexStreamingCall(method.Untyped, null, options);
                     sending = SendAsync(call.RequestStream, requests, linked.Token);
                     return (call, call.ResponseStream);
                 },
@@ -182,7 +183,11 @@ public sealed class RpcChannels : IDisposable
         }
     }
 
-    private static async Task SendAsync<T>(IClientStreamWriter<T> stream, IAsyncEnumerable<T> requests, CancellationToken cancellation)
+    private static async Task SendAsync(
+        IClientStreamWriter<object> stream,
+        IAsyncEnumerable<object> requests,
+        CancellationToken cancellation
+    )
     {
         await foreach (var request in requests.WithCancellation(cancellation))
         {
@@ -195,7 +200,7 @@ public sealed class RpcChannels : IDisposable
     private async IAsyncEnumerable<TResponse> ReceiveAsync<TResponse>(
         string address,
         string? nodeId,
-        Func<CallInvoker, CallOptions, (IDisposable Call, IAsyncStreamReader<TResponse> Responses)> start,
+        Func<CallInvoker, CallOptions, (IDisposable Call, IAsyncStreamReader<object> Responses)> start,
         TimeSpan waitTimeout,
         [EnumeratorCancellation] CancellationToken cancellation
     )
@@ -211,7 +216,7 @@ public sealed class RpcChannels : IDisposable
                 while (await MoveNextAsync(responses, address, waitTimeout, first.Token, cancellation))
                 {
                     first.CancelAfter(Timeout.InfiniteTimeSpan);
-                    yield return responses.Current;
+                    yield return (TResponse)responses.Current;
                 }
             }
         }
@@ -221,8 +226,8 @@ public sealed class RpcChannels : IDisposable
         }
     }
 
-    private static async Task<bool> MoveNextAsync<T>(
-        IAsyncStreamReader<T> stream,
+    private static async Task<bool> MoveNextAsync(
+        IAsyncStreamReader<object> stream,
         string address,
         TimeSpan waitTimeout,
         CancellationToken timeout,

@@ -11,7 +11,7 @@ internal static class UnaryCall
     internal static async Task<TResponse> InvokeAsync<TRequest, TResponse>(
         GrpcChannel channel,
         string address,
-        Method<TRequest, TResponse> method,
+        RpcMethod<TRequest, TResponse> method,
         TRequest request,
         TimeSpan timeout,
         TimeProvider time,
@@ -27,8 +27,8 @@ internal static class UnaryCall
         {
             using var call = channel
                 .CreateCallInvoker()
-                .AsyncUnaryCall(method, null, new CallOptions(headers, cancellationToken: linked.Token), request);
-            return await call.ResponseAsync;
+                .AsyncUnaryCall(method.Untyped, null, new CallOptions(headers, cancellationToken: linked.Token), request);
+            return (TResponse)await call.ResponseAsync;
         }
         catch (RpcException failure)
         {

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Swarm.Rpc.Volumes;
 using Swarm.Rpc.Wire;
 
@@ -9,60 +8,27 @@ internal sealed partial class RpcCalls
     private IVolumeHost Volumes => Available(services().Volumes);
 
     /// <summary>Workers may only read what a manager has offered to them.</summary>
-    internal ServerServiceDefinition BindVolumes() =>
-        ServerServiceDefinition
-            .CreateBuilder()
-            .AddMethod(
-                VolumeMethods.List,
-                Unary(VolumeMethods.List, CallPolicy.Manager, (_, query, _, token) => Volumes.ListAsync(query, token))
+    private void BindVolumes()
+    {
+        Unary(VolumeMethods.List, CallPolicy.Manager, (_, query, _, token) => Volumes.ListAsync(query, token));
+        Unary(VolumeMethods.Offer, CallPolicy.Manager, (_, offer, _, token) => Volumes.OfferAsync(offer, token));
+        Unary(VolumeMethods.Pull, CallPolicy.Manager, (_, pull, _, token) => Volumes.PullAsync(pull, token));
+        Unary(VolumeMethods.Refresh, CallPolicy.Manager, (_, pass, _, token) => Volumes.RefreshAsync(pass, token));
+        Unary(VolumeMethods.Change, CallPolicy.Manager, (_, change, _, token) => ChangeCopyAsync(change, token));
+        Duplex(VolumeMethods.Import, CallPolicy.Manager, (_, messages, call) =>
+            ByteCall.AnswerAsync<VolumeImport>(messages, (import, input, _, token) => Volumes.ImportAsync(import, input, token), call)
+        );
+        Duplex(VolumeMethods.Export, CallPolicy.Manager, (_, messages, call) =>
+            ByteCall.AnswerAsync<VolumeExport>(messages, (export, _, output, token) => Volumes.ExportAsync(export, output, token), call)
+        );
+        Duplex(VolumeMethods.Send, CallPolicy.Node, (caller, messages, call) =>
+            ByteCall.AnswerAsync<VolumePull>(
+                messages,
+                (pull, input, output, token) => Volumes.SendAsync(caller.NodeId, pull, input, output, token),
+                call
             )
-            .AddMethod(
-                VolumeMethods.Offer,
-                Unary(VolumeMethods.Offer, CallPolicy.Manager, (_, offer, _, token) => Volumes.OfferAsync(offer, token))
-            )
-            .AddMethod(
-                VolumeMethods.Pull,
-                Unary(VolumeMethods.Pull, CallPolicy.Manager, (_, pull, _, token) => Volumes.PullAsync(pull, token))
-            )
-            .AddMethod(
-                VolumeMethods.Refresh,
-                Unary(VolumeMethods.Refresh, CallPolicy.Manager, (_, pass, _, token) => Volumes.RefreshAsync(pass, token))
-            )
-            .AddMethod(
-                VolumeMethods.Change,
-                Unary(VolumeMethods.Change, CallPolicy.Manager, (_, change, _, token) => ChangeCopyAsync(change, token))
-            )
-            .AddMethod(
-                VolumeMethods.Import,
-                Duplex(VolumeMethods.Import, CallPolicy.Manager, (_, messages, call) =>
-                    ByteCall.AnswerAsync<VolumeImport>(
-                        messages,
-                        (import, input, _, token) => Volumes.ImportAsync(import, input, token),
-                        call
-                    )
-                )
-            )
-            .AddMethod(
-                VolumeMethods.Export,
-                Duplex(VolumeMethods.Export, CallPolicy.Manager, (_, messages, call) =>
-                    ByteCall.AnswerAsync<VolumeExport>(
-                        messages,
-                        (export, _, output, token) => Volumes.ExportAsync(export, output, token),
-                        call
-                    )
-                )
-            )
-            .AddMethod(
-                VolumeMethods.Send,
-                Duplex(VolumeMethods.Send, CallPolicy.Node, (caller, messages, call) =>
-                    ByteCall.AnswerAsync<VolumePull>(
-                        messages,
-                        (pull, input, output, token) => Volumes.SendAsync(caller.NodeId, pull, input, output, token),
-                        call
-                    )
-                )
-            )
-            .Build();
+        );
+    }
 
     private async Task<CopyChanged> ChangeCopyAsync(CopyChange change, CancellationToken cancellation)
     {

@@ -22,194 +22,111 @@ internal sealed partial class RpcCalls(
     CancellationToken stopping
 )
 {
-    internal ServerServiceDefinition Bind() =>
-        ServerServiceDefinition
-            .CreateBuilder()
-            .AddMethod(
-                RpcMethods.Session,
-                Streaming(RpcMethods.Session, CallPolicy.Node, (caller, request, cancellation) =>
-                    Available(services().Dispatcher).SessionAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Heartbeat,
-                Unary(RpcMethods.Heartbeat, CallPolicy.Node, (caller, request, _, cancellation) =>
-                    Available(services().Dispatcher).HeartbeatAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.UpdateTaskStatus,
-                Unary(RpcMethods.UpdateTaskStatus, CallPolicy.Node, async (caller, request, _, cancellation) =>
-                {
-                    await Available(services().Dispatcher).UpdateTaskStatusAsync(caller, request, cancellation);
-                    return new UpdateTaskStatusResponse();
-                })
-            )
-            .AddMethod(
-                RpcMethods.AcknowledgeNetworks,
-                Unary(RpcMethods.AcknowledgeNetworks, CallPolicy.Node, async (caller, request, _, cancellation) =>
-                {
-                    await Available(services().Dispatcher).AcknowledgeNetworksAsync(caller, request, cancellation);
-                    return new AcknowledgeNetworksResponse();
-                })
-            )
-            .AddMethod(
-                RpcMethods.FindNetwork,
-                Unary(RpcMethods.FindNetwork, CallPolicy.Node, (caller, request, _, cancellation) =>
-                    Available(services().Dispatcher).FindNetworkAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.AttachNetwork,
-                Unary(RpcMethods.AttachNetwork, CallPolicy.Node, (caller, request, _, cancellation) =>
-                    Available(services().Dispatcher).AttachNetworkAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.DetachNetwork,
-                Unary(RpcMethods.DetachNetwork, CallPolicy.Node, async (caller, request, _, cancellation) =>
-                {
-                    await Available(services().Dispatcher).DetachNetworkAsync(caller, request, cancellation);
-                    return new DetachNetworkResponse();
-                })
-            )
-            .AddMethod(
-                RpcMethods.GetRootCertificate,
-                Unary(RpcMethods.GetRootCertificate, CallPolicy.Anyone, (_, _, _, cancellation) =>
-                    Available(services().NodeCa).GetRootCertificateAsync(cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.IssueCertificate,
-                Unary(RpcMethods.IssueCertificate, CallPolicy.Joining, (_, request, context, cancellation) =>
-                    joins.RecordAsync(Caller.Of(context).Address, () =>
-                        Available(services().NodeCa).IssueCertificateAsync(request, cancellation)
-                    )
-                )
-            )
-            .AddMethod(
-                RpcMethods.RenewCertificate,
-                Unary(RpcMethods.RenewCertificate, CallPolicy.Renewing, (caller, request, context, cancellation) =>
-                    Available(services().NodeCa).RenewCertificateAsync(caller, gate.HasExpired(Caller.Of(context)), request, cancellation)
-                )
-            )
-            .AddMethod(RpcMethods.JoinManager, Unary(RpcMethods.JoinManager, CallPolicy.Manager, (caller, request, context, cancellation) =>
-                {
-                    var address = PeerAddress.Resolve(request.Address, Caller.Of(context).Address);
-                    return Available(services().Membership).JoinManagerAsync(caller, request with { Address = address }, cancellation);
-                }))
-            .AddMethod(
-                RpcMethods.LeaveManager,
-                Unary(RpcMethods.LeaveManager, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Membership).LeaveManagerAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.TransferLeadership,
-                Unary(RpcMethods.TransferLeadership, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Membership).TransferLeadershipAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(RpcMethods.Meet, Unary(RpcMethods.Meet, CallPolicy.Node, Meet))
-            .AddMethod(
-                RpcMethods.TaskLogs,
-                Streaming(RpcMethods.TaskLogs, CallPolicy.Manager, (caller, request, cancellation) =>
-                    Available(services().Work).LogsAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Exec,
-                Duplex(RpcMethods.Exec, CallPolicy.Manager, (caller, input, cancellation) =>
-                    Available(services().Work).ExecAsync(caller, input, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Archive,
-                Duplex(RpcMethods.Archive, CallPolicy.Manager, (caller, input, cancellation) =>
-                    Available(services().Work).ArchiveAsync(caller, input, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Networks,
-                Streaming(RpcMethods.Networks, CallPolicy.Manager, (caller, request, cancellation) =>
-                    Available(services().Work).NetworksAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Checkup,
-                Unary(RpcMethods.Checkup, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).CheckupAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Audit,
-                Unary(RpcMethods.Audit, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).AuditAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.FindImage,
-                Unary(RpcMethods.FindImage, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).FindImageAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Paths,
-                Unary(RpcMethods.Paths, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).PathsAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.PruneNode,
-                Unary(RpcMethods.PruneNode, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).PruneAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.NodeLoad,
-                Unary(RpcMethods.NodeLoad, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).LoadAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.Floating,
-                Unary(RpcMethods.Floating, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().Work).FloatingAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.FindImageHolders,
-                Unary(RpcMethods.FindImageHolders, CallPolicy.Node, (caller, request, _, cancellation) =>
-                    Available(services().ImageDirectory).FindHoldersAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.FindImageTag,
-                Unary(RpcMethods.FindImageTag, CallPolicy.Node, (caller, request, _, cancellation) =>
-                    Available(services().ImageDirectory).FindTagAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.CheckDeparture,
-                Unary(RpcMethods.CheckDeparture, CallPolicy.Node, (caller, _, _, cancellation) =>
-                    Available(services().CheckDeparture)(caller.NodeId, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.CallUpdateHook,
-                Unary(RpcMethods.CallUpdateHook, CallPolicy.Node, (_, request, _, cancellation) =>
-                    Available(services().UpdateHooks).CallHookAsync(request, cancellation)
-                )
-            )
-            .AddMethod(
-                RpcMethods.StoreBlob,
-                Unary(RpcMethods.StoreBlob, CallPolicy.Manager, (caller, request, _, cancellation) =>
-                    Available(services().RegistryStorage).StoreBlobAsync(caller, request, cancellation)
-                )
-            )
-            .AddMethod(RpcMethods.Consensus, Unary(RpcMethods.Consensus, CallPolicy.Manager, ConsensusAsync))
-            .AddMethod(RpcMethods.ConsensusLink, LinkAsync)
-            .Build();
+    private readonly ServerServiceDefinition.Builder _methods = ServerServiceDefinition.CreateBuilder();
+
+    internal ServerServiceDefinition Bind()
+    {
+        Streaming(RpcMethods.Session, CallPolicy.Node, (caller, request, cancellation) =>
+            Available(services().Dispatcher).SessionAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Heartbeat, CallPolicy.Node, (caller, request, _, cancellation) =>
+            Available(services().Dispatcher).HeartbeatAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.UpdateTaskStatus, CallPolicy.Node, async (caller, request, _, cancellation) =>
+        {
+            await Available(services().Dispatcher).UpdateTaskStatusAsync(caller, request, cancellation);
+            return new UpdateTaskStatusResponse();
+        });
+        Unary(RpcMethods.AcknowledgeNetworks, CallPolicy.Node, async (caller, request, _, cancellation) =>
+        {
+            await Available(services().Dispatcher).AcknowledgeNetworksAsync(caller, request, cancellation);
+            return new AcknowledgeNetworksResponse();
+        });
+        Unary(RpcMethods.FindNetwork, CallPolicy.Node, (caller, request, _, cancellation) =>
+            Available(services().Dispatcher).FindNetworkAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.AttachNetwork, CallPolicy.Node, (caller, request, _, cancellation) =>
+            Available(services().Dispatcher).AttachNetworkAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.DetachNetwork, CallPolicy.Node, async (caller, request, _, cancellation) =>
+        {
+            await Available(services().Dispatcher).DetachNetworkAsync(caller, request, cancellation);
+            return new DetachNetworkResponse();
+        });
+        Unary(RpcMethods.GetRootCertificate, CallPolicy.Anyone, (_, _, _, cancellation) =>
+            Available(services().NodeCa).GetRootCertificateAsync(cancellation)
+        );
+        Unary(RpcMethods.IssueCertificate, CallPolicy.Joining, (_, request, context, cancellation) =>
+            joins.RecordAsync(Caller.Of(context).Address, () => Available(services().NodeCa).IssueCertificateAsync(request, cancellation))
+        );
+        Unary(RpcMethods.RenewCertificate, CallPolicy.Renewing, (caller, request, context, cancellation) =>
+            Available(services().NodeCa).RenewCertificateAsync(caller, gate.HasExpired(Caller.Of(context)), request, cancellation)
+        );
+        Unary(RpcMethods.JoinManager, CallPolicy.Manager, (caller, request, context, cancellation) =>
+        {
+            var address = PeerAddress.Resolve(request.Address, Caller.Of(context).Address);
+            return Available(services().Membership).JoinManagerAsync(caller, request with { Address = address }, cancellation);
+        });
+        Unary(RpcMethods.LeaveManager, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Membership).LeaveManagerAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.TransferLeadership, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Membership).TransferLeadershipAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Meet, CallPolicy.Node, Meet);
+        Streaming(RpcMethods.TaskLogs, CallPolicy.Manager, (caller, request, cancellation) =>
+            Available(services().Work).LogsAsync(caller, request, cancellation)
+        );
+        Duplex(RpcMethods.Exec, CallPolicy.Manager, (caller, input, cancellation) =>
+            Available(services().Work).ExecAsync(caller, input, cancellation)
+        );
+        Duplex(RpcMethods.Archive, CallPolicy.Manager, (caller, input, cancellation) =>
+            Available(services().Work).ArchiveAsync(caller, input, cancellation)
+        );
+        Streaming(RpcMethods.Networks, CallPolicy.Manager, (caller, request, cancellation) =>
+            Available(services().Work).NetworksAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Checkup, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).CheckupAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Audit, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).AuditAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.FindImage, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).FindImageAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Paths, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).PathsAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.PruneNode, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).PruneAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.NodeLoad, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).LoadAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Floating, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).FloatingAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.FindImageHolders, CallPolicy.Node, (caller, request, _, cancellation) =>
+            Available(services().ImageDirectory).FindHoldersAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.FindImageTag, CallPolicy.Node, (caller, request, _, cancellation) =>
+            Available(services().ImageDirectory).FindTagAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.CheckDeparture, CallPolicy.Node, (caller, _, _, cancellation) =>
+            Available(services().CheckDeparture)(caller.NodeId, cancellation)
+        );
+        Unary(RpcMethods.CallUpdateHook, CallPolicy.Node, (_, request, _, cancellation) =>
+            Available(services().UpdateHooks).CallHookAsync(request, cancellation)
+        );
+        Unary(RpcMethods.StoreBlob, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().RegistryStorage).StoreBlobAsync(caller, request, cancellation)
+        );
+        Unary(RpcMethods.Consensus, CallPolicy.Manager, ConsensusAsync);
+        _methods.AddMethod(RpcMethods.ConsensusLink, LinkAsync);
+        BindVolumes();
+        return _methods.Build();
+    }
 
     private async Task<OpaqueBytes> ConsensusAsync(
         NodeIdentity caller,
@@ -288,19 +205,18 @@ internal sealed partial class RpcCalls(
         }
     }
 
-    private UnaryServerMethod<TRequest, TResponse> Unary<TRequest, TResponse>(
-        Method<TRequest, TResponse> method,
+    private void Unary<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method,
         CallPolicy policy,
         Func<NodeIdentity, TRequest, ServerCallContext, CancellationToken, Task<TResponse>> answer
     )
         where TRequest : class
-        where TResponse : class =>
-        async (request, context) =>
+        where TResponse : class => _methods.AddMethod(method.Untyped, async Task<object> (object request, ServerCallContext context) =>
         {
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
             try
             {
-                return await answer(gate.Authorize(Caller.Of(context), policy, method.FullName), request, context, linked.Token);
+                return await answer(gate.Authorize(Caller.Of(context), policy, method.FullName), (TRequest)request, context, linked.Token);
             }
             catch (RpcFault fault)
             {
@@ -310,47 +226,60 @@ internal sealed partial class RpcCalls(
             {
                 throw FaultTrailers.ToException(Stopping());
             }
-        };
+        });
 
-    private ServerStreamingServerMethod<TRequest, TResponse> Streaming<TRequest, TResponse>(
-        Method<TRequest, TResponse> method,
+    private void Streaming<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method,
         CallPolicy policy,
         Func<NodeIdentity, TRequest, CancellationToken, IAsyncEnumerable<TResponse>> answer
     )
         where TRequest : class
         where TResponse : class =>
-        async (request, writer, context) =>
-        {
-            using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
-            try
-            {
-                var messages = answer(gate.Authorize(Caller.Of(context), policy, method.FullName), request, linked.Token);
-                await foreach (var message in messages.WithCancellation(linked.Token))
-                {
-                    await writer.WriteAsync(message, linked.Token);
-                }
-            }
-            catch (RpcFault fault)
-            {
-                throw FaultTrailers.ToException(fault);
-            }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                throw FaultTrailers.ToException(Stopping());
-            }
-        };
+        _methods.AddMethod(method.Untyped, (object request, IServerStreamWriter<object> writer, ServerCallContext context) =>
+            SendAsync(method, policy, writer, context, (caller, cancellation) => answer(caller, (TRequest)request, cancellation))
+        );
 
-    private DuplexStreamingServerMethod<TRequest, TResponse> Duplex<TRequest, TResponse>(
-        Method<TRequest, TResponse> method,
+    private void Duplex<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method,
         CallPolicy policy,
         Func<NodeIdentity, IAsyncEnumerable<TRequest>, CancellationToken, IAsyncEnumerable<TResponse>> answer
     )
         where TRequest : class
         where TResponse : class =>
-        (reader, writer, context) =>
-            Streaming<TRequest, TResponse>(method, policy, (caller, _, cancellation) =>
-                answer(caller, reader.ReadAllAsync(CancellationToken.None), cancellation)
-            )(null!, writer, context);
+        _methods.AddMethod(
+            method.Untyped,
+            (IAsyncStreamReader<object> reader, IServerStreamWriter<object> writer, ServerCallContext context) =>
+                SendAsync(method, policy, writer, context, (caller, cancellation) =>
+                    answer(caller, reader.ReadAllAsync(CancellationToken.None).Cast<TRequest>(), cancellation)
+                )
+        );
+
+    private async Task SendAsync(
+        IMethod method,
+        CallPolicy policy,
+        IServerStreamWriter<object> writer,
+        ServerCallContext context,
+        Func<NodeIdentity, CancellationToken, IAsyncEnumerable<object>> answer
+    )
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        try
+        {
+            var messages = answer(gate.Authorize(Caller.Of(context), policy, method.FullName), linked.Token);
+            await foreach (var message in messages.WithCancellation(linked.Token))
+            {
+                await writer.WriteAsync(message, linked.Token);
+            }
+        }
+        catch (RpcFault fault)
+        {
+            throw FaultTrailers.ToException(fault);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw FaultTrailers.ToException(Stopping());
+        }
+    }
 
     private static RpcFault Stopping() => new(RpcStatus.Unavailable, "this node is stopping");
 

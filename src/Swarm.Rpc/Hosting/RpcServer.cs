@@ -67,7 +67,6 @@ public sealed class RpcServer : IAsyncDisposable
             _stopping.Token
         );
         _app.MapGrpcService(calls.Bind());
-        _app.MapGrpcService(calls.BindVolumes());
         new ImageEndpoints(gate, () => _services, time, _stopping.Token).Map(_app);
     }
 

@@ -39,4 +39,7 @@ internal static class Marshallers
                 }
             }
         );
+
+    internal static Marshaller<object> Untyped<T>(Marshaller<T> typed)
+        where T : class => new((value, context) => typed.ContextualSerializer((T)value, context), typed.ContextualDeserializer);
 }

@@ -14,7 +14,7 @@ namespace Swarm.Rpc.Wire;
 /// <summary>All RPC methods between nodes. Their names are part of the wire format and must not change.</summary>
 internal static class RpcMethods
 {
-    internal static readonly Method<SessionRequest, SessionMessage> Session = new(
+    internal static readonly RpcMethod<SessionRequest, SessionMessage> Session = new(
         MethodType.ServerStreaming,
         "swarm.Dispatcher",
         "Session",
@@ -22,69 +22,69 @@ internal static class RpcMethods
         Marshallers.Of<SessionMessage>()
     );
 
-    internal static readonly Method<HeartbeatRequest, HeartbeatResponse> Heartbeat = Unary<HeartbeatRequest, HeartbeatResponse>(
+    internal static readonly RpcMethod<HeartbeatRequest, HeartbeatResponse> Heartbeat = Unary<HeartbeatRequest, HeartbeatResponse>(
         "swarm.Dispatcher",
         "Heartbeat"
     );
 
-    internal static readonly Method<UpdateTaskStatusRequest, UpdateTaskStatusResponse> UpdateTaskStatus = Unary<
+    internal static readonly RpcMethod<UpdateTaskStatusRequest, UpdateTaskStatusResponse> UpdateTaskStatus = Unary<
         UpdateTaskStatusRequest,
         UpdateTaskStatusResponse
     >("swarm.Dispatcher", "UpdateTaskStatus");
 
-    internal static readonly Method<AcknowledgeNetworksRequest, AcknowledgeNetworksResponse> AcknowledgeNetworks = Unary<
+    internal static readonly RpcMethod<AcknowledgeNetworksRequest, AcknowledgeNetworksResponse> AcknowledgeNetworks = Unary<
         AcknowledgeNetworksRequest,
         AcknowledgeNetworksResponse
     >("swarm.Dispatcher", "AcknowledgeNetworks");
 
-    internal static readonly Method<FindNetworkRequest, FindNetworkResponse> FindNetwork = Unary<FindNetworkRequest, FindNetworkResponse>(
-        "swarm.Dispatcher",
-        "FindNetwork"
-    );
+    internal static readonly RpcMethod<FindNetworkRequest, FindNetworkResponse> FindNetwork = Unary<
+        FindNetworkRequest,
+        FindNetworkResponse
+    >("swarm.Dispatcher", "FindNetwork");
 
-    internal static readonly Method<AttachNetworkRequest, AttachNetworkResponse> AttachNetwork = Unary<
+    internal static readonly RpcMethod<AttachNetworkRequest, AttachNetworkResponse> AttachNetwork = Unary<
         AttachNetworkRequest,
         AttachNetworkResponse
     >("swarm.Dispatcher", "AttachNetwork");
 
-    internal static readonly Method<DetachNetworkRequest, DetachNetworkResponse> DetachNetwork = Unary<
+    internal static readonly RpcMethod<DetachNetworkRequest, DetachNetworkResponse> DetachNetwork = Unary<
         DetachNetworkRequest,
         DetachNetworkResponse
     >("swarm.Dispatcher", "DetachNetwork");
 
-    internal static readonly Method<RootCertificateRequest, RootCertificateResponse> GetRootCertificate = Unary<
+    internal static readonly RpcMethod<RootCertificateRequest, RootCertificateResponse> GetRootCertificate = Unary<
         RootCertificateRequest,
         RootCertificateResponse
     >("swarm.NodeCa", "GetRootCertificate");
 
-    internal static readonly Method<IssueCertificateRequest, IssuedCertificate> IssueCertificate = Unary<
+    internal static readonly RpcMethod<IssueCertificateRequest, IssuedCertificate> IssueCertificate = Unary<
         IssueCertificateRequest,
         IssuedCertificate
     >("swarm.NodeCa", "IssueCertificate");
 
-    internal static readonly Method<RenewCertificateRequest, IssuedCertificate> RenewCertificate = Unary<
+    internal static readonly RpcMethod<RenewCertificateRequest, IssuedCertificate> RenewCertificate = Unary<
         RenewCertificateRequest,
         IssuedCertificate
     >("swarm.NodeCa", "RenewCertificate");
 
-    internal static readonly Method<JoinManagerRequest, JoinManagerResponse> JoinManager = Unary<JoinManagerRequest, JoinManagerResponse>(
-        "swarm.Membership",
-        "JoinManager"
-    );
+    internal static readonly RpcMethod<JoinManagerRequest, JoinManagerResponse> JoinManager = Unary<
+        JoinManagerRequest,
+        JoinManagerResponse
+    >("swarm.Membership", "JoinManager");
 
-    internal static readonly Method<LeaveManagerRequest, LeaveManagerResponse> LeaveManager = Unary<
+    internal static readonly RpcMethod<LeaveManagerRequest, LeaveManagerResponse> LeaveManager = Unary<
         LeaveManagerRequest,
         LeaveManagerResponse
     >("swarm.Membership", "LeaveManager");
 
-    internal static readonly Method<TransferLeadershipRequest, TransferLeadershipResponse> TransferLeadership = Unary<
+    internal static readonly RpcMethod<TransferLeadershipRequest, TransferLeadershipResponse> TransferLeadership = Unary<
         TransferLeadershipRequest,
         TransferLeadershipResponse
     >("swarm.Membership", "TransferLeadership");
 
-    internal static readonly Method<MeetRequest, MeetResponse> Meet = Unary<MeetRequest, MeetResponse>("swarm.Membership", "Meet");
+    internal static readonly RpcMethod<MeetRequest, MeetResponse> Meet = Unary<MeetRequest, MeetResponse>("swarm.Membership", "Meet");
 
-    internal static readonly Method<OpaqueBytes, OpaqueBytes> Consensus = new(
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Consensus = new(
         MethodType.Unary,
         "swarm.Consensus",
         "Call",
@@ -96,7 +96,7 @@ internal static class RpcMethods
     /// Transfers many consensus messages over one stream (<see cref="Links.LinkFrame"/>). The first response is empty
     /// and confirms that the link is open.
     /// </summary>
-    internal static readonly Method<OpaqueBytes, OpaqueBytes> ConsensusLink = new(
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> ConsensusLink = new(
         MethodType.DuplexStreaming,
         "swarm.Consensus",
         "Link",
@@ -104,7 +104,7 @@ internal static class RpcMethods
         Marshallers.Opaque
     );
 
-    internal static readonly Method<TaskLogRequest, LogBatch> TaskLogs = new(
+    internal static readonly RpcMethod<TaskLogRequest, LogBatch> TaskLogs = new(
         MethodType.ServerStreaming,
         "swarm.NodeWork",
         "Logs",
@@ -112,7 +112,7 @@ internal static class RpcMethods
         Marshallers.Of<LogBatch>()
     );
 
-    internal static readonly Method<ExecInput, ExecOutput> Exec = new(
+    internal static readonly RpcMethod<ExecInput, ExecOutput> Exec = new(
         MethodType.DuplexStreaming,
         "swarm.NodeWork",
         "Exec",
@@ -120,7 +120,7 @@ internal static class RpcMethods
         Marshallers.Of<ExecOutput>()
     );
 
-    internal static readonly Method<ArchiveInput, ArchiveOutput> Archive = new(
+    internal static readonly RpcMethod<ArchiveInput, ArchiveOutput> Archive = new(
         MethodType.DuplexStreaming,
         "swarm.NodeWork",
         "Archive",
@@ -128,7 +128,7 @@ internal static class RpcMethods
         Marshallers.Of<ArchiveOutput>()
     );
 
-    internal static readonly Method<NetworkStateRequest, NetworkState> Networks = new(
+    internal static readonly RpcMethod<NetworkStateRequest, NetworkState> Networks = new(
         MethodType.ServerStreaming,
         "swarm.NodeWork",
         "Networks",
@@ -136,61 +136,61 @@ internal static class RpcMethods
         Marshallers.Of<NetworkState>()
     );
 
-    internal static readonly Method<CheckupRequest, CheckupResponse> Checkup = Unary<CheckupRequest, CheckupResponse>(
+    internal static readonly RpcMethod<CheckupRequest, CheckupResponse> Checkup = Unary<CheckupRequest, CheckupResponse>(
         "swarm.NodeWork",
         "Checkup"
     );
 
-    internal static readonly Method<AuditQuery, AuditResponse> Audit = Unary<AuditQuery, AuditResponse>("swarm.NodeWork", "Audit");
+    internal static readonly RpcMethod<AuditQuery, AuditResponse> Audit = Unary<AuditQuery, AuditResponse>("swarm.NodeWork", "Audit");
 
-    internal static readonly Method<FindImageRequest, FindImageResponse> FindImage = Unary<FindImageRequest, FindImageResponse>(
+    internal static readonly RpcMethod<FindImageRequest, FindImageResponse> FindImage = Unary<FindImageRequest, FindImageResponse>(
         "swarm.NodeWork",
         "FindImage"
     );
 
-    internal static readonly Method<PruneNodeRequest, PruneNodeResponse> PruneNode = Unary<PruneNodeRequest, PruneNodeResponse>(
+    internal static readonly RpcMethod<PruneNodeRequest, PruneNodeResponse> PruneNode = Unary<PruneNodeRequest, PruneNodeResponse>(
         "swarm.NodeWork",
         "Prune"
     );
 
-    internal static readonly Method<MountSourcesRequest, MountSources> Paths = Unary<MountSourcesRequest, MountSources>(
+    internal static readonly RpcMethod<MountSourcesRequest, MountSources> Paths = Unary<MountSourcesRequest, MountSources>(
         "swarm.NodeWork",
         "Paths"
     );
 
-    internal static readonly Method<NodeLoadRequest, NodeLoad> NodeLoad = Unary<NodeLoadRequest, NodeLoad>("swarm.NodeWork", "Load");
+    internal static readonly RpcMethod<NodeLoadRequest, NodeLoad> NodeLoad = Unary<NodeLoadRequest, NodeLoad>("swarm.NodeWork", "Load");
 
-    internal static readonly Method<FloatingRequest, FloatingResponse> Floating = Unary<FloatingRequest, FloatingResponse>(
+    internal static readonly RpcMethod<FloatingRequest, FloatingResponse> Floating = Unary<FloatingRequest, FloatingResponse>(
         "swarm.NodeWork",
         "Floating"
     );
 
-    internal static readonly Method<FindHoldersRequest, FindHoldersResponse> FindImageHolders = Unary<
+    internal static readonly RpcMethod<FindHoldersRequest, FindHoldersResponse> FindImageHolders = Unary<
         FindHoldersRequest,
         FindHoldersResponse
     >("swarm.Images", "FindHolders");
 
-    internal static readonly Method<FindImageRequest, FindImageResponse> FindImageTag = Unary<FindImageRequest, FindImageResponse>(
+    internal static readonly RpcMethod<FindImageRequest, FindImageResponse> FindImageTag = Unary<FindImageRequest, FindImageResponse>(
         "swarm.Images",
         "FindTag"
     );
 
-    internal static readonly Method<DepartureRequest, DepartureResponse> CheckDeparture = Unary<DepartureRequest, DepartureResponse>(
+    internal static readonly RpcMethod<DepartureRequest, DepartureResponse> CheckDeparture = Unary<DepartureRequest, DepartureResponse>(
         "swarm.Inventory",
         "CheckDeparture"
     );
 
-    internal static readonly Method<UpdateHookRequest, UpdateHookResponse> CallUpdateHook = Unary<UpdateHookRequest, UpdateHookResponse>(
+    internal static readonly RpcMethod<UpdateHookRequest, UpdateHookResponse> CallUpdateHook = Unary<UpdateHookRequest, UpdateHookResponse>(
         "swarm.Images",
         "CallHook"
     );
 
-    internal static readonly Method<StoreBlobRequest, StoreBlobResponse> StoreBlob = Unary<StoreBlobRequest, StoreBlobResponse>(
+    internal static readonly RpcMethod<StoreBlobRequest, StoreBlobResponse> StoreBlob = Unary<StoreBlobRequest, StoreBlobResponse>(
         "swarm.Registry",
         "StoreBlob"
     );
 
-    internal static Method<TRequest, TResponse> Unary<TRequest, TResponse>(string service, string name)
+    internal static RpcMethod<TRequest, TResponse> Unary<TRequest, TResponse>(string service, string name)
         where TRequest : class
         where TResponse : class => new(MethodType.Unary, service, name, Marshallers.Of<TRequest>(), Marshallers.Of<TResponse>());
 }

@@ -9,15 +9,15 @@ internal static class VolumeMethods
 {
     private const string Service = "swarm.Volumes";
 
-    internal static readonly Method<CopyQuery, CopyList> List = RpcMethods.Unary<CopyQuery, CopyList>(Service, "List");
-    internal static readonly Method<VolumeOffer, OfferedVolume> Offer = RpcMethods.Unary<VolumeOffer, OfferedVolume>(Service, "Offer");
-    internal static readonly Method<VolumePull, PassProgress> Pull = RpcMethods.Unary<VolumePull, PassProgress>(Service, "Pull");
-    internal static readonly Method<StandbyPass, PassProgress> Refresh = RpcMethods.Unary<StandbyPass, PassProgress>(Service, "Refresh");
-    internal static readonly Method<CopyChange, CopyChanged> Change = RpcMethods.Unary<CopyChange, CopyChanged>(Service, "Change");
-    internal static readonly Method<OpaqueBytes, OpaqueBytes> Send = Bytes("Send");
-    internal static readonly Method<OpaqueBytes, OpaqueBytes> Import = Bytes("Import");
-    internal static readonly Method<OpaqueBytes, OpaqueBytes> Export = Bytes("Export");
+    internal static readonly RpcMethod<CopyQuery, CopyList> List = RpcMethods.Unary<CopyQuery, CopyList>(Service, "List");
+    internal static readonly RpcMethod<VolumeOffer, OfferedVolume> Offer = RpcMethods.Unary<VolumeOffer, OfferedVolume>(Service, "Offer");
+    internal static readonly RpcMethod<VolumePull, PassProgress> Pull = RpcMethods.Unary<VolumePull, PassProgress>(Service, "Pull");
+    internal static readonly RpcMethod<StandbyPass, PassProgress> Refresh = RpcMethods.Unary<StandbyPass, PassProgress>(Service, "Refresh");
+    internal static readonly RpcMethod<CopyChange, CopyChanged> Change = RpcMethods.Unary<CopyChange, CopyChanged>(Service, "Change");
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Send = Bytes("Send");
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Import = Bytes("Import");
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Export = Bytes("Export");
 
-    private static Method<OpaqueBytes, OpaqueBytes> Bytes(string name) =>
+    private static RpcMethod<OpaqueBytes, OpaqueBytes> Bytes(string name) =>
         new(MethodType.DuplexStreaming, Service, name, Marshallers.Opaque, Marshallers.Opaque);
 }
