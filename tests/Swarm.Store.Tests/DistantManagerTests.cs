@@ -108,7 +108,7 @@ public sealed class DistantManagerTests
     [InlineData(10, 1, 300, 75)]
     [InlineData(3, 1, 300, 75)]
     [InlineData(20, 2, 600, 150)]
-    [InlineData(20, 10, 600, 300)]
+    [InlineData(20, 10, 600, 150)]
     [InlineData(100_000, 1, 30_000, 75)]
     public void The_cluster_s_ticks_lengthen_the_timeouts(uint election, uint heartbeat, int timeout, int heartbeatPeriod)
     {

@@ -25,7 +25,7 @@ internal static class CoreTimeouts<TMember>
         // The core may read the range between the two writes, so the lower value must never exceed the upper one.
         range = new ElectionTimeout { LowerValue = Math.Min(lower, before.LowerValue), UpperValue = Math.Max(upper, before.UpperValue) };
         range = new ElectionTimeout { LowerValue = lower, UpperValue = upper };
-        HeartbeatThreshold(core) = limits.Heartbeat / limits.UpperElectionTimeout;
+        HeartbeatThreshold(core) = limits.HeartbeatShare;
         Volatile.Write(ref Drawn(core), lower + (int)((upper - lower) * Math.Clamp(draw, 0, 1)));
     }
 

@@ -132,7 +132,7 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
 
     private sealed class Configuration(RaftOptions options) : IClusterMemberConfiguration
     {
-        public double HeartbeatThreshold => options.Heartbeat / options.UpperElectionTimeout;
+        public double HeartbeatThreshold => options.HeartbeatShare;
 
         public ElectionTimeout ElectionTimeout =>
             new()

@@ -11,7 +11,7 @@ internal sealed class RaftLimits(RaftOptions options)
 {
     /// <summary>
     /// Longest round trip that does not lengthen the timeouts. A vote has time for three such round trips, and a
-    /// follower receives six heartbeats before it starts an election.
+    /// follower misses at least four heartbeats before it starts an election.
     /// </summary>
     internal static readonly TimeSpan Near = TimeSpan.FromMilliseconds(50);
 

@@ -95,4 +95,7 @@ public sealed record RaftOptions
 
     /// <summary>Time for which a leader that stepped down abstains from elections: two election rounds.</summary>
     public TimeSpan Abstention => 2 * UpperElectionTimeout;
+
+    /// <summary>The heartbeat as DotNext takes it. It multiplies this by the lower election timeout.</summary>
+    internal double HeartbeatShare => Heartbeat / LowerElectionTimeout;
 }

@@ -5,12 +5,12 @@ namespace Swarm.Store.Consensus.Raft;
 /// per election tick, and longer between distant managers; the leader sends a heartbeat every heartbeat tick.
 /// </summary>
 /// <param name="Election">0 if not set. Clamped to 10 to 1000.</param>
-/// <param name="Heartbeat">0 if not set. Clamped to a fifth of the election ticks.</param>
+/// <param name="Heartbeat">0 if not set. Clamped to a tenth of the election ticks.</param>
 public readonly record struct RaftTicks(uint Election, uint Heartbeat)
 {
     private const uint Shortest = 10,
         Longest = 1000;
-    private const double HeartbeatsPerElection = 5;
+    private const double HeartbeatsPerElection = 10;
 
     public static RaftTicks Default { get; } = new(Shortest, 1);
 
