@@ -1,12 +1,17 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Backup;
+using Swarm.Manager.Certificates;
+using Swarm.Manager.Checkups;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
+using Swarm.Manager.Images;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Networks;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Reaping;
 using Swarm.Manager.Scheduling;
+using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
@@ -33,7 +38,7 @@ public sealed partial class ManagerLoops(
     /// <summary>Reaches the volumes of the nodes. Without it, tasks still return to their data, but data cannot move.</summary>
     public VolumeDialer? Volumes { get; init; }
 
-    /// <summary>Without it, services are not scaled, follow no tag and get no certificates.</summary>
+    /// <summary>Without it, the cluster is not checked, and services are not scaled, follow no tag and get no certificates.</summary>
     public LeaderOutside? Outside { get; init; }
 
     /// <summary>Is told when a loop fails.</summary>
@@ -102,6 +107,14 @@ public sealed partial class ManagerLoops(
             term.RunAsync(new KeyRotationLoop()),
             dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),
             LabelFeatures.LeadAsync(term),
+            term.RunOutsideAsync("root rotation", _ =>
+                new RootRotationLoop(store, time, loggers.CreateLogger<RootRotationLoop>()).RunAsync
+            ),
+            term.RunOutsideAsync("awaited data", outside => new DataSearch(store, new ClusterPaths(store, outside.Nodes), time).RunAsync),
+            term.RunOutsideAsync("cluster conditions", _ => new ClusterConditions(store, Conditions, time).RunAsync),
+            term.RunOutsideAsync("floating addresses", outside =>
+                new FloatingConditions(store, new FloatingControl(store, outside.Nodes, time), Conditions, time).RunAsync
+            ),
             .. Others.Select(loop => term.RunAsync(loop.Name, loop.RunAsync)),
         ]);
     }

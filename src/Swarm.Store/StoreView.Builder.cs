@@ -79,14 +79,14 @@ public sealed partial record StoreView
         /// </summary>
         internal StoreView Build(long index)
         {
-            var byService = Task.Run(() => TaskIndex.Of(_tasks.Select(row => (row.Record.Id, row.Record.ServiceId))));
-            var byNode = Task.Run(() => TaskIndex.Of(_tasks.Select(row => (row.Record.Id, row.Record.NodeId))));
+            var byService = Task.Run(() => IdsByKey.Of(_tasks.Select(row => (row.Record.Id, row.Record.ServiceId))));
+            var byNode = Task.Run(() => IdsByKey.Of(_tasks.Select(row => (row.Record.Id, row.Record.NodeId))));
             var tasks = new Table<SwarmTask>.Builder(Table<SwarmTask>.Empty);
             _tasks.ForEach(tasks.Set);
             return Build(index, tasks.Build(), byService.GetAwaiter().GetResult(), byNode.GetAwaiter().GetResult());
         }
 
-        private StoreView Build(long index, Table<SwarmTask> tasks, TaskIndex byService, TaskIndex byNode) =>
+        private StoreView Build(long index, Table<SwarmTask> tasks, IdsByKey byService, IdsByKey byNode) =>
             new()
             {
                 Index = index,

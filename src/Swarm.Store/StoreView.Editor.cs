@@ -13,8 +13,8 @@ public sealed partial record StoreView
     {
         private StoreView _view = view;
         private Table<SwarmTask>.Builder? _tasks;
-        private TaskIndex.Editor? _byService;
-        private TaskIndex.Editor? _byNode;
+        private IdsByKey.Editor? _byService;
+        private IdsByKey.Editor? _byNode;
 
         internal IStoreObject? Find(TableKind table, string id) =>
             table == TableKind.Task && _tasks is not null ? _tasks.Find(id) : _view.Find(table, id);
@@ -68,8 +68,8 @@ public sealed partial record StoreView
         private void Begin()
         {
             _tasks ??= new Table<SwarmTask>.Builder(_view.Tasks);
-            _byService ??= new TaskIndex.Editor(_view.ByService);
-            _byNode ??= new TaskIndex.Editor(_view.ByNode);
+            _byService ??= new IdsByKey.Editor(_view.ByService);
+            _byNode ??= new IdsByKey.Editor(_view.ByNode);
         }
 
         private void Move(string id, SwarmTask? from, SwarmTask? to)

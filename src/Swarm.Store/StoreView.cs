@@ -24,8 +24,8 @@ public sealed partial record StoreView
     public Table<RegistryBlob> RegistryBlobs { get; private init; } = Table<RegistryBlob>.Empty;
     public Table<RegistryManifest> RegistryManifests { get; private init; } = Table<RegistryManifest>.Empty;
     public Table<RegistryTag> RegistryTags { get; private init; } = Table<RegistryTag>.Empty;
-    private TaskIndex ByService { get; init; } = TaskIndex.Empty;
-    private TaskIndex ByNode { get; init; } = TaskIndex.Empty;
+    private IdsByKey ByService { get; init; } = IdsByKey.Empty;
+    private IdsByKey ByNode { get; init; } = IdsByKey.Empty;
 
     /// <summary>Tables introduced by a newer version.</summary>
     private ImmutableSortedDictionary<TableKind, Table<OpaqueRecord>> Others { get; init; } =
@@ -33,6 +33,9 @@ public sealed partial record StoreView
 
     /// <summary>The cluster's own record, or <c>null</c> before `swarm init`.</summary>
     public Cluster? Cluster => Clusters.FirstOrDefault();
+
+    /// <summary>The number of services, tasks and volumes that have been read from any view of this store.</summary>
+    internal long Reads => new[] { Services.History, Tasks.History, Volumes.History }.Sum(history => history?.Family.Reads ?? 0);
 
     public IEnumerable<SwarmTask> TasksOfService(string serviceId) => ByService[serviceId].Select(id => Tasks.Find(id)!);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Security.Audit;
 using Swarm.Store;
@@ -73,7 +74,12 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
     private static Page Confirmation(PageAction action, string problem)
     {
         var input = action.Replicas is { } replicas
-            ? Html.Of($"""<input name="replicas" type="number" min="0" value="{replicas}" aria-label="Replicas" required autofocus>""")
+            ? Html.Of(
+                $"""
+                <input name="replicas" type="number" min="0" max="{ServiceValidation.MaxReplicas}"
+                value="{replicas}" aria-label="Replicas" required autofocus>
+                """
+            )
             : Html.Empty;
         return new(action.Question, action.Target.Kind + "s", _ => Html.Empty)
         {

@@ -63,7 +63,11 @@ internal sealed partial class UiRoutes(
         Task ShowAsync(Page page, int status = StatusCodes.Status200OK) =>
             EventStream.IsRequested(context.Request)
                 ? _live.SendAsync(context.Response, page, end)
-                : SendAsync(context.Response, Layout.Of(page, _live.Take(new ClusterLoad()), visitor.Entrance.Home, isReadOnly), status);
+                : SendAsync(
+                    context.Response,
+                    Layout.Of(page, _live.Take(page, new ClusterLoad()), visitor.Entrance.Home, isReadOnly),
+                    status
+                );
     }
 
     internal static Task SendAsync(HttpResponse response, Html html, int status)

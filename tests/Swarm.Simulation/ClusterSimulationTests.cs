@@ -88,8 +88,12 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_previously_failing_seed_with_volumes_succeeds() => Simulate(342, Scenario.Volumes);
 
-    /// <summary>A restore switched to its copy on a node that had just been removed (816), or had gone down (917).</summary>
+    /// <summary>
+    /// One of two candidates was chosen while the disk of the other was not mounted (19). A restore switched to its copy on a node that
+    /// had just been removed (816), or had gone down (917).
+    /// </summary>
     [Theory]
+    [InlineData(19)]
     [InlineData(816)]
     [InlineData(917)]
     public void Previously_failing_seeds_with_an_operator_succeed(int seed) => Simulate(seed, Scenario.Operators);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections.Features;
@@ -19,13 +20,17 @@ internal static class ApiClient
     /// <summary>The login UID of a process that no login has started.</summary>
     private const string NoLogin = "4294967295";
 
+    private static readonly ConditionalWeakTable<Socket, Caller> Known = [];
+
     /// <summary>Returns the caller of a request that the audit trail records.</summary>
     internal static Caller Describe(HttpContext context) => context.Features.Get<Caller>() ?? Find(context, static _ => null);
 
     /// <summary>Finds the caller, and keeps it for <see cref="Describe(HttpContext)"/>.</summary>
     internal static Caller Identify(HttpContext context, Func<long, string?> ownerOf)
     {
-        var caller = Find(context, ownerOf);
+        // The credentials of a connection never change, and naming them reads three files.
+        var connection = context.Features.Get<IConnectionSocketFeature>()?.Socket;
+        var caller = connection is null ? Find(context, ownerOf) : Known.GetValue(connection, _ => Find(context, ownerOf));
         context.Features.Set(caller);
         return caller;
     }

@@ -36,6 +36,19 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         };
     }
 
+    /// <summary>Returns the rows of one service and its tasks alone. There are none if it was removed.</summary>
+    internal Wire.ClusterOverview WriteOne(string serviceId)
+    {
+        var hasLeader = leadership.LeaderId is not null;
+        if (view.Services.Find(serviceId) is not { PendingDelete: false } service)
+        {
+            return new Wire.ClusterOverview(hasLeader, [], [], []);
+        }
+
+        var own = TasksOf(service);
+        return new Wire.ClusterOverview(hasLeader, [], [Write(service, own)], own.ConvertAll(one => one.Row));
+    }
+
     private Wire.NodeOverview Write(Node node)
     {
         var usage = load.Nodes.GetValueOrDefault(node.Id);

@@ -40,7 +40,7 @@ public static class ServiceEndpoints
         var filters = Filters.Read(context, "id", "label", "mode", "name", "runtime");
         var withStatus = context.QueryParsedBool("status");
         var view = await access.ReadAsync(context.RequestAborted);
-        var found = view.Services.Where(one => !one.PendingDelete && Matches(one, filters));
+        var found = Candidates(view, filters).Where(one => !one.PendingDelete && Matches(one, filters));
         if (!withStatus)
         {
             await Listed.WriteListAsync(context, found);
@@ -51,6 +51,19 @@ public static class ServiceEndpoints
             ServiceWriter.Write(one, status: ServiceStatuses.Count(view, one) with { Problem = access.TroubleOf(view, one) })
         );
         await context.WriteJsonAsync<IReadOnlyList<Service>>([.. services], SwarmJson.Default.IReadOnlyListService);
+    }
+
+    /// <summary>Uses an index for whole ids, and for the label of a stack.</summary>
+    private static IEnumerable<Model.Service> Candidates(Store.StoreView view, Filters filters)
+    {
+        var byId = filters["id"].Distinct().Order(StringComparer.Ordinal).Select(view.Services.Find).ToList();
+        if (byId.Count > 0 && !byId.Contains(null))
+        {
+            return byId.OfType<Model.Service>();
+        }
+
+        var label = filters["label"].Select(text => text.Split('=', 2)).FirstOrDefault(parts => parts is [Model.StackName.Label, [_, ..]]);
+        return label is null ? view.Services : view.ServicesOfStack(label[1]);
     }
 
     private static bool Matches(Model.Service service, Filters filters) =>

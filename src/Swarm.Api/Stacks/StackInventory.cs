@@ -1,6 +1,7 @@
 using Swarm.Api.Services;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Requests;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -11,14 +12,16 @@ namespace Swarm.Api.Stacks;
 /// <summary>Selects what a deployment of one stack must know of the inventory.</summary>
 internal sealed class StackInventory(StoreView view, string stack)
 {
-    private readonly DataInventory _data = new(view);
+    private static readonly TableIndex<Service> ByWrittenSource = new(service =>
+        service.Spec.Task.Container.Mounts.Where(mount => !mount.ReadOnly).Select(mount => Path.TrimEndingDirectorySeparator(mount.Source))
+    );
 
-    private IEnumerable<Service> Services => view.Services.Where(service => service is { PendingDelete: false, Run: null });
+    private readonly DataInventory _data = new(view);
 
     /// <param name="sources">The volumes and paths that the stack is to mount.</param>
     internal Wire.StackRecords Describe(string[] sources, string ownNodeId)
     {
-        var deployed = Services.Where(IsInStack).ToList();
+        var deployed = view.ServicesOfStack(stack).Where(IsDeployed).ToList();
         var removed = Enumerable.Reverse(view.Cluster?.RemovedServices ?? []).Select(ServiceOf).Where(IsInStack).ToList();
         var mounted =
             from service in deployed.Concat(removed)
@@ -52,6 +55,8 @@ internal sealed class StackInventory(StoreView view, string stack)
             },
         };
 
+    private static bool IsDeployed(Service service) => service is { PendingDelete: false, Run: null };
+
     private bool IsInStack(Service service) => service.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label) == stack;
 
     private Wire.StoredSource? Find(string source, Service user)
@@ -62,13 +67,7 @@ internal sealed class StackInventory(StoreView view, string stack)
             return null;
         }
 
-        var writers =
-            from service in Services
-            where
-                service.Spec.Task.Container.Mounts.Any(mount =>
-                    Path.TrimEndingDirectorySeparator(mount.Source) == source && !mount.ReadOnly
-                )
-            select service.Spec.Annotations.Name;
+        var writers = view.Services.In(ByWrittenSource)[source].Where(IsDeployed).Select(service => service.Spec.Annotations.Name);
         return new Wire.StoredSource(source, nodes, [.. writers]);
     }
 

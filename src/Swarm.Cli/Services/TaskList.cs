@@ -8,6 +8,10 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
 {
     private const int ErrorWidth = 30;
     private const int MaxCauses = 5;
+
+    /// <summary>Keeps the line of a request well below the 8 KiB that servers accept.</summary>
+    private const int IdsPerRequest = 100;
+
     private const string Indent = " \\_ ";
 
     public async Task WriteAsync(IReadOnlyList<TaskInspect> tasks, string format, bool isQuiet, CancellationToken cancellation)
@@ -20,9 +24,7 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
         }
 
         var nodes = all.ToDictionary(node => node.ID, node => node.Description?.Hostname ?? node.ID);
-        var services = resolvesNames
-            ? (await engine.ServicesAsync(cancellation)).ToDictionary(service => service.ID, service => service.Spec?.Name ?? service.ID)
-            : [];
+        var services = await NamesOfServicesAsync(resolvesNames ? tasks : [], cancellation);
         var rows = tasks
             .Select(task => new Row(task, NameOf(task, services), nodes.GetValueOrDefault(task.NodeID ?? "", task.NodeID ?? "")))
             .OrderBy(row => row.Name.Split('.')[0], StringComparer.Ordinal)
@@ -52,6 +54,21 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
         }
 
         NodeWarnings.Write(session, format, isQuiet ? [] : all, onlyFailures: true);
+    }
+
+    private async Task<Dictionary<string, string>> NamesOfServicesAsync(IReadOnlyList<TaskInspect> tasks, CancellationToken cancellation)
+    {
+        Dictionary<string, string> names = [];
+        var filters = tasks.Select(task => task.ServiceID).OfType<string>().Distinct().Select(id => KeyValuePair.Create("id", id));
+        foreach (var some in filters.Chunk(IdsPerRequest))
+        {
+            foreach (var service in await session.Engine.ServicesAsync(cancellation, some))
+            {
+                names[service.ID] = service.Spec?.Name ?? service.ID;
+            }
+        }
+
+        return names;
     }
 
     /// <summary>Returns what the table cuts off: the latest error of each slot that does not run, or has just failed.</summary>

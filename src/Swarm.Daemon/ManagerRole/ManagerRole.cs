@@ -3,7 +3,6 @@ using Swarm.Api;
 using Swarm.Manager;
 using Swarm.Manager.Backup;
 using Swarm.Manager.Certificates;
-using Swarm.Manager.Checkups;
 using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
@@ -92,9 +91,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         List<LeaderLoop> leading = [];
         var reconciler = new RoleReconciler(store, store.Consensus, changes, parts.Time, parts.Loggers.CreateLogger<RoleReconciler>());
         var externalAuthority = new CfsslClient(() => parts.Credentials.Current, parts.Time);
-        var rotation = new RootRotationLoop(store, parts.Time, parts.Loggers.CreateLogger<RootRotationLoop>());
         loops.Run("unlock key", token => LockLoop.RunAsync(store, parts.Keys, consensus.RewrapAsync, token));
-        leading.Add(new("root rotation", rotation.RunAsync));
         loops.Run("manager addresses", new ManagerAddressSync(store, book).RunAsync);
         loops.Run("membership changes", changes.RunAsync);
         leading.Add(new("roles", reconciler.RunAsync));
@@ -141,10 +138,6 @@ internal sealed class ManagerRole : IAsyncDisposable
 
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
         loops.Run("state comparison", new StateWatch(store, conditions, parts.Time).RunAsync);
-        leading.Add(new("awaited data", new DataSearch(store, new ClusterPaths(store, nodes), parts.Time).RunAsync));
-        leading.Add(new("cluster conditions", new ClusterConditions(store, conditions, parts.Time).RunAsync));
-        var floating = new FloatingConditions(store, new FloatingControl(store, nodes, parts.Time), conditions, parts.Time);
-        leading.Add(new("floating addresses", floating.RunAsync));
         var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
         {
             Others = leading,

@@ -8,13 +8,15 @@ internal sealed class StateWatch(ReplicatedStore store, ConditionBoard board, Ti
 {
     internal const string Topic = "state";
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    /// <summary>A comparison hashes the whole store, so a large one is compared less often.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10),
+        PausePerRecord = TimeSpan.FromMilliseconds(10);
 
     internal async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            await Task.Delay(Interval, time, cancellation);
+            await Task.Delay(Interval + (PausePerRecord * (store.View.Services.Count + store.View.Tasks.Count)), time, cancellation);
             if (store.Leadership.IsLeader)
             {
                 board.Replace(Topic, []);

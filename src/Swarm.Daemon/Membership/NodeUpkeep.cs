@@ -83,7 +83,7 @@ internal sealed partial class NodeUpkeep(
     }
 
     private async Task<ImmutableHashSet<string>> FindSilentAsync(CancellationToken cancellation) =>
-        [.. await probe.FindSilentAsync(isFullSize: false, cancellation) ?? []];
+        [.. await probe.FindSilentServersAsync(cancellation) ?? []];
 
     [LoggerMessage(160, LogLevel.Information, "Removed {Bytes} bytes of images that no service needs, because the disk is nearly full")]
     private partial void LogRemoved(long bytes);

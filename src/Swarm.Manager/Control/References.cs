@@ -53,7 +53,10 @@ internal static class References
             return;
         }
 
-        foreach (var other in view.Services.Where(one => one.Id != exceptService && !one.PendingDelete))
+        foreach (
+            var other in view.PublishersOf(wanted.Select(port => port.PublishedPort))
+                .Where(one => one.Id != exceptService && !one.PendingDelete)
+        )
         {
             foreach (var taken in (other.Spec.Endpoint?.Ports ?? []).Concat(other.Endpoint.Ports))
             {

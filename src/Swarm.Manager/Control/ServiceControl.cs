@@ -228,7 +228,7 @@ public sealed class ServiceControl(
                 var transaction = RemovedServices.Record(view, service.Spec).Update(service);
 
                 // Its commands would keep its networks and secrets in use.
-                foreach (var run in view.Services.Where(other => other.Run?.ServiceId == service.Id))
+                foreach (var run in view.RunsOf(service.Id))
                 {
                     transaction.Update(run with { PendingDelete = true });
                 }

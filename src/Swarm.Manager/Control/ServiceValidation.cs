@@ -17,6 +17,9 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
     /// <summary>Maximum size of an encoded spec in bytes, the message limit of SwarmKit's gRPC server.</summary>
     internal const int MaxSpecLength = 4 << 20;
 
+    /// <summary>Twice the tasks with which a manager is measured. Each one is a record, whether it fits a node or not.</summary>
+    internal const ulong MaxReplicas = 200_000;
+
     private const int MaxNameLength = 63;
 
     /// <exception cref="ControlException">The spec is invalid.</exception>
@@ -106,6 +109,12 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
         if (spec.TotalCompletions > long.MaxValue)
         {
             throw ControlException.Invalid("Total completed jobs must be a non-negative integer");
+        }
+
+        var atOnce = spec.Mode.IsJob() ? Math.Min(spec.Replicas, spec.TotalCompletions) : spec.Replicas;
+        if (atOnce > MaxReplicas)
+        {
+            throw ControlException.Invalid($"{atOnce} replicas are too many: a service can have at most {MaxReplicas}");
         }
 
         if (spec.Mode.IsJob() && (spec.Update is not null || spec.Rollback is not null))

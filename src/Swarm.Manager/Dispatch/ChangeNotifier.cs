@@ -11,13 +11,23 @@ internal sealed class ChangeNotifier(
     NetworkTables tables,
     ProxyFeed proxy,
     ImageFeed images,
-    VolumeFeed volumes
+    VolumeFeed volumes,
+    TimeProvider time
 )
 {
+    /// <summary>
+    /// Each node hears of each join, so many joins would cost with their square. While a network has no endpoints, the news waits this long
+    /// for each of its nodes, and joins share a message.
+    /// </summary>
+    private static readonly TimeSpan JoinDelayPerNode = TimeSpan.FromMilliseconds(20),
+        MaxJoinDelay = TimeSpan.FromSeconds(1);
+
     private ImmutableDictionary<string, NetworkTable> _networks = ImmutableDictionary<string, NetworkTable>.Empty;
+    private volatile bool _areJoinsWaiting;
 
     internal async Task RunAsync(CancellationToken cancellation)
     {
+        using var joins = time.CreateTimer(_ => NotifyOfJoins(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         while (!cancellation.IsCancellationRequested)
         {
             using var watch = store.Watch();
@@ -56,7 +66,7 @@ internal sealed class ChangeNotifier(
                         NotifyAll();
                     }
 
-                    NotifyNetworks();
+                    NotifyNetworks(joins);
                 }
             }
             catch (WatchLaggedException)
@@ -99,7 +109,7 @@ internal sealed class ChangeNotifier(
     /// <summary>
     /// Wakes all nodes that take part in a network whose table has changed, or did before the change.
     /// </summary>
-    private void NotifyNetworks()
+    private void NotifyNetworks(ITimer joins)
     {
         var now = tables.Take().ByNetwork;
         if (now == _networks)
@@ -111,7 +121,11 @@ internal sealed class ChangeNotifier(
         foreach (var (id, table) in now)
         {
             var before = _networks.GetValueOrDefault(id);
-            if (!ReferenceEquals(before, table))
+            if (HasOnlyGainedPeers(before, table))
+            {
+                Postpone(joins, table.Peers.Count * JoinDelayPerNode);
+            }
+            else if (!ReferenceEquals(before, table))
             {
                 nodes.UnionWith(table.Peers.Keys);
                 nodes.UnionWith(before?.Peers.Keys ?? []);
@@ -124,6 +138,30 @@ internal sealed class ChangeNotifier(
         {
             Notify(node);
         }
+    }
+
+    /// <summary>The new nodes themselves are woken by the changes of their records.</summary>
+    private static bool HasOnlyGainedPeers(NetworkTable? before, NetworkTable now) =>
+        now.Peers.Count > before?.Peers.Count
+        && now.Endpoints.IsEmpty
+        && before.Endpoints.IsEmpty
+        && now.Services == before.Services
+        && ReferenceEquals(now.Keys, before.Keys)
+        && before.Peers.All(now.Peers.Contains);
+
+    private void Postpone(ITimer joins, TimeSpan delay)
+    {
+        if (!_areJoinsWaiting)
+        {
+            _areJoinsWaiting = true;
+            joins.Change(delay < MaxJoinDelay ? delay : MaxJoinDelay, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private void NotifyOfJoins()
+    {
+        _areJoinsWaiting = false;
+        NotifyAll();
     }
 
     private void Notify(string nodeId) => sessions.Find(nodeId)?.Changed.Set();

@@ -64,7 +64,7 @@ internal sealed class DispatcherTerm
         Task[] loops =
         [
             _writer.RunAsync(_leading),
-            new ChangeNotifier(_store, _sessions, _tables, _proxy, _images, _volumes).RunAsync(_leading),
+            new ChangeNotifier(_store, _sessions, _tables, _proxy, _images, _volumes, _time).RunAsync(_leading),
             _runner.RunAsync(_liveness, _leading),
             _runner.RunAsync(new OrphanLoop(), _leading),
         ];

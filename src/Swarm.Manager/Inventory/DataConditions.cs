@@ -11,15 +11,17 @@ internal static class DataConditions
     internal static IEnumerable<Condition> Of(StoreView view) => [.. OfContent(new DataInventory(view)), .. OfRestore(view)];
 
     private static IEnumerable<Condition> OfContent(DataInventory data) =>
-        from item in data.Content()
+        from item in data.Content(holders => IsLost(data.View, holders))
         where item.IsNeeded
-        from holders in item.Parts.Where(holders => !holders.Any(id => DataItem.IsInReach(data.View, id))).Take(1)
+        from holders in item.Parts.Where(holders => IsLost(data.View, holders)).Take(1)
         let starts = holders.Where(id => data.View.Nodes.Find(id) is not null).Select(id => $"start node {data.Map.NameOfNode(id)}")
         let remedy = string.Join(", or ", starts.Append(item.Kind == DataKind.Repository ? "push its images again" : "deploy it again"))
         select Condition.Failure(Topic, item.Id, $"no running node has all of {item.Description}", remedy) with
         {
             IsWarning = IsOnlyForRollbacks(data.View, item),
         };
+
+    private static bool IsLost(StoreView view, IEnumerable<string> holders) => !holders.Any(id => DataItem.IsInReach(view, id));
 
     private static bool IsOnlyForRollbacks(StoreView view, DataItem item) =>
         item.Kind != DataKind.Repository

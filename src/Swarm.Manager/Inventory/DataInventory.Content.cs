@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Manager.Inventory;
 
@@ -8,8 +9,15 @@ internal sealed partial class DataInventory
 {
     private const int ShortDigest = 12;
 
-    /// <summary>What revisions need of each image, by its digest.</summary>
-    internal ILookup<string, Need> ImageNeeds => field ??= NeedsOf(DataKind.Image).ToLookup(need => DigestOf(need.Source));
+    /// <summary>Services by what their revisions need: the digests of images, and the ids of secrets.</summary>
+    private static readonly TableIndex<Service> ByContent = new(service => ContentNeedsOf(service).Select(need => DigestOf(need.Source)));
+
+    /// <summary>One name for each image that a revision needs.</summary>
+    internal IEnumerable<string> NeededImages =>
+        from key in view.Services.In(ByContent).Keys
+        from need in NeedsOf(key).Take(1)
+        where need.Kind == DataKind.Image
+        select need.Source;
 
     /// <summary>The manifests that no outside registry has.</summary>
     internal IEnumerable<RegistryManifest> OwnManifests =>
@@ -25,21 +33,25 @@ internal sealed partial class DataInventory
 
     /// <summary>Returns the digests of the manifests that the registry must keep for revisions and tasks.</summary>
     internal HashSet<string> NeededManifests() =>
-        [.. ImageNeeds.Select(needs => needs.Key), .. view.Tasks.Select(task => task.Spec.Container.Image).Distinct().Select(DigestOf)];
+        [.. NeededImages.Select(DigestOf), .. view.Tasks.Select(task => task.Spec.Container.Image).Distinct().Select(DigestOf)];
+
+    /// <summary>Returns what revisions need of an image or a secret, given its digest or its id.</summary>
+    internal IEnumerable<Need> NeedsOf(string key) =>
+        view.Services.In(ByContent)[key].SelectMany(ContentNeedsOf).Where(need => DigestOf(need.Source) == key);
+
+    internal ImmutableArray<string> ImagesOfNodes() =>
+        [.. view.Services.SelectMany(ImagesOfNodes).Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>
-    /// Returns the images that every node keeps: those of tasks and of plain rollbacks. Earlier ones can be loaded again, unless they
-    /// lack a digest.
+    /// Returns the images that every node keeps for a service: those of tasks and of plain rollbacks. Earlier ones can be loaded again,
+    /// unless they lack a digest.
     /// </summary>
-    internal ImmutableArray<string> ImagesOfNodes() =>
-        [
-            .. view
-                .Services.SelectMany(service => RunningSpecsOf(service).Append(service.Spec.Task).Append(service.PreviousSpec?.Task))
-                .OfType<TaskSpec>()
-                .Select(spec => spec.Container.Image)
-                .Union(NeedsOf(DataKind.Image).Select(need => need.Source).Where(image => !image.Contains('@', StringComparison.Ordinal)))
-                .Order(StringComparer.Ordinal),
-        ];
+    internal IEnumerable<string> ImagesOfNodes(Service service)
+    {
+        var specs = RunningSpecsOf(service).Append(service.Spec.Task).Append(service.PreviousSpec?.Task).OfType<TaskSpec>();
+        var earlier = ContentNeedsOf(service).Where(need => need.Kind == DataKind.Image).Select(need => need.Source);
+        return specs.Select(spec => spec.Container.Image).Union(earlier.Where(image => !image.Contains('@', StringComparison.Ordinal)));
+    }
 
     /// <summary>Returns the images of services that the managers do not store.</summary>
     internal IEnumerable<string> OutsideImages()
@@ -49,38 +61,48 @@ internal sealed partial class DataInventory
         return images.Select(image => image.Split('@')[0]).Distinct().Order(StringComparer.Ordinal);
     }
 
-    internal IEnumerable<DataItem> Content() => [.. Files(), .. Images(), .. Repositories()];
+    internal IEnumerable<DataItem> Content() => Content(_ => true);
+
+    /// <param name="isWanted">Selects items by the holders of any of their parts, before their users are read.</param>
+    internal IEnumerable<DataItem> Content(Func<ImmutableArray<string>, bool> isWanted) =>
+        [.. Files(isWanted), .. Images(isWanted), .. Repositories(isWanted)];
 
     internal IEnumerable<DataItem> Stranded() =>
         Content()
             .Where(item => item.IsNeeded && !item.Parts.All(holders => holders.Any(id => view.Nodes.Find(id)?.Role == NodeRole.Manager)));
 
+    internal IEnumerable<DataItem> Files() => Files(_ => true);
+
+    private static IEnumerable<Need> ContentNeedsOf(Service service) =>
+        ServiceNeeds.Of(service).Where(need => !service.PendingDelete && need.Kind is DataKind.Image or DataKind.Files);
+
     /// <summary>A small archive is part of its secret, and so on every manager.</summary>
-    internal IEnumerable<DataItem> Files()
+    private IEnumerable<DataItem> Files(Func<ImmutableArray<string>, bool> isWanted)
     {
-        var needs = NeedsOf(DataKind.Files).ToLookup(need => need.Source);
         ImmutableArray<string> managers = [.. view.Nodes.Where(node => node.Manager is not null).Select(node => node.Id)];
         return from secret in view.Secrets
             let labels = secret.Annotations.Labels
             where labels.ContainsKey(ProjectLabels.Path)
             let holders = labels.TryGetValue(ProjectLabels.Blob, out var digest) ? HoldersOf(digest) : managers
-            select new DataItem(DataKind.Files, secret.Id, labels[ProjectLabels.Path], UsersOf(needs[secret.Id]), [holders])
+            where isWanted(holders)
+            select new DataItem(DataKind.Files, secret.Id, labels[ProjectLabels.Path], UsersOf(NeedsOf(secret.Id)), [holders])
             {
                 BackedUpAt = BackupOf(secret),
             };
     }
 
-    private IEnumerable<DataItem> Images() =>
+    private IEnumerable<DataItem> Images(Func<ImmutableArray<string>, bool> isWanted) =>
         from manifest in view.RegistryManifests
-        where manifest.Repository == OwnRepositories.Images
-        from need in ImageNeeds[manifest.Digest].Take(1)
+        where manifest.Repository == OwnRepositories.Images && DigestsOf([manifest]).Select(HoldersOf).Any(isWanted)
+        from need in NeedsOf(manifest.Digest).Take(1)
         let name = $"{need.Source.Split('@')[0]}@{string.Concat(manifest.Digest.Split(':')[^1].Take(ShortDigest))}"
         select ItemOf(DataKind.Image, manifest.Digest, name, [manifest]);
 
-    private IEnumerable<DataItem> Repositories() =>
+    private IEnumerable<DataItem> Repositories(Func<ImmutableArray<string>, bool> isWanted) =>
         from manifest in OwnManifests
         where !OwnRepositories.Contains(manifest.Repository)
         group manifest by manifest.Repository into repository
+        where DigestsOf(repository).Select(HoldersOf).Any(isWanted)
         select ItemOf(DataKind.Repository, repository.Key, repository.Key, [.. repository]);
 
     private DataItem ItemOf(DataKind kind, string id, string name, List<RegistryManifest> manifests) =>
@@ -88,7 +110,7 @@ internal sealed partial class DataInventory
             kind,
             id,
             name,
-            UsersOf(manifests.SelectMany(manifest => ImageNeeds[manifest.Digest])),
+            UsersOf(manifests.SelectMany(manifest => NeedsOf(manifest.Digest))),
             [.. DigestsOf(manifests).Select(HoldersOf)]
         )
         {
@@ -99,8 +121,6 @@ internal sealed partial class DataInventory
 
     private DateTimeOffset? BackupOf(IStoreObject record) =>
         record.Meta.CreatedAt <= view.Cluster?.BackedUpAt ? view.Cluster.BackedUpAt : null;
-
-    private IEnumerable<Need> NeedsOf(DataKind kind) => Services.SelectMany(ServiceNeeds.Of).Where(need => need.Kind == kind);
 
     private IEnumerable<TaskSpec?> RunningSpecsOf(Service service)
     {

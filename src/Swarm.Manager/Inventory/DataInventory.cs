@@ -12,6 +12,11 @@ namespace Swarm.Manager.Inventory;
 /// </summary>
 internal sealed partial class DataInventory(StoreView view)
 {
+    /// <summary>The services of which any revision needs a volume.</summary>
+    internal static readonly TableIndex<Service> WithVolumes = TableIndex<Service>.Where(service =>
+        !service.PendingDelete && ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume)
+    );
+
     internal StoreView View => view;
 
     internal VolumeMap Map { get; } = new(view);
@@ -22,7 +27,7 @@ internal sealed partial class DataInventory(StoreView view)
     /// <summary>What revisions need of each named volume, by its name.</summary>
     internal ILookup<string, Need> VolumeNeeds =>
         field ??= (
-            from service in Services
+            from service in view.Services.In(WithVolumes)
             from need in ServiceNeeds.Of(service)
             where need.Kind is DataKind.Volume or DataKind.LocalVolume
             from name in ServiceNeeds.NamesOf(Map, service, need.Source)

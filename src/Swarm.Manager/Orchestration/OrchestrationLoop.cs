@@ -14,8 +14,11 @@ namespace Swarm.Manager.Orchestration;
 /// </summary>
 internal sealed class OrchestrationLoop(Random random) : ControlLoop
 {
+    private static readonly TableIndex<Service> NeedNodes = TableIndex<Service>.Where(service =>
+        service.Spec.Mode.IsPerNode() || service.Update?.Phase == UpdatePhase.Running
+    );
+
     private readonly TaskFactory _factory = new(random);
-    private readonly Dependents _dependents = new();
     private readonly OvercommittedNodes _overcommitted = new();
     private DateTimeOffset? _termStart;
 
@@ -25,7 +28,6 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     {
         Mark(view.Services.Select(service => service.Id));
         MarkServicesOf(view.Tasks);
-        _dependents.Begin(view);
         _overcommitted.Begin(view);
     }
 
@@ -50,7 +52,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                     break;
             }
 
-            Mark(_dependents.Of(change));
+            Mark(Dependents.Of(commit.View, change));
         }
     }
 
@@ -146,8 +148,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
     private void MarkServicesOf(StoreView view, Node node)
     {
         MarkServicesOf(view.TasksOnNode(node.Id));
-        var needNodes = view.Services.Where(service => service.Spec.Mode.IsPerNode() || service.Update?.Phase == UpdatePhase.Running);
-        Mark(needNodes.Select(service => service.Id));
+        Mark(view.Services.In(NeedNodes).Select(service => service.Id));
     }
 
     /// <summary>A move also stops the tasks of other services that mount a volume with that name.</summary>

@@ -65,7 +65,10 @@ internal static class ReplicatedSlots
         var numbers = pass.KeepingSlots.Concat(Enumerable.InfiniteSequence(1UL, 1UL));
         if (HasDataPerSlot(pass))
         {
-            var withData = pass.View.Volumes.SelectMany(volume => volume.Users).Where(user => user.ServiceName == pass.Service.UniqueName);
+            var withData = pass
+                .Volumes.UsedBy(pass.Service)
+                .SelectMany(volume => volume.Users)
+                .Where(user => user.ServiceName == pass.Service.UniqueName);
             numbers = withData.Select(user => user.Slot).Order().Concat(numbers);
         }
 

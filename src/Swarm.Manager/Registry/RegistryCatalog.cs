@@ -226,7 +226,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         var affected = data.OwnManifests.Where(one =>
             one.Repository == repository && (one.Digest == reference || one.References.Contains(reference))
         );
-        foreach (var needed in affected.Where(one => data.ImageNeeds.Contains(one.Digest)))
+        foreach (var needed in affected.Where(one => data.NeedsOf(one.Digest).Any()))
         {
             await KeepForServicesAsync(needed, cancellation);
         }

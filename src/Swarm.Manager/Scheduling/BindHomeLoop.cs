@@ -15,6 +15,8 @@ internal sealed class BindHomeLoop : ControlLoop
     /// <summary>Beyond it, a node forgets the oldest entries of services that no longer exist.</summary>
     internal const int MaxPerNode = 256;
 
+    private static readonly TableIndex<Service> WithBinds = TableIndex<Service>.Where(service => BindHome.MayBeIn(service.Spec.Task));
+
     internal override string Name => "bind mounts";
 
     internal override void Observe(StoreCommit commit)
@@ -61,7 +63,7 @@ internal sealed class BindHomeLoop : ControlLoop
         StoreView view,
         Func<ServiceSpec, SwarmTask, IEnumerable<Mount>> mountsOf
     ) =>
-        from service in view.Services.Where(service => BindHome.MayBeIn(service.Spec.Task))
+        from service in view.Services.In(WithBinds)
         from task in view.TasksOfService(service.Id).OrderByDescending(task => task.Meta.CreatedAt)
         where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } }
         from mount in mountsOf(view.Services.Find(task.Run?.ServiceId ?? "")?.Spec ?? service.Spec, task)

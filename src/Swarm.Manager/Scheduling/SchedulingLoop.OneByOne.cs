@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -9,8 +10,8 @@ namespace Swarm.Manager.Scheduling;
 /// <summary>Places tasks one by one if their nodes differ: each may be bound by a volume, or take the room of its predecessor.</summary>
 internal sealed partial class SchedulingLoop
 {
-    /// <summary>The marks of such groups whose tasks had to wait.</summary>
-    private readonly HashSet<string> _postponed = new(StringComparer.Ordinal);
+    /// <summary>Such groups whose tasks had to wait, each with the filters that select its nodes whatever runs on them.</summary>
+    private readonly Dictionary<WaitingGroup, FilterPipeline> _postponed = [];
 
     /// <summary>The volumes that the current batch writes. A transaction can write an object only once.</summary>
     private readonly HashSet<string> _boundVolumes = new(StringComparer.Ordinal);
@@ -31,7 +32,7 @@ internal sealed partial class SchedulingLoop
             var volumes = node is null ? [] : placement.Bind(task, node);
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))
             {
-                _postponed.Add(group.Mark);
+                _postponed[group] = _postponed.GetValueOrDefault(group) ?? FilterPipeline.OfPlacement(task);
                 if (reason.IsNewTo(task))
                 {
                     batch.Update(reason.ApplyTo(task));
@@ -58,14 +59,35 @@ internal sealed partial class SchedulingLoop
 
     private void MarkPostponed(StoreCommit commit)
     {
-        if (_postponed.Count > 0 && (_freed.Count > 0 || commit.Changes.Any(change => change.Table != TableKind.Task)))
+        if (_postponed.Count == 0)
         {
-            foreach (var mark in _postponed)
-            {
-                Mark(mark);
-            }
+            return;
+        }
 
-            _postponed.Clear();
+        var concernsAll = VolumeMap.IsAffectedBy(commit) || commit.Changes.Any(ConcernsAllPostponed);
+        var services = commit.Changes.Select(change => (change.Object as SwarmTask)?.ServiceId ?? change.Object.Id).ToHashSet();
+        if (!concernsAll && _freed.Count == 0 && commit.Changes.All(change => change.Table != TableKind.Service))
+        {
+            return;
+        }
+
+        foreach (var (group, placement) in _postponed)
+        {
+            if (concernsAll || services.Contains(group.Key.ServiceId) || IsFreedFor(placement))
+            {
+                Mark(group.Mark);
+                _postponed.Remove(group);
+            }
         }
     }
+
+    /// <summary>Services share and inherit data, and a volume whose first task was rejected has none.</summary>
+    private static bool ConcernsAllPostponed(StoreChange change) =>
+        change.Object switch
+        {
+            Service service => !service.Spec.Task.Container.Mounts.IsEmpty
+                || change.Old is Service { Spec.Task.Container.Mounts.IsEmpty: false },
+            SwarmTask task => !task.ExclusiveVolumes.IsEmpty && task.Status.State.IsTerminal(),
+            var other => other is Node or Cluster,
+        };
 }

@@ -19,7 +19,6 @@ internal sealed partial class SchedulingLoop : ControlLoop
     private readonly Dictionary<string, WaitingGroup> _groupsByMark = new(StringComparer.Ordinal);
     private readonly HashSet<NodeInfo> _freed = [];
     private readonly List<SwarmTask> _placed = [];
-    private readonly Dependents _dependents = new();
 
     internal override string Name => "scheduler";
 
@@ -37,6 +36,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         _nodes.Clear();
         _groups.Clear();
         _groupsByMark.Clear();
+        _postponed.Clear();
         _freed.Clear();
         _placed.Clear();
         foreach (var node in view.Nodes)
@@ -48,8 +48,6 @@ internal sealed partial class SchedulingLoop : ControlLoop
         {
             Follow(null, task);
         }
-
-        _dependents.Begin(view);
     }
 
     internal override void Observe(StoreCommit commit)
@@ -67,7 +65,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
                     break;
             }
 
-            MarkWaiting(_dependents.Of(change));
+            MarkWaiting(Dependents.Of(commit.View, change));
         }
 
         if (_freed.Count > 0)
@@ -315,6 +313,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         {
             _groups.Remove(key);
             _groupsByMark.Remove(group.Mark);
+            _postponed.Remove(group);
         }
     }
 
@@ -325,11 +324,25 @@ internal sealed partial class SchedulingLoop : ControlLoop
     {
         foreach (var group in _groups.Values)
         {
-            if (group.UnmetFilters is { } filters && _freed.Any(filters.Accepts))
+            if (group.UnmetFilters is { } filters && IsFreedFor(filters))
             {
                 Mark(group.Mark);
             }
         }
+    }
+
+    /// <summary>This runs for each waiting group whenever a task ends, so it allocates nothing.</summary>
+    private bool IsFreedFor(FilterPipeline filters)
+    {
+        foreach (var node in _freed)
+        {
+            if (filters.Accepts(node))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Marks the groups of services whose dependencies have changed.</summary>

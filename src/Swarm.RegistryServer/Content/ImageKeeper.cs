@@ -39,7 +39,7 @@ internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistrySto
             }
 
             List<Condition> failures = [];
-            foreach (var image in new DataInventory(view).ImageNeeds.Select(needs => needs.First().Source).Where(isOwn))
+            foreach (var image in new DataInventory(view).NeededImages.Where(isOwn))
             {
                 if (await KeepAsync(image, cancellation) is { } warning)
                 {

@@ -13,6 +13,9 @@ internal sealed record Page(string Title, string Section, Func<Snapshot, Html> L
     /// <summary>The part below, which is sent once: forms, and what the script fills.</summary>
     internal Html Fixed { get; init; } = Html.Empty;
 
+    /// <summary>The only service that the page shows, so that no other is read or measured.</summary>
+    internal string? ServiceId { get; init; }
+
     internal Html Render(Snapshot snapshot) =>
         snapshot.Overview.HasLeader
             ? Live(snapshot)

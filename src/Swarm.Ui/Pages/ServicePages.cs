@@ -17,6 +17,7 @@ internal static class ServicePages
     internal static Page Of(Service service, bool isReadOnly) =>
         new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id, isReadOnly))
         {
+            ServiceId = service.Id,
             Fixed = $"""
                 <h2>Log</h2>
                 <form id="search" class="line">
@@ -29,6 +30,7 @@ internal static class ServicePages
     internal static Page ShellOf(SwarmTask task) =>
         new($"Shell in {NameOf(task)}", Section, snapshot => Where(snapshot, task))
         {
+            ServiceId = task.ServiceId,
             Fixed = $"""
                 <pre id="terminal" tabindex="0"></pre>
                 <form id="shell" class="line">

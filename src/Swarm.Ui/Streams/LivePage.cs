@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Overview;
 using Swarm.Manager.Load;
@@ -13,10 +14,11 @@ internal sealed class LivePage(IObjectStore store, NodeTaskAccess tasks, TimePro
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250),
         MeasureInterval = TimeSpan.FromSeconds(2);
 
-    internal Snapshot Take(ClusterLoad load)
+    internal Snapshot Take(Page page, ClusterLoad load)
     {
         var (view, now) = (store.View, time.GetUtcNow());
-        return new Snapshot(view, new OverviewWriter(view, store.Leadership, load, now).Write(), now);
+        var writer = new OverviewWriter(view, store.Leadership, load, now);
+        return new Snapshot(view, page.ServiceId is { } id ? writer.WriteOne(id) : writer.Write(), now);
     }
 
     internal async Task SendAsync(HttpResponse response, Page page, CancellationToken cancellation)
@@ -24,9 +26,10 @@ internal sealed class LivePage(IObjectStore store, NodeTaskAccess tasks, TimePro
         await EventStream.StartAsync(response, cancellation);
         var (probe, load) = (tasks.NewLoadProbe(), new ClusterLoad());
         var (view, sent) = (StoreView.Empty, "");
+        ImmutableArray<string> services = page.ServiceId is { } id ? [id] : [];
 
         // A silent node delays a measurement. That is when the picture must move, so the loop does not wait for it.
-        var measuring = probe.MeasureAsync([], cancellation);
+        var measuring = probe.MeasureAsync(services, cancellation);
         while (true)
         {
             if (measuring.IsCompleted || !ReferenceEquals(view, store.View))
@@ -36,7 +39,7 @@ internal sealed class LivePage(IObjectStore store, NodeTaskAccess tasks, TimePro
                     (load, measuring) = (await measuring, MeasureLaterAsync());
                 }
 
-                var snapshot = Take(load);
+                var snapshot = Take(page, load);
                 view = snapshot.View;
                 if (page.Render(snapshot).ToString() is var html && html != sent)
                 {
@@ -50,7 +53,7 @@ internal sealed class LivePage(IObjectStore store, NodeTaskAccess tasks, TimePro
         async Task<ClusterLoad> MeasureLaterAsync()
         {
             await Task.Delay(MeasureInterval, time, cancellation);
-            return await probe.MeasureAsync([], cancellation);
+            return await probe.MeasureAsync(services, cancellation);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Threading.Channels;
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Model;
@@ -39,6 +40,29 @@ public sealed class NetworkControlTests
         await _control.RemoveAsync("a", None);
         var third = await _control.CreateAsync(Requested("c"), None);
         Assert.Equal(("10.0.0.0/24", 4097), (third.Pools.Single().Subnet, third.Vni));
+    }
+
+    [Fact]
+    public async Task Requests_that_conflict_take_turns_and_all_succeed()
+    {
+        const int count = 48;
+        Write(new StoreTransaction().Update(_memory.View.Cluster! with { DefaultAddressPool = ["10.0.0.0/16"] }));
+        var commits = Channel.CreateUnbounded<TaskCompletionSource>();
+        _store.BeforeCommit = () =>
+        {
+            var commit = new TaskCompletionSource();
+            commits.Writer.TryWrite(commit);
+            return commit.Task;
+        };
+
+        var all = Task.WhenAll(Enumerable.Range(0, count).Select(number => _control.CreateAsync(Requested($"net{number}"), None)));
+        while (commits.Reader.ReadAsync().AsTask() is var next && await Task.WhenAny(all, next) == next)
+        {
+            (await next).SetResult();
+        }
+
+        Assert.Distinct((await all).Select(network => network.Pools.Single().Subnet));
+        Assert.InRange(_store.Commits, count, 2 * count);
     }
 
     [Fact]

@@ -38,10 +38,23 @@ public sealed class ServiceControlTests
     [Fact]
     public async Task Update_gives_up_after_a_limited_number_of_conflicts()
     {
-        _store.Script([.. Enumerable.Repeat(CommitStatus.Conflict, 100)]);
+        _store.Script([.. Enumerable.Repeat(CommitStatus.Conflict, Commits.MaxAttempts + 1)]);
         var refused = await Assert.ThrowsAsync<ControlException>(() => _control.CreateAsync(Spec("web"), None));
         Assert.Equal(409, refused.Status);
-        Assert.InRange(_store.Commits, 2, 99);
+        Assert.Equal(Commits.MaxAttempts, _store.Commits);
+    }
+
+    [Fact]
+    public async Task An_absurd_number_of_replicas_is_refused_with_the_limit()
+    {
+        await _control.CreateAsync(Spec("web") with { Replicas = 200_000 }, None);
+
+        var refused = await Assert.ThrowsAsync<ControlException>(() =>
+            _control.UpdateAsync("web", _memory.View.Index, Spec("web") with { Replicas = 3_000_000 }, None)
+        );
+
+        Assert.Equal(400, refused.Status);
+        Assert.EndsWith("3000000 replicas are too many: a service can have at most 200000", refused.Message);
     }
 
     [Fact]

@@ -64,6 +64,8 @@ internal sealed class Operator(SimulatedCluster world)
 
     internal void Promote(string name) => Request(() => _services.PromoteAsync(name, Service(name).Meta.Version, default));
 
+    internal void Remove(string name) => Request(() => _services.RemoveAsync(name, default));
+
     internal void RemoveSecret(string name) => Request(() => _secrets.RemoveAsync(name, default));
 
     internal void RemoveNode(Machine machine) => Request(() => _nodes.RemoveAsync(machine.Id, force: true, default));

@@ -125,7 +125,11 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             return Status(task.Id, 0);
         }
 
-        world.Checks.OnStart(nodeId, task, container.WasStarted);
+        if (world.ChecksLaws)
+        {
+            world.Checks.OnStart(nodeId, task, container.WasStarted);
+        }
+
         container.WasStarted = true;
         container.IsRunning = true;
         container.StartedAt = world.Time.Elapsed;

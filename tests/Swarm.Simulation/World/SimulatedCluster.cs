@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Features;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -23,7 +24,8 @@ public sealed class SimulatedCluster
     private readonly List<(string What, Task Task)> _tracked = [];
     private TaskCompletionSource _leadershipChanged = new();
 
-    public SimulatedCluster(int seed, int machines, Scenario scenario)
+    /// <param name="outside">With it, the leader also runs the loops that would call registries and other nodes.</param>
+    public SimulatedCluster(int seed, int machines, Scenario scenario, Func<IObjectStore, TimeProvider, LeaderOutside>? outside = null)
     {
         Random = new Random(seed);
         Store = new MemoryStore(Time);
@@ -65,9 +67,11 @@ public sealed class SimulatedCluster
                 _dispatchers.Add(dispatcher);
                 Track(
                     $"manager {i}",
-                    new ManagerLoops(store, dispatcher, Time, Random, NullLoggerFactory.Instance) { Volumes = Dial }.RunAsync(
-                        CancellationToken.None
-                    )
+                    new ManagerLoops(store, dispatcher, Time, Random, NullLoggerFactory.Instance)
+                    {
+                        Volumes = Dial,
+                        Outside = outside?.Invoke(store, Time),
+                    }.RunAsync(CancellationToken.None)
                 );
             }
         });
@@ -84,6 +88,9 @@ public sealed class SimulatedCluster
     public Invariants Checks { get; }
 
     public List<Machine> Machines { get; } = [];
+
+    /// <summary>Whether commits and starts are checked against the laws, which read the whole store.</summary>
+    public bool ChecksLaws { get; init; } = true;
 
     /// <summary>Whether executors fail and commits have unknown outcomes.</summary>
     public bool IsFaulty { get; set; } = true;
@@ -131,7 +138,13 @@ public sealed class SimulatedCluster
 
     public void Track(string what, Task task) => _tracked.Add((what, task));
 
-    public void OnCommit() => Checks.OnCommit();
+    public void OnCommit()
+    {
+        if (ChecksLaws)
+        {
+            Checks.OnCommit();
+        }
+    }
 
     private ScriptedVolumes Dial(string address, string nodeId) => Machines.Single(machine => machine.Id == nodeId).Volumes;
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Swarm.Store;
 
 namespace Swarm.Manager.Requests;
@@ -7,8 +8,11 @@ namespace Swarm.Manager.Requests;
 /// </summary>
 internal static class Commits
 {
-    /// <summary>Number of attempts before the caller gets an error because the object is too busy.</summary>
-    internal const int MaxAttempts = 16;
+    /// <summary>Each conflict means that another request was served, so this limits how many can overtake one.</summary>
+    internal const int MaxAttempts = 1000;
+
+    /// <summary>After a conflict, the requests of a manager take turns. Otherwise all but one of them would conflict again.</summary>
+    private static readonly ConditionalWeakTable<IObjectStore, SemaphoreSlim> Turns = [];
 
     /// <param name="decide">
     /// Derives the transaction and the caller's result from a view, or throws <see cref="ControlException"/>. May run
@@ -31,52 +35,55 @@ internal static class Commits
         bool readsOtherObjects = true
     )
     {
+        var hasConflicted = false;
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             // Without a known leader, a read finds out sooner than a write whether there is one.
             var isConfirmed = readsOtherObjects || attempt > 0 || store.Leadership.LeaderId is null;
-            var view = isConfirmed ? await store.ReadAsync(cancellation) : store.View;
+            if (isConfirmed)
+            {
+                await store.ReadAsync(cancellation);
+            }
+
+            var turn = hasConflicted ? Turns.GetValue(store, _ => new SemaphoreSlim(1)) : null;
+            await (turn?.WaitAsync(cancellation) ?? Task.CompletedTask);
             StoreTransaction transaction;
             T answer;
+            var result = new CommitResult(CommitStatus.Committed, 0, null);
             try
             {
-                (transaction, answer) = decide(view);
+                // Requests wait for a lost leader together, and not one after the other.
+                if (turn is not null && store.Leadership.LeaderId is null)
+                {
+                    continue;
+                }
+
+                (transaction, answer) = decide(store.View);
+                if (transaction.Count > 0)
+                {
+                    result = await store.CommitAsync(transaction, cancellation);
+                }
             }
             catch (ControlException) when (!isConfirmed)
             {
                 continue;
             }
-
-            if (transaction.Count == 0)
+            finally
             {
-                if (isConfirmed)
-                {
-                    return answer;
-                }
-
-                continue;
+                turn?.Release();
             }
 
-            var result = await store.CommitAsync(transaction, cancellation);
-            switch (result.Status)
+            if (result.Status is CommitStatus.Conflict or CommitStatus.Exists)
             {
-                case CommitStatus.Committed:
-                    return answer;
-                case CommitStatus.Conflict or CommitStatus.Exists:
-                    continue;
-                case CommitStatus.NameTaken when nameTaken is not null:
-                    throw nameTaken();
-                case CommitStatus.NoLeader:
-                    throw new NoLeaderException(store.Fault);
-                case CommitStatus.TooLarge:
-                    throw new ControlException(
-                        413,
-                        "rpc error: code = ResourceExhausted desc = the object is too large for the cluster's log"
-                    );
-                default:
-                    throw ControlException.Unknown(
-                        "the leader changed during the request, which may or may not have been applied. Check before you try again"
-                    );
+                hasConflicted = true;
+            }
+            else if (!result.IsCommitted)
+            {
+                throw ErrorOf(result.Status, store, nameTaken);
+            }
+            else if (isConfirmed || transaction.Count > 0)
+            {
+                return answer;
             }
         }
 
@@ -91,6 +98,20 @@ internal static class Commits
             throw OutOfSequence("");
         }
     }
+
+    private static Exception ErrorOf(CommitStatus status, IObjectStore store, Func<ControlException>? nameTaken) =>
+        status switch
+        {
+            CommitStatus.NameTaken when nameTaken is not null => nameTaken(),
+            CommitStatus.NoLeader => new NoLeaderException(store.Fault),
+            CommitStatus.TooLarge => new ControlException(
+                413,
+                "rpc error: code = ResourceExhausted desc = the object is too large for the cluster's log"
+            ),
+            _ => ControlException.Unknown(
+                "the leader changed during the request, which may or may not have been applied. Check before you try again"
+            ),
+        };
 
     private static ControlException OutOfSequence(string why) => new(409, "rpc error: code = Unknown desc = update out of sequence" + why);
 }

@@ -12,6 +12,8 @@ namespace Swarm.Manager.Rebalancing;
 /// </summary>
 internal sealed class RebalancingLoop : ControlLoop
 {
+    private static readonly TableIndex<Service> Labelled = TableIndex<Service>.Where(service => BudgetOf(service) is not null);
+
     /// <summary>
     /// Minimum time since the last change of a node. A recovering node is often followed by others, or fails again.
     /// </summary>
@@ -102,7 +104,8 @@ internal sealed class RebalancingLoop : ControlLoop
 
     private void ScheduleAll(StoreView view)
     {
-        foreach (var service in view.Services.Where(service => IsConcerned(service)))
+        var provisional = _provisional.Order(StringComparer.Ordinal).Select(view.Services.Find).OfType<Service>();
+        foreach (var service in view.Services.In(Labelled).Concat(provisional.Where(IsConcerned)))
         {
             Schedule(service.Id, QuietPeriod);
         }

@@ -13,6 +13,8 @@ namespace Swarm.Manager.Scaling;
 /// </summary>
 public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimeProvider time)
 {
+    private static readonly TableIndex<Service> WithRules = TableIndex<Service>.Where(service => RuleOf(service) is not null);
+
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the load must stay high before replicas are added. It outlasts the burst of a starting task.</summary>
@@ -27,7 +29,7 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
     {
         while (true)
         {
-            await store.WaitForServiceAsync(service => RuleOf(service) is not null, cancellation);
+            await store.WaitForServiceAsync(WithRules, cancellation);
             await RoundAsync(cancellation);
             await Task.Delay(Interval, time, cancellation);
         }
@@ -38,7 +40,7 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
         var leadership = store.Leadership;
         var before = leadership.Term == _term ? _trends : [];
         (_trends, _term) = ([], leadership.Term);
-        ImmutableArray<string> ids = [.. store.View.Services.Where(service => RuleOf(service) is not null).Select(service => service.Id)];
+        ImmutableArray<string> ids = [.. store.View.Services.In(WithRules).Select(service => service.Id)];
         if (!leadership.IsLeader || ids.IsEmpty)
         {
             return;

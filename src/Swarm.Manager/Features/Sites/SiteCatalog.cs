@@ -8,12 +8,14 @@ namespace Swarm.Manager.Sites;
 /// <summary>Reads the sites of the HTTP proxy from the store.</summary>
 internal static class SiteCatalog
 {
+    private static readonly TableIndex<Service> Sites = TableIndex<Service>.Where(IsSite);
+
     internal static ClusterProxy SettingsOf(StoreView view) => view.Cluster?.Proxy ?? new ClusterProxy();
 
     /// <summary>Returns all sites, oldest first.</summary>
     internal static IEnumerable<Site> SitesOf(StoreView view) =>
         view
-            .Services.Where(IsSite)
+            .Services.In(Sites)
             .OrderBy(service => service.Meta.CreatedAt)
             .Select(service => SiteLabels.Find(service.Spec) is { } site ? site with { ServiceId = service.Id } : null)
             .OfType<Site>();

@@ -51,7 +51,10 @@ internal static class SiteConflicts
     /// <exception cref="ControlException">400: a service publishes one of the proxy's ports.</exception>
     internal static void EnsurePortsFree(StoreView view, ClusterProxy settings, string? exceptService)
     {
-        foreach (var service in view.Services.Where(one => one.Id != exceptService && !one.PendingDelete))
+        foreach (
+            var service in view.PublishersOf(settings.HttpPort, settings.HttpsPort)
+                .Where(one => one.Id != exceptService && !one.PendingDelete)
+        )
         {
             if (ProxyPortOf(service.Spec, settings) is { } port)
             {

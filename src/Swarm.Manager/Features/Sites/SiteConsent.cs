@@ -15,9 +15,8 @@ public static class SiteConsent
     /// <param name="service">The service's ID, or <c>null</c> for all services.</param>
     public static IReadOnlyList<string> Warnings(StoreView view, string? service = null)
     {
-        var concerned = view
-            .Services.Where(one => (service is null || one.Id == service) && !one.PendingDelete && MayNeed(view, one.Spec))
-            .ToList();
+        var asked = service is null ? view.Services : new[] { view.Services.Find(service) }.OfType<Service>();
+        var concerned = asked.Where(one => !one.PendingDelete && MayNeed(view, one.Spec)).ToList();
         if (concerned.Count == 0)
         {
             return [];

@@ -14,6 +14,8 @@ namespace Swarm.Manager.Updates;
 /// </summary>
 public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower follower, TimeProvider time, ILogger<ImageUpdateLoop> logger)
 {
+    private static readonly TableIndex<Service> Followers = TableIndex<Service>.Where(IsRelevant);
+
     /// <summary>Time between two renewals of credentials. The shortest common lifetime of a registry's token is one hour.</summary>
     internal static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(15);
 
@@ -58,7 +60,7 @@ public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower fo
         }
 
         var due = new List<(Service Service, UpdateSettings Settings, bool LooksUp)>();
-        foreach (var service in view.Services.Where(IsRelevant))
+        foreach (var service in view.Services.In(Followers))
         {
             var now = time.GetTimestamp();
             if (!_looks.TryGetValue(service.Id, out var look) || !ReferenceEquals(look.Spec, service.Spec))
@@ -141,10 +143,10 @@ public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower fo
 
     private async Task WaitForServicesAsync(CancellationToken cancellation)
     {
-        if (!store.View.Services.Any(IsRelevant))
+        if (store.View.Services.In(Followers).Count == 0)
         {
             _looks.Clear();
-            await store.WaitForServiceAsync(IsRelevant, cancellation);
+            await store.WaitForServiceAsync(Followers, cancellation);
         }
     }
 

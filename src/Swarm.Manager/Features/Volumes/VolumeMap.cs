@@ -7,7 +7,13 @@ namespace Swarm.Manager.Volumes;
 /// <summary>Relates the tasks of one view to the records of their volumes.</summary>
 internal sealed class VolumeMap(StoreView view)
 {
-    private ILookup<string, ServiceVolume>? _byName;
+    /// <summary>The tasks with named volumes that are not meant to stop.</summary>
+    internal static readonly TableIndex<SwarmTask> Mounters = TableIndex<SwarmTask>.Where(task =>
+        task.DesiredState <= TaskState.Running && NamedVolume.MayBeIn(task.Spec)
+    );
+
+    private static readonly TableIndex<ServiceVolume> ByName = new(volume => [volume.Name]);
+    private static readonly TableIndex<ServiceVolume> ByUser = new(volume => volume.Users.Select(user => user.ServiceName));
 
     internal StoreView View { get; } = view;
 
@@ -41,13 +47,20 @@ internal sealed class VolumeMap(StoreView view)
     /// <summary>Returns whether the task runs, or is meant to.</summary>
     internal static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal();
 
+    /// <summary>Returns whether a commit changes a volume, or a service that is recorded as the user of one.</summary>
+    internal static bool IsAffectedBy(StoreCommit commit) =>
+        commit.Changes.Any(change =>
+            change.Object is ServiceVolume || (change.Object is Service service && new VolumeMap(commit.View).UsedBy(service).Any())
+        );
+
     internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task) =>
         NamedVolume.MayBeIn(task.Spec) && View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is { } service
             ? ClaimsOf(service.Spec, task)
             : [];
 
-    internal IEnumerable<ServiceVolume> Named(string name) =>
-        (_byName ??= View.Volumes.ToLookup(volume => volume.Name, StringComparer.Ordinal))[name];
+    internal IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
+
+    internal IEnumerable<ServiceVolume> UsedBy(Service service) => View.Volumes.In(ByUser)[service.Spec.Annotations.Name];
 
     /// <summary>Returns the record for a task's claim, or <c>null</c> if the data has not been located yet.</summary>
     internal ServiceVolume? Find(SwarmTask task, string name) =>

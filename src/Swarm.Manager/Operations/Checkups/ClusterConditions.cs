@@ -17,20 +17,17 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         var section = conditions.OpenSection();
         try
         {
-            var (index, isStarting) = (-1L, false);
+            var index = -1L;
+            VolumeInputs? examined = null;
             while (true)
             {
                 var view = store.View;
-                if (view.Index != index || isStarting)
-                {
-                    isStarting = view.Tasks.Any(task => task.Status.State == TaskState.Starting);
-                    section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
-                }
-
+                section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
                 if (view.Index != index)
                 {
-                    index = view.Index;
-                    Report(view, section);
+                    var inputs = VolumeInputs.Of(view);
+                    Report(view, section, withVolumes: inputs != examined);
+                    (index, examined) = (view.Index, inputs);
                 }
 
                 await Task.Delay(Interval, time, leading);
@@ -42,12 +39,16 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         }
     }
 
-    internal static void Report(StoreView view, ConditionBoard board)
+    internal static void Report(StoreView view, ConditionBoard board, bool withVolumes = true)
     {
         board.Replace("addresses", AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
         board.Replace("overlap", Overlaps(view));
-        board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
-        board.Replace(Volumes.Moves.DataRisks.Topic, Volumes.Moves.DataRisks.Of(view));
+        if (withVolumes)
+        {
+            board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
+            board.Replace(Volumes.Moves.DataRisks.Topic, Volumes.Moves.DataRisks.Of(view));
+        }
+
         board.Replace(DataConditions.Topic, DataConditions.Of(view));
         board.Replace(KeptTasks.Topic, KeptTasks.Conditions(view));
         board.Replace("mtu", DifferentMtus(view));

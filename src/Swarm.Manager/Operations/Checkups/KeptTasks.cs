@@ -12,12 +12,15 @@ internal static class KeptTasks
 {
     internal const string Topic = "kept tasks";
 
+    /// <summary>The successors that do not run yet, by their predecessors.</summary>
+    private static readonly TableIndex<SwarmTask> Awaited = new(task =>
+        task is { DesiredState: <= TaskState.Running, Status.State: < TaskState.Running } ? [task.PredecessorId] : []
+    );
+
     internal static IEnumerable<Condition> Conditions(StoreView view)
     {
-        var successors = view
-            .Tasks.Where(task => task is { DesiredState: <= TaskState.Running, PredecessorId.Length: > 0 })
-            .ToLookup(task => task.PredecessorId);
-        return view.Nodes.Select(node => ConditionOf(view, node, successors)).OfType<Condition>();
+        var waiting = view.Tasks.In(Awaited).Keys.Select(view.Tasks.Find).OfType<SwarmTask>().ToLookup(task => task.NodeId);
+        return view.Nodes.Select(node => ConditionOf(view, node, waiting[node.Id])).OfType<Condition>();
     }
 
     /// <summary>Finds the services that one lost node would take down, although other nodes could run some of their replicas.</summary>
@@ -34,15 +37,23 @@ internal static class KeptTasks
             $"spread them: swarm rebalance {service.UniqueName}"
         );
 
-    private static Condition? ConditionOf(StoreView view, Node node, ILookup<string, SwarmTask> successors)
+    private static Condition? ConditionOf(StoreView view, Node node, IEnumerable<SwarmTask> waiting)
     {
         var name = node.Description.Hostname;
-        var tasks = view.TasksOnNode(node.Id)
+        var candidates = node.Status.State == NodeState.Down || NodeHealth.IsDrained(node) ? view.TasksOnNode(node.Id) : waiting;
+        var tasks = candidates
             .Where(task => task is { Slot: > 0, DesiredState: TaskState.Running, Status.State: TaskState.Running })
             .ToList();
+        var replaced = tasks
+            .Select(task => task.ServiceId)
+            .Distinct()
+            .SelectMany(view.TasksOfService)
+            .Where(task => task.DesiredState <= TaskState.Running)
+            .Select(task => task.PredecessorId)
+            .ToHashSet();
         if (node.Status.State == NodeState.Down)
         {
-            return tasks.TrueForAll(task => successors.Contains(task.Id))
+            return tasks.TrueForAll(task => replaced.Contains(task.Id))
                 ? null
                 : Condition.Warning(
                     Topic,
@@ -54,8 +65,8 @@ internal static class KeptTasks
 
         // The conditions of volumes describe the tasks that wait for their data to move.
         var leaving = tasks
-            .Where(task => task.ExclusiveVolumes.IsEmpty || successors.Contains(task.Id))
-            .Where(task => NodeHealth.IsDrained(node) || (successors.Contains(task.Id) && IsMisplaced(view, task)));
+            .Where(task => task.ExclusiveVolumes.IsEmpty || replaced.Contains(task.Id))
+            .Where(task => NodeHealth.IsDrained(node) || (replaced.Contains(task.Id) && IsMisplaced(view, task)));
         var services = string.Join(", ", leaving.Select(task => task.ServiceName).Distinct().Order(StringComparer.Ordinal));
         var cause = NodeHealth.IsDrained(node) ? "is drained" : "no longer meets their constraints";
         return services.Length == 0

@@ -8,11 +8,18 @@ internal static class WaitingMembers
 {
     internal const string Topic = "discovery";
 
+    /// <summary>The tasks that have not been healthy, by service.</summary>
+    private static readonly TableIndex<SwarmTask> Unproven = new(task =>
+        task.Status.State == TaskState.Starting || WasNeverHealthy(task) ? [task.ServiceId] : []
+    );
+
     /// <summary>Longer than the first health check takes by default.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
 
     internal static IEnumerable<Condition> Of(StoreView view, DateTimeOffset now) =>
-        from task in view.Services.Where(service => service.Job is null).SelectMany(service => Stuck(view, service, now))
+        from service in view.Tasks.In(Unproven).Keys.Select(view.Services.Find)
+        where service is { Job: null }
+        from task in Stuck(view, service, now)
         from target in task.Spec.Networks
         group task by target.Target into members
         let network = view.Networks.Find(members.Key)?.Annotations.Name
@@ -34,8 +41,10 @@ internal static class WaitingMembers
 
         var isStuck = tasks.Any(task =>
             (task.Status.State == TaskState.Starting && now - task.Meta.UpdatedAt > Patience)
-            || (task.SpecVersion == service.SpecVersion && task.Status.Obstacle == TaskObstacle.Unhealthy && task.Uptime == TimeSpan.Zero)
+            || (task.SpecVersion == service.SpecVersion && WasNeverHealthy(task))
         );
         return [.. tasks.Where(task => isStuck && task.DesiredState <= TaskState.Running)];
     }
+
+    private static bool WasNeverHealthy(SwarmTask task) => task.Status.Obstacle == TaskObstacle.Unhealthy && task.Uptime == TimeSpan.Zero;
 }

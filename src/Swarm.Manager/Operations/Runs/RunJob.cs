@@ -66,7 +66,7 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
             throw new ControlException(409, $"{origin.UniqueName} is itself a command of `service run`");
         }
 
-        if (view.Services.Count(other => other.Run?.ServiceId == origin.Id) >= MaxPerService)
+        if (view.RunsOf(origin.Id).Count() >= MaxPerService)
         {
             throw new ControlException(429, $"service {origin.UniqueName} has reached the limit of {MaxPerService} commands at once");
         }

@@ -30,7 +30,7 @@ internal sealed class ReapingLoop : ControlLoop
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
                     Mark(commit.View.TasksOnNode(node.Id).Select(task => task.ServiceId));
                     break;
-                case Cluster:
+                case Cluster cluster when cluster.Spec.TaskHistoryRetentionLimit != (change.Old as Cluster)?.Spec.TaskHistoryRetentionLimit:
                     Begin(commit.View);
                     break;
             }

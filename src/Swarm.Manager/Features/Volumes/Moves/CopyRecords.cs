@@ -86,7 +86,7 @@ internal static class CopyRecords
             map.View.Services.FindByName(user.ServiceName) is not null
             && !map.UsersOf(volume).Any(task => task.ServiceName == user.ServiceName)
         );
-        var others = survey.SelectMany(node => OthersOn(node, volume, map, review, now)).Take(MaxOthers);
+        var others = survey.SelectMany(node => OthersOn(node, volume, map, review, now)).Concat(review.Vanished(volume)).Take(MaxOthers);
         return volume with { Users = users, Others = [.. others], Standby = Confirmed(volume.Standby, survey) };
     }
 

@@ -69,6 +69,15 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
         && !volume.Others.Any(other => other.CopyId == copy.Id)
         && (map.View.Nodes.Find(volume.NodeId) is null || map.NameOfNode(volume.NodeId) == map.NameOfNode(nodeId));
 
+    /// <summary>Returns the candidates that are gone although nobody has removed them, as on a disk that is not mounted.</summary>
+    internal IEnumerable<OtherVolumeCopy> Vanished(ServiceVolume volume) =>
+        from other in volume.Others
+        where volume.Doubt == VolumeDoubt.Ambiguous && other.SetAsideAt is null
+        from node in survey
+        where node.NodeId == other.NodeId && node.Error is null
+        where node.Removed?.Contains(other.CopyId) == false && !node.Whole(volume.Name).Any(copy => copy.Id == other.CopyId)
+        select other;
+
     private NodeCopies? HomeOf(ServiceVolume volume) => Array.Find(survey, node => node.NodeId == volume.NodeId && node.Error is null);
 
     private IEnumerable<VolumeCopy> CopiesOf(ServiceVolume volume) => survey.SelectMany(node => node.Whole(volume.Name));
@@ -140,7 +149,7 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
             select (node.NodeId, Copy: copy)
         ).ToList();
         if (
-            candidates.Count + Unreached(volume).Count(other => other.SetAsideAt is null) > 1
+            candidates.Count + Unreached(volume).Concat(Vanished(volume)).Count(other => other.SetAsideAt is null) > 1
             || candidates.Exists(one => CopiesOf(volume).Any(other => MayBeLater(other, one.Copy)))
         )
         {

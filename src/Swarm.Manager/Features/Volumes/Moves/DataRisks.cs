@@ -1,4 +1,3 @@
-using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Model.Templates;
@@ -14,8 +13,18 @@ internal static class DataRisks
 
     private const string Consent = $"If this is intended, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
 
+    /// <summary>The services that can have such a risk.</summary>
+    internal static readonly TableIndex<Service> Candidates = TableIndex<Service>.Where(service =>
+        !service.Spec.Task.Container.Mounts.IsEmpty
+        || service.Spec.Annotations.Labels.ContainsKey(StandbySettings.Label)
+        || service.Spec.Task.Container.Labels.ContainsKey(StandbySettings.Label)
+    );
+
     internal static IEnumerable<Condition> Of(StoreView view) =>
-        view.Services.Where(service => service is { PendingDelete: false, Run: null }).SelectMany(service => Of(view, service.Spec));
+        view
+            .Services.In(Candidates)
+            .Where(service => service is { PendingDelete: false, Run: null })
+            .SelectMany(service => Of(view, service.Spec));
 
     internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {
@@ -85,7 +94,7 @@ internal static class DataRisks
             return map.Named(name).Where(volume => volume.HasData()).SelectMany(map.UsersOf);
         }
 
-        return from service in map.View.Services
+        return from service in map.View.Services.In(Candidates)
             where !service.PendingDelete && service.Spec.Task.Container.Mounts.Any(other => other.Source == name)
             select VolumeMap.Prototype(service, 1);
     }

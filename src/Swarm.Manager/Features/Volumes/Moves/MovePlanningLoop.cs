@@ -24,7 +24,10 @@ internal sealed class MovePlanningLoop : ControlLoop
 
     internal override void Observe(StoreCommit commit)
     {
-        if (commit.View.Volumes.Count > 0 && commit.Changes.Any(change => change.Object is Node or Service or ServiceVolume or Cluster))
+        if (
+            commit.View.Volumes.Count > 0
+            && (VolumeMap.IsAffectedBy(commit) || commit.Changes.Any(change => change.Object is Node or Cluster))
+        )
         {
             Mark(All);
         }

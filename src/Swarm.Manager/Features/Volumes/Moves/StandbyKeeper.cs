@@ -35,7 +35,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
                 }
                 else
                 {
-                    await watch.WaitForAsync(commit => commit.Changes.Any(change => change.Object is Service or ServiceVolume), leading);
+                    await watch.WaitForAsync(VolumeMap.IsAffectedBy, leading);
                 }
             }
         }

@@ -120,7 +120,16 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
             await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.Discard }, cancellation));
         }
 
+        // A candidate that only disappears would be waited for.
+        await store.CommitAsync(view => (Forget(new VolumeMap(view).Named(name)), true), nameTaken: null, cancellation);
         await ListAsync(measures: false, cancellation);
+
+        StoreTransaction Forget(IEnumerable<ServiceVolume> volumes) =>
+            volumes
+                .Select(volume => volume with { Others = volume.Others.RemoveAll(IsDiscarded) })
+                .Aggregate(new StoreTransaction(), (all, one) => all.Update(one));
+
+        bool IsDiscarded(OtherVolumeCopy other) => other.NodeId == nodeId && copies.Exists(copy => copy.Id == other.CopyId);
 
         bool IsReplaced(ServiceVolume volume, VolumeCopy copy) =>
             map.View.PhaseOf(volume) == VolumePhase.Ready

@@ -68,8 +68,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     /// <summary>Returns at most one claim for each name. Tasks that have a node come first, since they show where the data is.</summary>
     private static IEnumerable<(SwarmTask Task, string Name)> Unlocated(VolumeMap map) =>
         (
-            from task in map.View.Tasks
-            where NamedVolume.MayBeIn(task.Spec) && VolumeMap.IsActive(task)
+            from task in map.View.Tasks.In(VolumeMap.Mounters)
+            where VolumeMap.IsActive(task)
             // The last tasks of a service that was scaled to 0 may have shared their volumes.
             where map.View.Services.Find(task.ServiceId)?.Spec is not { Mode: ServiceMode.Replicated, Replicas: 0 }
             from claim in map.ClaimsOf(task)

@@ -2,20 +2,22 @@ using System.Collections.Immutable;
 
 namespace Swarm.Store;
 
-/// <summary>Task IDs grouped by a field such as the service or the node. Immutable, like the tables.</summary>
-internal sealed class TaskIndex
+/// <summary>IDs grouped by a key, such as those of tasks by their service. Immutable, like the tables.</summary>
+internal sealed class IdsByKey
 {
-    internal static readonly TaskIndex Empty = new(ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal));
+    internal static readonly IdsByKey Empty = new(ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal));
 
     private static readonly ImmutableSortedSet<string> NoIds = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private readonly ImmutableDictionary<string, ImmutableSortedSet<string>> _ids;
 
-    private TaskIndex(ImmutableDictionary<string, ImmutableSortedSet<string>> ids) => _ids = ids;
+    private IdsByKey(ImmutableDictionary<string, ImmutableSortedSet<string>> ids) => _ids = ids;
+
+    internal IEnumerable<string> Keys => _ids.Keys.Order(StringComparer.Ordinal);
 
     internal ImmutableSortedSet<string> this[string key] => _ids.GetValueOrDefault(key, NoIds);
 
     /// <summary>Creates an index of all given tasks.</summary>
-    internal static TaskIndex Of(IEnumerable<(string Id, string Key)> tasks) =>
+    internal static IdsByKey Of(IEnumerable<(string Id, string Key)> tasks) =>
         new(
             tasks
                 .Where(task => task.Key.Length > 0)
@@ -28,7 +30,7 @@ internal sealed class TaskIndex
         );
 
     /// <summary>Applies many changes at once, copying the IDs of each key only once.</summary>
-    internal sealed class Editor(TaskIndex index)
+    internal sealed class Editor(IdsByKey index)
     {
         private readonly Dictionary<string, ImmutableSortedSet<string>.Builder> _changed = new(StringComparer.Ordinal);
 
@@ -50,7 +52,7 @@ internal sealed class TaskIndex
             }
         }
 
-        internal TaskIndex Build()
+        internal IdsByKey Build()
         {
             if (_changed.Count == 0)
             {
@@ -70,7 +72,7 @@ internal sealed class TaskIndex
                 }
             }
 
-            return new TaskIndex(ids.ToImmutable());
+            return new IdsByKey(ids.ToImmutable());
         }
 
         private ImmutableSortedSet<string>.Builder Of(string key)
