@@ -68,6 +68,7 @@ provide_tools() {
     if [ "$1" = yes ] && ! { [ "$(id -u)" -eq 0 ] && is_there apt-get; }; then return 0; fi
     install_missing "${test_needs[@]}"
     unpack_missing docker-registry docker-registry
+    unpack_missing prometheus-alertmanager prometheus-alertmanager
     has_docker_28 || from_conda "$clients/docker" docker-cli=28.3 || is_complete=no
     unpack_missing docker docker.io
     has_plugins || from_conda "$clients/docker-plugins" docker-buildx docker-compose || is_complete=no

@@ -174,7 +174,11 @@ internal static partial class NodeDaemon
         ProjectArchives.Map(routes, access, engine.Tasks.Images!.Registry, time);
         new ContentEndpoints(access, engine.Tasks.Images.Registry, time).Map(routes);
         Checkups.CheckupEndpoint.Map(routes, membership, ((NodeWork)engine.Tasks.Work).Checkup);
-        new ClusterApi(membership, access, facts, engine, engine.Networks, time) { Audit = engine.Tasks.Audit }.Map(routes);
+        new ClusterApi(membership, access, facts, engine, engine.Networks, time)
+        {
+            Audit = engine.Tasks.Audit,
+            WebProxy = engine.Tasks.WebProxy,
+        }.Map(routes);
     }
 
     private static string? NameOf(Store.StoreView? view, string id) =>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Alerts;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Backup;
 using Swarm.Manager.Certificates;
@@ -114,6 +115,9 @@ public sealed partial class ManagerLoops(
             term.RunOutsideAsync("cluster conditions", _ => new ClusterConditions(store, Conditions, time).RunAsync),
             term.RunOutsideAsync("floating addresses", outside =>
                 new FloatingConditions(store, new FloatingControl(store, outside.Nodes, time), Conditions, time).RunAsync
+            ),
+            term.RunOutsideAsync("alerts", outside =>
+                new AlertLoop(store, outside.Alerts ?? AlertSender.Through(outside.WebProxy, time), Conditions, time).RunAsync
             ),
             .. Others.Select(loop => term.RunAsync(loop.Name, loop.RunAsync)),
         ]);

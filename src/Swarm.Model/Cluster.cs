@@ -90,6 +90,18 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(19)]
     public ImmutableArray<RemovedService> RemovedServices { get; init; } = [];
 
+    /// <summary>When the last set of backups began of which no part has failed.</summary>
+    [Key(20)]
+    public DateTimeOffset? CompleteBackupAt { get; init; }
+
+    /// <summary>It is a failure if that set is older. Zero turns the check off.</summary>
+    [Key(21)]
+    public TimeSpan MaxBackupAge { get; init; }
+
+    /// <summary>Set only in a backup: the names of the receivers of alerts, which it leaves out.</summary>
+    [Key(22)]
+    public ImmutableArray<string> OmittedReceivers { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

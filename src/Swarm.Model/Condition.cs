@@ -37,6 +37,10 @@ public sealed record Condition : VersionedRecord
     [Key(5)]
     public DateTimeOffset Since { get; init; }
 
+    /// <summary>Whether it is about an event, and stays for some time after it.</summary>
+    [Key(6)]
+    public bool IsIncident { get; init; }
+
     [IgnoreMember]
     public string Level => IsWarning ? "warning" : "failure";
 
@@ -83,7 +87,8 @@ public sealed record Condition : VersionedRecord
             Remedy = Printable(Remedy),
             IsWarning = IsWarning,
             Since = Since,
+            IsIncident = IsIncident,
         };
 
-    private static string Printable(string? text) => TerminalText.Printable(string.Concat((text ?? "").EnumerateRunes().Take(MaxText)));
+    internal static string Printable(string? text) => TerminalText.Printable(string.Concat((text ?? "").EnumerateRunes().Take(MaxText)));
 }

@@ -36,7 +36,7 @@ public sealed class ConditionBoard(TimeProvider time)
     public void Raise(Condition condition) => Put(condition, occurred: null);
 
     /// <summary>Raises a condition for something that is already over. It clears after <see cref="IncidentTime"/>.</summary>
-    public void RaiseIncident(Condition condition) => Put(condition, time.GetTimestamp());
+    public void RaiseIncident(Condition condition) => Put(condition with { IsIncident = true }, time.GetTimestamp());
 
     public void Clear(string topic, string subject)
     {
@@ -91,7 +91,8 @@ public sealed class ConditionBoard(TimeProvider time)
         }
     }
 
-    private List<Condition> Collect()
+    /// <summary>Returns all conditions, also those for which a node's report has no room.</summary>
+    internal List<Condition> Collect()
     {
         List<Condition> all = [.. _sections.SelectMany(section => section.Collect())];
         lock (_lock)

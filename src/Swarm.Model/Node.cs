@@ -174,6 +174,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node acts on the kinds of mounts, keeps anonymous volumes, and reads archives in chunks.</summary>
     [Key(16)]
     public bool KnowsKinds { get; init; }
+
+    /// <summary>Whether the node sends alerts when it is the leader.</summary>
+    [Key(17)]
+    public bool SendsAlerts { get; init; }
 }
 
 [MessagePackObject]

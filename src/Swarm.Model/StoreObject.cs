@@ -16,6 +16,7 @@ public enum TableKind : byte
     RegistryBlob = 9,
     RegistryManifest = 10,
     RegistryTag = 11,
+    Alerting = 12,
 }
 
 /// <summary>

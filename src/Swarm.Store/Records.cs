@@ -53,6 +53,7 @@ internal static class Records
             RegistryBlob r => Codec.Serialize(r),
             RegistryManifest r => Codec.Serialize(r),
             RegistryTag r => Codec.Serialize(r),
+            Alerting r => Codec.Serialize(r),
             _ => throw new InvalidOperationException($"no table for {record.GetType().Name}"),
         };
 
@@ -102,6 +103,7 @@ internal static class Records
             TableKind.RegistryBlob => Codec.Deserialize<RegistryBlob>(row.Body),
             TableKind.RegistryManifest => Codec.Deserialize<RegistryManifest>(row.Body),
             TableKind.RegistryTag => Codec.Deserialize<RegistryTag>(row.Body),
+            TableKind.Alerting => Codec.Deserialize<Alerting>(row.Body),
             _ => new OpaqueRecord
             {
                 Id = row.Id,

@@ -21,6 +21,7 @@ public sealed partial record StoreView
         private readonly Table<RegistryBlob>.Builder _registryBlobs = new(Table<RegistryBlob>.Empty);
         private readonly Table<RegistryManifest>.Builder _registryManifests = new(Table<RegistryManifest>.Empty);
         private readonly Table<RegistryTag>.Builder _registryTags = new(Table<RegistryTag>.Empty);
+        private readonly Table<Alerting>.Builder _alertings = new(Table<Alerting>.Empty);
         private readonly SortedDictionary<TableKind, Table<OpaqueRecord>.Builder> _others = [];
 
         internal void Add(DecodedRow decoded)
@@ -60,6 +61,9 @@ public sealed partial record StoreView
                     break;
                 case RegistryTag r:
                     _registryTags.Set(new(r, row.Name, decoded.Body));
+                    break;
+                case Alerting r:
+                    _alertings.Set(new(r, row.Name, decoded.Body));
                     break;
                 case OpaqueRecord r:
                     if (!_others.TryGetValue(r.Table, out var other))
@@ -101,6 +105,7 @@ public sealed partial record StoreView
                 RegistryBlobs = _registryBlobs.Build(),
                 RegistryManifests = _registryManifests.Build(),
                 RegistryTags = _registryTags.Build(),
+                Alertings = _alertings.Build(),
                 ByService = byService,
                 ByNode = byNode,
                 Others = _others.ToImmutableSortedDictionary(other => other.Key, other => other.Value.Build()),

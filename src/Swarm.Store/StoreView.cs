@@ -24,6 +24,7 @@ public sealed partial record StoreView
     public Table<RegistryBlob> RegistryBlobs { get; private init; } = Table<RegistryBlob>.Empty;
     public Table<RegistryManifest> RegistryManifests { get; private init; } = Table<RegistryManifest>.Empty;
     public Table<RegistryTag> RegistryTags { get; private init; } = Table<RegistryTag>.Empty;
+    private Table<Alerting> Alertings { get; init; } = Table<Alerting>.Empty;
     private IdsByKey ByService { get; init; } = IdsByKey.Empty;
     private IdsByKey ByNode { get; init; } = IdsByKey.Empty;
 
@@ -33,6 +34,9 @@ public sealed partial record StoreView
 
     /// <summary>The cluster's own record, or <c>null</c> before `swarm init`.</summary>
     public Cluster? Cluster => Clusters.FirstOrDefault();
+
+    /// <summary>Is <c>null</c> if alerts have no receiver.</summary>
+    internal Alerting? Alerting => Alertings.FirstOrDefault();
 
     /// <summary>The number of services, tasks and volumes that have been read from any view of this store.</summary>
     internal long Reads => new[] { Services.History, Tasks.History, Volumes.History }.Sum(history => history?.Family.Reads ?? 0);
@@ -55,6 +59,7 @@ public sealed partial record StoreView
             TableKind.RegistryBlob => RegistryBlobs.Find(id),
             TableKind.RegistryManifest => RegistryManifests.Find(id),
             TableKind.RegistryTag => RegistryTags.Find(id),
+            TableKind.Alerting => Alertings.Find(id),
             _ => Other(table).Find(id),
         };
 
@@ -72,6 +77,7 @@ public sealed partial record StoreView
             TableKind.RegistryBlob => RegistryBlobs.FindByName(name),
             TableKind.RegistryManifest => RegistryManifests.FindByName(name),
             TableKind.RegistryTag => RegistryTags.FindByName(name),
+            TableKind.Alerting => Alertings.FindByName(name),
             _ => Other(table).FindByName(name),
         };
 
@@ -90,6 +96,7 @@ public sealed partial record StoreView
             .Concat(Rows(RegistryManifests))
             .Concat(Rows(RegistryTags))
             .Concat(Rows(Volumes))
+            .Concat(Rows(Alertings))
             .Concat(Others.Values.SelectMany(Rows));
 
     private StoreView With(IStoreObject record, string? name, byte[]? body) =>
@@ -105,6 +112,7 @@ public sealed partial record StoreView
             RegistryBlob r => this with { RegistryBlobs = RegistryBlobs.Set(new(r, name, body)) },
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Set(new(r, name, body)) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Set(new(r, name, body)) },
+            Alerting r => this with { Alertings = Alertings.Set(new(r, name, body)) },
             OpaqueRecord r => this with { Others = Others.SetItem(r.Table, Other(r.Table).Set(new(r, name, body))) },
             _ => throw new InvalidOperationException($"no table for {record.GetType().Name}"),
         };
@@ -122,6 +130,7 @@ public sealed partial record StoreView
             RegistryBlob r => this with { RegistryBlobs = RegistryBlobs.Remove(r.Id) },
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Remove(r.Id) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Remove(r.Id) },
+            Alerting r => this with { Alertings = Alertings.Remove(r.Id) },
             OpaqueRecord r => this with
             {
                 Others = Other(r.Table).Remove(r.Id) is { Count: > 0 } rest ? Others.SetItem(r.Table, rest) : Others.Remove(r.Table),

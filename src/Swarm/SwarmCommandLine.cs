@@ -192,6 +192,7 @@ public static class SwarmCommandLine
             DaemonCommand.HelpEntry(),
             Commands.Machines.MachineCommands.Build(cli),
             Commands.Machines.DoctorCommand.Build(cli),
+            AlertCommands.Build(cli),
             AuditCommand.Build(cli),
             RecoverCommand.Build(cli),
             LeaderCommands.Build(cli),

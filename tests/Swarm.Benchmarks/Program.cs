@@ -45,6 +45,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),
     ["inventory"] = () => InventoryBenchmark.MeasureAsync(results),
     ["revisions"] = () => MemoryBenchmark.MeasureRevisionsAsync(binary, results),
+    ["alerts"] = () => AlertBenchmark.MeasureAsync(contenders[0], runs, results),
     ["images"] = OnEach(ImageBenchmark.MeasureAsync),
     ["spread"] = () => SpreadBenchmark.MeasureAsync(binary, runs, results),
     ["backup"] = () => BackupBenchmark.MeasureAsync(binary, runs, results),

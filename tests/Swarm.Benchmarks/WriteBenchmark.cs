@@ -53,7 +53,7 @@ internal static class WriteBenchmark
         }
     }
 
-    private static byte[] Create(string name) =>
+    internal static byte[] Create(string name) =>
         RawConnection.Post("/v1.44/services/create", ServiceBenchmark.Service.Replace("NAME", name, StringComparison.Ordinal));
 
     private static byte[] Update(RawConnection connection, string name)

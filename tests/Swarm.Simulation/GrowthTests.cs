@@ -1,9 +1,5 @@
-using Swarm.Manager.Features;
-using Swarm.Manager.Images;
-using Swarm.Manager.Updates;
 using Swarm.Model;
 using Swarm.Simulation.World;
-using Swarm.Store;
 
 namespace Swarm.Simulation;
 
@@ -72,8 +68,19 @@ public sealed class GrowthTests
 
     private static List<Cost> Measure(int count, string others, Changes changes)
     {
-        var world = new SimulatedCluster(seed: 1, machines: 2, Scenario.Mishaps, Outside) { IsFaulty = false, ChecksLaws = false };
+        var world = new SimulatedCluster(seed: 1, machines: 2, Scenario.Mishaps, new ScriptedReceivers().Outside)
+        {
+            IsFaulty = false,
+            ChecksLaws = false,
+        };
         var user = new Operator(world);
+
+        // With a receiver, the leader goes through all failures every two seconds, whatever has changed.
+        if (others != "waiting with volumes")
+        {
+            user.AddReceiver("chat", "ntfy");
+        }
+
         world.Run(TimeSpan.FromSeconds(1));
         for (var number = 0; number < count; number++)
         {
@@ -100,10 +107,6 @@ public sealed class GrowthTests
             return new Cost(change.Name, world.Store.View.Reads - reads, GC.GetAllocatedBytesForCurrentThread() - bytes);
         }
     }
-
-    /// <summary>No service here is scaled by its load or follows a tag, so nothing calls the nodes or a registry.</summary>
-    private static LeaderOutside Outside(IObjectStore store, TimeProvider time) =>
-        new(Nodes: null!, new ImageFollower(store, new ClusterImages(store, client: null!, time), registries: null!, time), WebProxy: null);
 
     private static ServiceSpec Plain(string name) =>
         Operator.WithConstraint(

@@ -82,6 +82,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("kinds.snapshot"))), GoldenKinds.All);
 
     [Fact]
+    public void Records_of_the_first_alerts_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("alerts.snapshot"))), GoldenAlerts.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

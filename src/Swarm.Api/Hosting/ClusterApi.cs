@@ -27,6 +27,9 @@ public sealed record ClusterApi(
     /// <summary>This node's own records.</summary>
     public AuditTrail Audit { get; init; } = AuditTrail.None;
 
+    /// <summary>The proxy for requests that leave the cluster.</summary>
+    public System.Net.IWebProxy? WebProxy { get; init; }
+
     public void Map(IEndpointRouteBuilder routes)
     {
         AuditEndpoint.Map(routes, Access, Audit, Time);
@@ -46,6 +49,7 @@ public sealed record ClusterApi(
         ClusterRegistryEndpoints.Map(routes, Access);
         ProxyEndpoints.Map(routes, Access, Time);
         UiEndpoints.Map(routes, Access, Time);
+        new Alerts.AlertEndpoints(Access, WebProxy, Time).Map(routes);
         NetworkEndpoints.Map(routes, Networks, Access, Time);
         UnsupportedEndpoints.Map(routes);
     }

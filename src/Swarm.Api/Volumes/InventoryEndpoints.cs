@@ -106,7 +106,7 @@ internal static class InventoryEndpoints
         }
         else
         {
-            await control.RecordSetAsync(saved.At, context.RequestAborted);
+            await control.RecordSetAsync(saved.At, saved.IsComplete, context.RequestAborted);
         }
 
         await context.SendEmptyAsync();

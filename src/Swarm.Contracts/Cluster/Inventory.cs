@@ -52,12 +52,14 @@ internal sealed record DataEntry(
 internal sealed record DataNeed(string Service, int[] Revisions);
 
 /// <summary>The body of POST /swarm/data/saved. Without a volume, it stands for the sent files and images of a set.</summary>
+/// <param name="IsComplete">Whether all volumes of that set were saved too.</param>
 internal sealed record SavedData(
     DateTimeOffset At,
     string? Volume = null,
     string? NodeID = null,
     string? DataID = null,
-    string? SetFile = null
+    string? SetFile = null,
+    bool IsComplete = false
 );
 
 /// <summary>The response of GET /swarm/content: the sent files and the images that no outside registry has.</summary>

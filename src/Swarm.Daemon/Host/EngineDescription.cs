@@ -27,6 +27,7 @@ internal static class EngineDescription
             RunsProjects = true,
             ReportsVolumes = true,
             KnowsKinds = true,
+            SendsAlerts = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Alerts;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Updates;
 using Swarm.Manager.Volumes;
@@ -10,7 +11,11 @@ using Swarm.Store;
 namespace Swarm.Manager.Features;
 
 /// <summary>How a leader reaches other nodes, registries and CAs.</summary>
-public sealed record LeaderOutside(INodeWorkClient Nodes, ImageFollower Follower, IWebProxy? WebProxy);
+public sealed record LeaderOutside(INodeWorkClient Nodes, ImageFollower Follower, IWebProxy? WebProxy)
+{
+    /// <summary>Without it, alerts are sent through <see cref="WebProxy"/>.</summary>
+    internal AlertSender? Alerts { get; init; }
+}
 
 /// <summary>Runs loops until this manager stops leading. A loop that fails is reported and restarted.</summary>
 internal sealed record LeaderTerm(IObjectStore Store, TimeProvider Time, Random Random, ILoggerFactory Loggers, CancellationToken Leading)

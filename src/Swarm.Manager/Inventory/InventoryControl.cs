@@ -7,8 +7,11 @@ namespace Swarm.Manager.Inventory;
 /// <summary>Records what only operators know about data: that it was saved, and where it is after a restore.</summary>
 internal sealed class InventoryControl(IObjectStore store)
 {
-    internal Task RecordSetAsync(DateTimeOffset at, CancellationToken cancellation) =>
-        UpdateAsync(view => view.Cluster! with { BackedUpAt = at }, cancellation);
+    internal Task RecordSetAsync(DateTimeOffset at, bool isComplete, CancellationToken cancellation) =>
+        UpdateAsync(
+            view => view.Cluster! with { BackedUpAt = at, CompleteBackupAt = isComplete ? at : view.Cluster.CompleteBackupAt },
+            cancellation
+        );
 
     /// <summary>Does nothing for a volume that the inventory does not list.</summary>
     internal Task RecordVolumeAsync(string name, string nodeId, VolumeBackup backup, CancellationToken cancellation) =>

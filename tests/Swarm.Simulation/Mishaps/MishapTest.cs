@@ -10,8 +10,10 @@ public abstract class MishapTest
     private protected const string Next = Images.Slow + ":2";
     private protected const string Third = Images.Slow + ":3";
 
-    private protected MishapTest()
+    /// <param name="receivers">With them, the leader also reports conditions and sends alerts.</param>
+    private protected MishapTest(ScriptedReceivers? receivers = null)
     {
+        World = new(seed: 1, machines: 4, Scenario.Mishaps, receivers is null ? null : receivers.Outside) { IsFaulty = false };
         User = new Operator(World);
         Run(1);
     }
@@ -33,7 +35,7 @@ public abstract class MishapTest
 
     private protected static UpdateConfig RollsBack { get; } = OneByOne with { FailureAction = FailureAction.Rollback };
 
-    private protected SimulatedCluster World { get; } = new(seed: 1, machines: 4, Scenario.Mishaps) { IsFaulty = false };
+    private protected SimulatedCluster World { get; }
 
     private protected Operator User { get; }
 

@@ -1,3 +1,4 @@
+using Swarm.Manager.Alerts;
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Model;
@@ -65,6 +66,11 @@ internal sealed class Operator(SimulatedCluster world)
     internal void Promote(string name) => Request(() => _services.PromoteAsync(name, Service(name).Meta.Version, default));
 
     internal void Remove(string name) => Request(() => _services.RemoveAsync(name, default));
+
+    internal void AddReceiver(string name, string kind) =>
+        SetAlerts(alerts => alerts.AddAsync(name, kind, $"http://{name}.invalid/topic", default));
+
+    internal void SetAlerts(Func<AlertControl, Task> request) => Request(() => request(new AlertControl(world.Store, world.Time)));
 
     internal void RemoveSecret(string name) => Request(() => _secrets.RemoveAsync(name, default));
 

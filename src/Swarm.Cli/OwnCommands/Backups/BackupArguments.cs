@@ -4,7 +4,6 @@ using Swarm.Cli.Backups;
 using Swarm.Compose.Deployment;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Images;
-using Swarm.Linux;
 using Command = System.CommandLine.Command;
 
 namespace Swarm.Commands.Backups;
@@ -15,7 +14,7 @@ internal sealed class BackupArguments(Cli cli)
     private const string Variable = "SWARM_BACKUP_PASSPHRASE";
     private const string S3 = "s3://";
     private const string Registry = "registry://";
-    private const int StandardInput = 0;
+
     private const int MaxOldPassphraseBytes = 64 << 20;
 
     public Argument<string> Location { get; } =
@@ -129,20 +128,7 @@ internal sealed class BackupArguments(Cli cli)
         }
     }
 
-    private async Task<string> AskAsync(string question, CancellationToken cancellation)
-    {
-        using var hidden = Terminal.HideInput(StandardInput)
-            ?? throw new CommandException(
-                $"a passphrase is required: use {PassphraseFile.Name}, set {Variable}, or run this in a terminal"
-            );
-        await cli.Error.WriteAsync(question);
-
-        // Console.In would echo the characters itself. A pending read cannot be cancelled, and ends with the process.
-        var input = new StreamReader(
-            new FileStream(new Microsoft.Win32.SafeHandles.SafeFileHandle(StandardInput, false), FileAccess.Read, 0)
-        );
-        var answer = await Task.Run(input.ReadLine, cancellation).WaitAsync(cancellation);
-        await cli.Error.WriteLineAsync();
-        return answer ?? "";
-    }
+    private async Task<string> AskAsync(string question, CancellationToken cancellation) =>
+        await SecretPrompt.AskAsync(cli, question, cancellation)
+        ?? throw new CommandException($"a passphrase is required: use {PassphraseFile.Name}, set {Variable}, or run this in a terminal");
 }

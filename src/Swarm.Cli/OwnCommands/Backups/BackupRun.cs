@@ -87,7 +87,7 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
 
         if (data is not null && !info.Blobs!.ContainsValue(""))
         {
-            await RecordAsync(new SavedData(data.Now), cancellation);
+            await RecordAsync(new SavedData(data.Now, IsComplete: !volumes.ContainsValue("")), cancellation);
         }
 
         if (sources.FindAll(source => volumes[source.Id].Length == 0) is [_, ..] failed)

@@ -38,6 +38,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                     Lock = null,
                     Ui = null,
                     Registry = RestoredRecords.WithNewKey(cluster.Registry),
+                    OmittedReceivers = [.. view.Alerting?.Receivers.Select(receiver => receiver.Name) ?? []],
                 },
                 Nodes = [.. view.Nodes.Select(node => WithUnsavedData(data, node))],
                 Networks = [.. view.Networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow()))],
@@ -172,6 +173,11 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
         {
             var labels = string.Join(", ", node.Spec.Annotations.Labels.Select(label => $"{label.Key}={label.Value}"));
             yield return $"no node is called {node.Description.Hostname}, which had the labels {labels}";
+        }
+
+        if (backup.Cluster!.OmittedReceivers is [_, ..] receivers)
+        {
+            yield return $"a backup has no receivers of alerts: add {string.Join(", ", receivers)} again with `swarm alert add`";
         }
 
         var completed = backup.Completions.CountBy(task => task.ServiceId).ToDictionary();

@@ -32,6 +32,8 @@ internal static class RestoredRecords
             Recoveries = present.Recoveries,
             RecoveredState = present.RecoveredState,
             BackedUpAt = present.BackedUpAt,
+            CompleteBackupAt = present.CompleteBackupAt,
+            OmittedReceivers = [],
             DataPathPort = present.DataPathPort,
             NetworksCreated = present.NetworksCreated + 1,
             Spec = saved.Spec with

@@ -23,6 +23,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
             {
                 var view = store.View;
                 section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
+                section.Replace(BackupAge.Topic, BackupAge.Of(view.Cluster, time.GetUtcNow()));
                 if (view.Index != index)
                 {
                     var inputs = VolumeInputs.Of(view);

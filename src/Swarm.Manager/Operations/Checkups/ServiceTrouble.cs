@@ -12,12 +12,11 @@ internal static class ServiceTrouble
     internal const string Topic = "service";
 
     /// <summary>This many restarts in a row are a crash loop, if the last task has not settled.</summary>
-    private const int LoopRestarts = 2;
+    internal const int LoopRestarts = 2;
 
     /// <summary>A task is no news while it starts for this long, or once it has run for this long.</summary>
-    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>An update can wait for these before it has made any task.</summary>
     /// <summary>Also covers jobs, schedules and updates.</summary>
     internal static IEnumerable<Finding> AllOf(StoreView view, Service service, DateTimeOffset now) =>
         new[] { Of(view, service, now), OfSchedule(service) ?? OfJob(view, service, now), OfUpdate(view, service, now) }.OfType<Finding>();
@@ -65,7 +64,7 @@ internal static class ServiceTrouble
         return cause is null ? null : cause with { Text = $"job {service.UniqueName} has not completed: {cause.Text}" };
     }
 
-    private static Finding? OfSchedule(Service service)
+    internal static Finding? OfSchedule(Service service)
     {
         var name = service.UniqueName;
         if (service.Cron is { Problem: { Length: > 0 } problem })
@@ -79,7 +78,7 @@ internal static class ServiceTrouble
     }
 
     /// <summary>Gives only warnings, because the earlier tasks keep running.</summary>
-    private static Finding? OfUpdate(StoreView view, Service service, DateTimeOffset now)
+    internal static Finding? OfUpdate(StoreView view, Service service, DateTimeOffset now)
     {
         var name = service.UniqueName;
         var wait = OlderServices.Adopted(service).Update?.Wait;
@@ -103,7 +102,7 @@ internal static class ServiceTrouble
     private static string AdviceToWaiting(string? name) => $"provide what it waits for, or change the service: swarm service update {name}";
 
     /// <summary>Returns the tasks of each slot, newest first. Those of a job are from its current run.</summary>
-    private static List<List<SwarmTask>> SlotsOf(StoreView view, Service service)
+    internal static List<List<SwarmTask>> SlotsOf(StoreView view, Service service)
     {
         var isGlobal = service.Spec.Mode.IsPerNode();
         return
@@ -118,8 +117,10 @@ internal static class ServiceTrouble
     }
 
     /// <param name="slot">The tasks of a slot, newest first.</param>
-    private static Finding? CauseOf(StoreView view, List<SwarmTask> slot, DateTimeOffset now)
+    /// <param name="describe">Says why a task has ended. The default is its error with its last output.</param>
+    internal static Finding? CauseOf(StoreView view, List<SwarmTask> slot, DateTimeOffset now, Func<SwarmTask, string>? describe = null)
     {
+        describe ??= one => one.Status.Cause;
         var task = slot.Find(one => Runs(view, one)) ?? slot[0];
         var (name, isRecent) = (task.ServiceName, now - task.Meta.UpdatedAt < SettleTime);
         var ended = task.Restarts > 0 || task.Status.State.IsTerminal() ? slot.Find(NodeHealth.EndedByItself) : null;
@@ -130,7 +131,7 @@ internal static class ServiceTrouble
                 && task.Restarts >= LoopRestarts
                 && ended is { Status.State: TaskState.Failed }
                 && NodeHealth.EndedWithin(ended, SettleTime);
-            return isInLoop ? Ending(view, task, ended!) with { Level = FindingLevel.Warning } : null;
+            return isInLoop ? Ending(view, task, ended!, describe(ended!)) with { Level = FindingLevel.Warning } : null;
         }
 
         if (slot.Find(one => one.Status.Obstacle == TaskObstacle.Unhealthy && !NodeHealth.IsStopped(view, one)) is { } unhealthy)
@@ -154,7 +155,7 @@ internal static class ServiceTrouble
                 ReferenceEquals(ended, task)
                 && ended.Status.State == TaskState.Complete
                 && task.Spec.Restart.Condition != RestartCondition.Any;
-            return isDone ? null : Ending(view, task, ended);
+            return isDone ? null : Ending(view, task, ended, describe(ended));
         }
 
         var state = task.Status.State == TaskState.Starting ? "waiting for its health check" : task.Status.Message;
@@ -163,14 +164,14 @@ internal static class ServiceTrouble
             : Finding.Warning(Topic, $"a task has not started yet ({state})", $"wait, or read swarm service logs {name}");
     }
 
-    private static Finding Ending(StoreView view, SwarmTask current, SwarmTask ended)
+    private static Finding Ending(StoreView view, SwarmTask current, SwarmTask ended, string cause)
     {
         var count = current.Restarts > 0 ? $" (restart {current.Restarts})" : "";
         if (ended.Status.State == TaskState.Rejected)
         {
             var node = view.Nodes.Find(ended.NodeId)?.Description.Hostname ?? ended.NodeId;
             var what = TaskRemedy.LacksImage(ended) ? $"cannot get the image {ended.Spec.Container.Image}" : "rejected a task";
-            return Finding.Failure(Topic, $"node {node} {what}{count}: {ended.Status.Cause}", TaskRemedy.Of(ended));
+            return Finding.Failure(Topic, $"node {node} {what}{count}: {cause}", TaskRemedy.Of(ended));
         }
 
         if (ended.Status.State == TaskState.Complete)
@@ -180,11 +181,11 @@ internal static class ServiceTrouble
 
         var again =
             current.DesiredState > TaskState.Running ? "; its restart policy allows no further attempt until service update --force" : "";
-        return Finding.Failure(Topic, ended.Status.Cause + count, TaskRemedy.Of(ended) + again);
+        return Finding.Failure(Topic, cause + count, TaskRemedy.Of(ended) + again);
     }
 
     private static bool HasLeft(StoreView view, SwarmTask task) =>
         view.Nodes.Find(task.NodeId) is not { } node || NodeHealth.IsLost(node) || NodeHealth.IsDrained(node);
 
-    private static bool Runs(StoreView view, SwarmTask task) => task.Status.IsUp && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
+    internal static bool Runs(StoreView view, SwarmTask task) => task.Status.IsUp && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
 }
