@@ -194,6 +194,19 @@ public sealed partial class Lab
     private List<NodeMachine> Machines(LabRecord record, IReadOnlyList<string> nodes) =>
         [.. nodes.Select(record.Node).Select(node => Machine(record, node))];
 
+    /// <summary>
+    /// Each action gets its own thread. The first one that enters a namespace needs a free thread of the pool, and the others wait for it.
+    /// </summary>
     private Task OnEachAsync(LabRecord record, IReadOnlyList<string> nodes, Action<NodeMachine> action) =>
-        Task.WhenAll(Machines(record, nodes).Select(machine => Task.Run(() => action(machine))));
+        Task.WhenAll(
+            Machines(record, nodes)
+                .Select(machine =>
+                    Task.Factory.StartNew(
+                        () => action(machine),
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                )
+        );
 }
