@@ -31,13 +31,7 @@ public sealed class AlertTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        if (_receivers is not null)
-        {
-            _receivers.StandardInput.Close();
-            await _receivers.WaitForExitAsync();
-            _receivers.Dispose();
-        }
-
+        await StopReceiversAsync();
         await Nodes.DisposeAsync();
     }
 
@@ -102,6 +96,7 @@ public sealed class AlertTests : IAsyncLifetime
         await Nodes.ExpectAsync("swarm alert backup-age 1h; swarm node ls", "no complete backup is recorded");
         await Nodes.RunAsync("mkdir sets; swarm backup sets --all");
         await Nodes.ExpectAsync("swarm node ls 2>&1 | grep -c backup", "0");
+        await StopReceiversAsync();
         await Nodes.UpAsync(managers: 1, workers: 0);
         Assert.Contains("add moved, dead, good again", await Nodes.RunAsync("swarm restore sets --all"));
     }
@@ -117,4 +112,16 @@ public sealed class AlertTests : IAsyncLifetime
             () => string.Concat(Directory.GetFiles(Nodes.Folder, "*.log").Select(File.ReadAllText)),
             seconds: 90
         );
+
+    /// <summary>Must precede the end of the lab, which would kill and reap them.</summary>
+    private async Task StopReceiversAsync()
+    {
+        using var running = _receivers;
+        _receivers = null;
+        if (running is not null)
+        {
+            running.StandardInput.Close();
+            await running.WaitForExitAsync();
+        }
+    }
 }
