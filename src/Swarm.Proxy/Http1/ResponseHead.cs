@@ -17,7 +17,7 @@ internal sealed class ResponseHead
     {
         if (
             statusLine.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries)
-                is not [var version, [>= '1' and <= '9', _, _] code, .. var reason]
+                is not [var version, [>= '1' and <= '9', >= '0' and <= '9', >= '0' and <= '9'] code, .. var reason]
             || !int.TryParse(code, NumberStyles.None, CultureInfo.InvariantCulture, out var status)
         )
         {
