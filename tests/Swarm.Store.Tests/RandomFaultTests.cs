@@ -12,9 +12,11 @@ public sealed class RandomFaultTests
 {
     private static readonly string[] Ids = ["a", "b", "c", "d", "e"];
 
+    public static TheoryData<int> Seeds =>
+        int.TryParse(Environment.GetEnvironmentVariable("SWARM_RAFT_SEED"), out var first) ? [.. Enumerable.Range(first, 10)] : [1, 2];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
+    [MemberData(nameof(Seeds))]
     public async Task Random_faults_lose_no_acknowledged_write_and_leave_all_replicas_identical(int seed)
     {
         var random = new Random(seed);

@@ -11,6 +11,9 @@ namespace Swarm.Proxy.Tests.Differential;
 public sealed class DifferentialTests
 {
     private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("SWARM_PROXY_SEEDS"), out var count) ? count : 100;
+    private static readonly int First = int.TryParse(Environment.GetEnvironmentVariable("SWARM_PROXY_FIRST_SEED"), out var first)
+        ? first
+        : 0;
 
     [Theory]
     [InlineData("1.0")]
@@ -25,7 +28,7 @@ public sealed class DifferentialTests
         handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1;
         handler.MaxResponseHeadersLength = 128;
         using var http2 = new HttpMessageInvoker(handler);
-        for (var seed = 0; seed < Seeds; seed++)
+        foreach (var seed in Enumerable.Range(First, Seeds))
         {
             var scenario = new Scenario(seed, version);
             await rig.ServeAsync(SiteOf("shop", scenario.IsTls ? "shop.test" : "http://shop.test,other.test"));
