@@ -15,11 +15,16 @@ internal sealed class Help(TextWriter output, string program, int columns, Comma
         var valid = plugins.Where(plugin => ErrorOf(plugin) is null).ToList();
         (string, string)[] bake = valid.Exists(plugin => plugin.Name == BakePlugin) ? [(Bake, "Build from a file")] : [];
         _layout.WriteHead($"{program} [OPTIONS] COMMAND", "Runs containers, on this machine or on a cluster");
+        var main = tree.Groups.Where(group => program != "docker" && group.Name is "service" or "stack").ToList();
+        var ofSwarm = tree.Shortcuts.Where(shortcut => shortcut.Group == "swarm").ToList();
+        _layout.WriteCommands(
+            "Main Commands",
+            [.. main.Select(Describe), .. ownCommands.Where(command => command.IsOfLab).Select(Describe)]
+        );
         _layout.WriteCommands(
             "Common Commands",
             tree.Shortcuts.Where(shortcut => shortcut.IsCommon).Select(Describe).Concat(bake).Concat(tree.Single.Select(Describe))
         );
-        _layout.WriteCommands("Lab Commands", ownCommands.Where(command => command.IsOfLab).Select(Describe));
         _layout.WriteCommands(
             "Management Commands",
             tree.Groups.Where(group => !group.IsOfSwarm && valid.All(plugin => plugin.Name != group.Name))
@@ -27,9 +32,16 @@ internal sealed class Help(TextWriter output, string program, int columns, Comma
                 .Concat(valid.Select(plugin => (plugin.Name + "*", plugin.Summary)))
                 .Order()
         );
-        _layout.WriteCommands("Swarm Commands", tree.Groups.Where(group => group.IsOfSwarm).Select(Describe).Order());
-        _layout.WriteCommands("Cluster Commands", ownCommands.Where(command => !command.IsOfLab).Select(Describe).Order());
-        _layout.WriteCommands("Commands", tree.Shortcuts.Where(shortcut => !shortcut.IsCommon).Select(Describe).Order());
+        _layout.WriteCommands(
+            "Swarm Commands",
+            tree.Groups.Except(main)
+                .Where(group => group.IsOfSwarm)
+                .Select(Describe)
+                .Concat(ofSwarm.Select(Describe))
+                .Concat(ownCommands.Where(command => !command.IsOfLab).Select(Describe))
+                .Order()
+        );
+        _layout.WriteCommands("Commands", tree.Shortcuts.Except(ofSwarm).Where(shortcut => !shortcut.IsCommon).Select(Describe).Order());
         _layout.WriteCommands("Invalid Plugins", plugins.Except(valid).Select(plugin => (plugin.Name, ErrorOf(plugin)!)));
         _layout.WriteOptions("Global Options", Options(options.Flags));
         _layout.WriteFoot(program);

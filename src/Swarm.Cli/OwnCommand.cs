@@ -9,7 +9,7 @@ namespace Swarm.Cli;
 /// </param>
 public sealed record OwnCommand(string Name, string Summary, Func<IReadOnlyList<string>, Func<string?, EngineClient>, Task<int>> Run)
 {
-    /// <summary>Whether the help lists it near the top, under "Lab Commands".</summary>
+    /// <summary>Whether the help lists it at the top, under "Main Commands".</summary>
     public bool IsOfLab { get; init; }
 
     /// <summary>Describes the command for its manual pages and for completion; <c>null</c> if it has none.</summary>

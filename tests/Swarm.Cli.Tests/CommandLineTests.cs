@@ -69,6 +69,17 @@ public sealed class CommandLineTests : CommandTest
     }
 
     [Fact]
+    public async Task Help_begins_with_the_main_uses()
+    {
+        var lab = new OwnCommand("lab", "", (_, _) => Task.FromResult(1)) { IsOfLab = true };
+        await new CommandLine("swarm", [lab]).RunAsync(["--help"], Streams(), TimeProvider.System, default);
+
+        var sections = Output.Split("\n\n");
+        Assert.Equal(["Main", "service", "stack", "lab"], sections[2].Split('\n').Select(line => line.Trim().Split(' ')[0]));
+        Assert.Contains("\n  init ", sections.Single(section => section.StartsWith("Swarm Commands:", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Swarm_update_changes_the_cluster_and_docker_update_a_container()
     {
         await RunAsync(["update", "--help"]);
