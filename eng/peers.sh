@@ -5,8 +5,8 @@ peers=${root:?}/artifacts/peers
 # Each of these functions fills a directory, which gets its name only when it is complete.
 fetch_docker() {
     local mirror name
-    mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Label: Debian' | sed -n 1p)
-    mmdebstrap --quiet --variant=extract --include=docker.io,iptables,procps "${DOCKER_SUITE:-trixie}" "$1" "$mirror" || return
+    mapfile -t mirror < <("$root/eng/debian-archive")
+    mmdebstrap --quiet --variant=extract --include=docker.io,iptables,procps "${DOCKER_SUITE:-trixie}" "$1" "${mirror[@]}" || return
     for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "$1/usr/sbin/$name"; done
 }
 
