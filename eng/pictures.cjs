@@ -9,8 +9,6 @@ async function capture(executablePath, report, folder) {
     const page = await browser.newPage();
     await page.goto(readFileSync(0, "utf8").trim());
     await page.waitForSelector("#live");
-    await page.goto(page.url() + "services/shop_web");
-    await page.waitForSelector(".timeline .bad");
     await page.screenshot({ path: `${folder}/page.png` });
     await page.goto(`file://${report}`);
     await page.screenshot({ path: `${folder}/chaos.png` });

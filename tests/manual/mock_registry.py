@@ -1,4 +1,7 @@
-"""A mirror on loopback with a stand-in for every tag of nginx: busybox, whose httpd serves nginx's directory."""
+"""A mirror on loopback with stand-ins for every tag of three images.
+
+nginx is busybox, whose httpd serves nginx's directory. python and redis are those of chaos/examples/make-images, if they have been made.
+"""
 
 import hashlib
 import io
@@ -12,7 +15,7 @@ from pathlib import Path
 
 BUSYBOX = Path("/bin/busybox")
 MEDIA = "application/vnd.oci.image."
-REPOSITORY = "/v2/library/nginx/"
+IMAGES = Path(__file__).resolve().parents[2] / "artifacts/images"
 SITE = "usr/share/nginx/html"
 
 
@@ -38,8 +41,7 @@ def make_layer():
     return layer.getvalue()
 
 
-def start():
-    """Serves until the program ends, and returns the URL."""
+def make_nginx():
     layer = make_layer()
     config = json.dumps({
         "os": "linux",
@@ -47,24 +49,37 @@ def start():
         "config": {"Cmd": ["httpd", "-f", "-h", f"/{SITE}"], "StopSignal": "SIGKILL"},
         "rootfs": {"type": "layers", "diff_ids": [digest(layer)]},
     }).encode()
+    return config, layer
+
+
+def routes(name, config, layer):
     manifest = json.dumps({
         "schemaVersion": 2,
         "mediaType": MEDIA + "manifest.v1+json",
         "config": describe("config.v1+json", config),
         "layers": [describe("layer.v1.tar", layer)],
     }).encode()
-    contents = {"/v2/": b"{}"} | {f"{REPOSITORY}blobs/{digest(blob)}": blob for blob in (layer, config)}
+    return {f"/v2/library/{name}/manifests/": manifest} | {f"/v2/library/{name}/blobs/{digest(blob)}": blob for blob in (layer, config)}
+
+
+def start():
+    """Serves until the program ends, and returns the URL."""
+    contents = {"/v2/": b"{}"} | routes("nginx", *make_nginx())
+    for path in filter(Path.exists, (IMAGES / "python.tar", IMAGES / "redis.tar")):
+        with tarfile.open(path) as image:
+            contents |= routes(path.stem, image.extractfile("config.json").read(), image.extractfile("layer.tar").read())
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
         def do_GET(self):
-            content = manifest if self.path.startswith(REPOSITORY + "manifests/") else contents.get(self.path)
+            path, manifests, _ = self.path.partition("/manifests/")
+            content = contents.get(path + manifests)
             if content is None:
                 self.send_error(404)
                 return
             self.send_response(200)
-            self.send_header("Content-Type", MEDIA + "manifest.v1+json" if content is manifest else "application/octet-stream")
+            self.send_header("Content-Type", MEDIA + "manifest.v1+json" if manifests else "application/octet-stream")
             self.send_header("Content-Length", str(len(content)))
             self.send_header("Docker-Content-Digest", digest(content))
             self.end_headers()

@@ -1,0 +1,117 @@
+using System.Diagnostics;
+using System.Text;
+using Swarm.Architecture.Tests;
+using Swarm.Cli;
+using Swarm.Cli.Tests.Differential;
+using Swarm.Commands.Text;
+
+namespace Swarm.Tests;
+
+/// <summary>Generates docs/commands.md from the help, and asks docker's client what it lacks. SWARM_RECORD=1 writes the page.</summary>
+public sealed class CommandsPageTests
+{
+    private const string Introduction = """
+        <!-- Generated: SWARM_RECORD=1 ./test Swarm.Tests -k CommandsPageTests -->
+        # Commands and flags that Docker lacks
+
+        `swarm` has the commands of Docker 28's client. This page lists what it adds. `swarm COMMAND --help` also shows the flags that both have.
+        The daemon, builds, `swarm top` and shell completion are in [the guides](README.md).
+
+        """;
+
+    private readonly StringBuilder _page = new(Introduction);
+
+    [DockerFact]
+    public void Page_of_commands_is_current()
+    {
+        _page.Append("\n## Additions to Docker's commands\n");
+        var tree = new CommandTree("swarm");
+        foreach (var group in tree.Groups.Where(group => group.Plugin is null).OrderBy(group => group.Name))
+        {
+            // Docker's builds take their flags from a plugin.
+            foreach (var name in group.Commands.Select(entry => entry.Name).Except(["build"]).Order())
+            {
+                AddDifference(tree, [group.Name, name]);
+            }
+        }
+
+        foreach (var entry in tree.Single)
+        {
+            AddDifference(tree, [entry.Name]);
+        }
+
+        _page.Append("\n## Swarm's own commands\n");
+        var root = SwarmCommandLine.Build(new Commands.Cli(TextWriter.Null, TextWriter.Null, TimeProvider.System)).Root;
+        foreach (var command in root.Subcommands.Where(command => !command.Hidden && command.Name != "daemon").OrderBy(one => one.Name))
+        {
+            AddOwn("swarm", Manuals.Of(command));
+        }
+
+        var path = Path.Combine(Repository.Root, "docs/commands.md");
+        if (Environment.GetEnvironmentVariable("SWARM_RECORD") == "1")
+        {
+            File.WriteAllText(path, _page.ToString());
+        }
+
+        Assert.Equal(_page.ToString(), File.ReadAllText(path));
+    }
+
+    private static string DockerHelp(string[] words)
+    {
+        var start = new ProcessStartInfo("docker", ["--config", "/nonexistent", "--host", "unix:///nonexistent", .. words, "--help"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var docker = Process.Start(start)!;
+        return docker.StandardOutput.ReadToEnd() + docker.StandardError.ReadToEnd();
+    }
+
+    private static string Cell(string text) => text.Replace("|", "\\|").Replace("<", "\\<").Replace('\n', ' ');
+
+    private void AddDifference(CommandTree tree, string[] words)
+    {
+        var (found, help) = (tree.Find(words)!, DockerHelp(words));
+        var options = Help.Options(found.Command.Flags);
+        if (!help.Contains($"docker {string.Join(' ', words)}", StringComparison.Ordinal))
+        {
+            Add(found.Path, $"`{Help.Usage(found)}`\n\n{found.Command.Description}", options);
+        }
+        else if (options.Where(option => IsUnknown(option.Name)).ToList() is [_, ..] added)
+        {
+            Add(found.Path, "Docker has this command, without these flags.", added);
+        }
+
+        // Docker's help hides some of the flags that it accepts.
+        bool IsUnknown(string names)
+        {
+            var flag = names.Split(' ').First(word => word.StartsWith("--", StringComparison.Ordinal));
+            return !help.Contains($" {flag} ", StringComparison.Ordinal)
+                && DockerHelp([.. words, flag + "=1"]).Contains("unknown flag", StringComparison.Ordinal);
+        }
+    }
+
+    private void AddOwn(string parent, CommandManual command)
+    {
+        var path = $"{parent} {command.Name}";
+        if (command.Commands.Count == 0)
+        {
+            Add(path, $"`{path} {command.Arguments}`\n\n{command.Summary}", [.. command.Parameters, .. command.Options]);
+        }
+
+        foreach (var inner in command.Commands)
+        {
+            AddOwn(path, inner);
+        }
+    }
+
+    private void Add(string title, string text, IReadOnlyList<(string Name, string Text)> rows)
+    {
+        _page.Append($"\n### {title}\n\n{text}\n");
+        _page.Append(rows.Count > 0 ? "\n| flag or argument | meaning |\n|---|---|\n" : "");
+        foreach (var row in rows)
+        {
+            _page.Append($"| `{Cell(row.Name)}` | {Cell(row.Text)} |\n");
+        }
+    }
+}
