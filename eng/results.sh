@@ -26,7 +26,10 @@ step() {
     set -e
     echo "$status $((SECONDS - started))" >"$results/$name.status"
     outcome="ended after $((SECONDS - started)) s"
-    [ ! -e "$results/$name.trx" ] || outcome+=": $(counter "$name" passed) of $(counter "$name" total) passed"
+    if [ -e "$results/$name.trx" ]; then
+        outcome+=": $(counter "$name" passed) passed, $(counter "$name" failed) failed"
+        outcome+=", $(($(counter "$name" total) - $(counter "$name" executed))) skipped"
+    fi
     [ $status -eq 0 ] || outcome+=", FAILED (artifacts/results/$name.log)"
     announce "$name $outcome"
 }

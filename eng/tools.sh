@@ -3,16 +3,19 @@
 
 debian_needs=(mmdebstrap:mmdebstrap /usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring)
 machine_needs=("${debian_needs[@]}" qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils ssh:openssh-client)
+network_needs=(socat:socat ping:iputils-ping)
 test_needs=(
     "${debian_needs[@]}" slirp4netns:slirp4netns fuse-overlayfs:fuse-overlayfs pgrep:procps runc:runc openssl:openssl
-    ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils skopeo:skopeo socat:socat conntrack:conntrack
-    iptables-nft:iptables ping:iputils-ping curl:curl pebble:pebble /usr/bin/mypy:mypy chromium:chromium python3/docker:python3-docker
+    ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils skopeo:skopeo conntrack:conntrack
+    iptables-nft:iptables "${network_needs[@]}" curl:curl pebble:pebble /usr/bin/mypy:mypy chromium:chromium python3/docker:python3-docker
     /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross npm:npm pytest-3:python3-pytest
 )
 
 clients=$root/artifacts/clients
 unpacked=$root/artifacts/tools
 dockerode_version=5.0.1
+
+can_install() { [ "$(id -u)" -eq 0 ] && is_there apt-get; }
 
 has_plugins() { [ -x "$DOCKER_PLUGINS/docker-buildx" ] && [ -x "$DOCKER_PLUGINS/docker-compose" ]; }
 
@@ -65,7 +68,7 @@ fetch_dockerode() {
 # provide_tools MAY_SKIP: installs or fetches them all. If tests may skip themselves, it continues without some.
 provide_tools() {
     local is_complete=yes
-    if [ "$1" = yes ] && ! { [ "$(id -u)" -eq 0 ] && is_there apt-get; }; then return 0; fi
+    if [ "$1" = yes ] && ! can_install; then return 0; fi
     install_missing "${test_needs[@]}"
     unpack_missing docker-registry docker-registry
     unpack_missing prometheus-alertmanager prometheus-alertmanager

@@ -186,7 +186,7 @@ public sealed partial class VolumeTransferTests : IDisposable
         Assert.Equal(expected, Assert.Throws<IOException>(() => Pass(bytes => [.. bytes[..^3], 0, .. bytes[^2..]])).Message);
 
         Pass();
-        Run(Incoming().DataPath, "chmod 600 f");
+        Run(Incoming().DataPath, "chmod 700 f");
         Assert.Equal(expected, Assert.Throws<IOException>(() => Incoming().Finish(default)).Message);
     }
 

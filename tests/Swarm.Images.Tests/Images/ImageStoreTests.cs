@@ -56,8 +56,8 @@ public sealed class ImageStoreTests
         Assert.Equal("sh", Assert.Single(image.Config.Cmd));
         fixture.Local.Rootfs.Create("c", image.DiffIds);
         var root = fixture.Local.Rootfs.Mount("c");
-        Assert.Equal("hello\n", Tar.Run("chroot", root, "/bin/sh", "-c", "echo hello > /tmp/x && cat /tmp/x"));
-        Assert.Equal("root\n", Tar.Run("chroot", root, "/usr/bin/env", "id", "-un"));
+        Assert.Equal("hello\n", Tar.Run("chroot", root, "/bin/sh", "-c", "echo hello > /tmp/x && /bin/cat /tmp/x"));
+        Assert.Equal("root\n", Tar.Run("chroot", root, "/usr/bin/env", "PATH=/bin", "id", "-un"));
     }
 
     [Fact]
