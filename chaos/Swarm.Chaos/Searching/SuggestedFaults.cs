@@ -113,6 +113,12 @@ internal sealed partial class SuggestedFaults
         }
 
         Add("kill", $"task of {store.Names}", more: Aim(store));
+
+        // If they are separate services after all, the faults above reach only one of them.
+        foreach (var member in store.MayBeUnrelated ? store.Members : [])
+        {
+            Add(canCutPower ? "power-cut" : "kill", $"node of {member.Name}", PowerOff);
+        }
     }
 
     private void AddStateless(StackPart part, bool isMain, bool hasCallers)

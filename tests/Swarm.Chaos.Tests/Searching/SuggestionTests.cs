@@ -57,6 +57,7 @@ public sealed class SuggestionTests
     [InlineData("{ image: redis }", "kind: refuse, target: \"service pay\", port: 6379")]
     [InlineData("{ image: other }", "kind: lost-answer, target: \"service pay\"")]
     [InlineData("{ image: app, volumes: ['b:/data'] }", "kind: lost-answer, target: \"service pay\"")]
+    [InlineData("{ image: app, volumes: ['b:/data'] }", "kind: power-cut, target: \"node of pay\"")]
     [InlineData("{ image: other, expose: [8000], healthcheck: { test: 'curl localhost:$$PORT' } }", "pay:8000/\", accept: 4xx")]
     public void Service_that_another_one_names_is_a_dependency(string service, string line)
     {
