@@ -5,13 +5,14 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Alerts reach Debian's Alertmanager, and mocks of the other receivers, in a lab's network.</summary>
 [Trait(Needs.Name, Needs.Tools)]
+[Collection(LabFixture.Name)]
 public sealed class AlertTests : IAsyncLifetime
 {
     private static readonly string[] Chats = ["slack", "discord", "ntfy"];
 
     private Process? _receivers;
 
-    private ScriptedLab Nodes { get; } = new();
+    private ScriptedLab Nodes { get; } = new() { Name = "e2e-script" };
 
     private string Address => $"10.77.{Nodes.Lab.Record.Index}.1";
 

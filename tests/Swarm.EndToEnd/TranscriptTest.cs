@@ -4,6 +4,7 @@ using Swarm.EndToEnd.Inventory;
 namespace Swarm.EndToEnd;
 
 /// <summary>Runs scripts once against a manager and a worker, and compares all that they print.</summary>
+[Collection(LabFixture.Name)]
 public abstract class TranscriptTest : IAsyncLifetime
 {
     private const string Functions = """
@@ -14,7 +15,7 @@ public abstract class TranscriptTest : IAsyncLifetime
 
         """;
 
-    private protected ScriptedLab Nodes { get; } = new();
+    private protected ScriptedLab Nodes { get; } = new() { Name = "e2e-script" };
 
     public Task InitializeAsync() => Nodes.UpAsync(managers: 1, workers: 1);
 

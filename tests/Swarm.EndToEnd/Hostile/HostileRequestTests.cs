@@ -100,7 +100,14 @@ public sealed class HostileRequestTests(ITestOutputHelper output) : IAsyncLifeti
             _statuses[response.Status] = _statuses.GetValueOrDefault(response.Status) + 1;
         }
 
-        if (response is { Status: >= 500 and not (501 or 503) } && (request.WellFormed || response.Status != 505) && !IsDocker500(response))
+        // A test of an alert's receiver rightly fails with 502, because nothing listens at its URL.
+        var isOfReceiver = response.Status == 502 && response.Text.Contains("\"the receiver ", StringComparison.Ordinal);
+        if (
+            response is { Status: >= 500 and not (501 or 503) }
+            && !isOfReceiver
+            && (request.WellFormed || response.Status != 505)
+            && !IsDocker500(response)
+        )
         {
             Report(number, request, response.Text);
         }

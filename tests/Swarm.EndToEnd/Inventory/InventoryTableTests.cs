@@ -54,6 +54,7 @@ public sealed class InventoryTableTests : IAsyncLifetime
     /// <summary>`system cleanup` only sets a policy. What it deletes goes through the code of `image prune`.</summary>
     private static readonly string[] WithoutData =
     [
+        "alert rm",
         "config rm",
         "context rm",
         "lab rm",

@@ -6,11 +6,12 @@ namespace Swarm.EndToEnd.Inventory;
 /// <summary>A lab with separate disks, which a test drives with lines of shell in a directory of its own.</summary>
 internal sealed class ScriptedLab : IAsyncDisposable
 {
-    private const string Name = "e2e-data";
-
     private readonly LabHost _host = LabHost.Default(TimeProvider.System);
 
     public ScriptedLab() => File.CreateSymbolicLink($"{Folder}/swarm", LabFixture.Binary);
+
+    /// <summary>Collections run side by side, so each needs another name.</summary>
+    public string Name { get; init; } = "e2e-data";
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("swarm-data-").FullName;
 
