@@ -90,8 +90,16 @@ use_emulator() {
 lay_out() {
     "$packaging/node/layout.sh" "$work/bin" "$1" "$2"
     install -D -m 644 "$work/notices" "$2/share/doc/swarm-engine/THIRD-PARTY-NOTICES"
-    (cd "$root" && find README.md docs -type f -exec install -D -m 644 {} "$2/share/doc/swarm-engine/{}" \;)
+    copy_manual "$2/share/doc/swarm-engine"
 }
+
+# copy_manual FOLDER: copies the paths that eng/packaging/manual lists, without what running the examples leaves behind.
+copy_manual() (
+    cd "$root" || exit
+    mapfile -t paths <"$packaging/manual"
+    find "${paths[@]}" \( -name bin -o -name obj -o -name __pycache__ -o -name '.*' -o -name chaos-reports -o -name suggested.yaml \) \
+        -prune -o -type f -exec install -D -m 644 {} "$1/{}" \;
+)
 
 fix_times() { find "$1" -exec touch --no-dereference --date "@$SOURCE_DATE_EPOCH" {} +; }
 

@@ -34,6 +34,27 @@ public sealed partial class DocumentsTests
         );
 
     [Fact]
+    public void Packaged_pages_link_only_to_packaged_files()
+    {
+        var packaged = File.ReadAllLines(Path.Combine(Repository.Root, "eng/packaging/manual"));
+        Assert.All(packaged, path => Assert.True(Path.Exists(Path.Combine(Repository.Root, path)), path));
+        Assert.Empty(
+            Pages()
+                .Where(IsPackaged)
+                .SelectMany(file =>
+                    Link()
+                        .Matches(File.ReadAllText(file))
+                        .Select(match => match.Groups["path"].Value)
+                        .Where(path => !IsPackaged(Path.GetFullPath(path, Path.GetDirectoryName(file)!)))
+                        .Select(path => $"{Path.GetRelativePath(Repository.Root, file)}: {path}")
+                )
+        );
+
+        bool IsPackaged(string file) =>
+            packaged.Any(path => $"{file}/".StartsWith($"{Path.Combine(Repository.Root, path)}/", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Example_of_a_feature_is_the_one_that_is_tested() =>
         Assert.Contains(
             File.ReadAllText(Path.Combine(Repository.Root, "tests/Swarm.Manager.Tests/Features/ExampleLoop.cs")),

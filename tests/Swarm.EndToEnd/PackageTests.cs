@@ -30,7 +30,7 @@ public sealed class PackageTests : IDisposable
         foreach (var (tree, prefix) in new[] { ("deb/usr", "/usr"), ("tar/files", "/usr/local") })
         {
             await RunAsync($"cd {tree}; ls bin/swarm-shim lib/swarm/teardown share/man/man1/swarm-run.1.gz share/zsh/*/_swarm");
-            await RunAsync($"cd {tree}/share/doc/swarm-engine; ls README.md docs/guide/page.md");
+            await RunAsync($"cd {tree}/share/doc/swarm-engine; ls README.md docs/guide/page.md chaos/examples/one-replica/chaos.yaml");
             var unit = await RunAsync($"cat {tree}/lib/systemd/system/swarm.service");
             Assert.All([$"ExecStart={prefix}/bin/swarm daemon", "WatchdogSec=", "Delegate=yes", "KillMode=process"], line =>
                 Assert.Contains("\n" + line, unit, StringComparison.Ordinal)
