@@ -9,7 +9,8 @@ async function capture(executablePath, report, folder) {
     const page = await browser.newPage();
     await page.goto(readFileSync(0, "utf8").trim());
     await page.waitForSelector("#live");
-    await page.screenshot({ path: `${folder}/page.png` });
+    // The five nodes fill only the top of the window.
+    await page.screenshot({ path: `${folder}/page.png`, clip: { x: 0, y: 0, width: 1200, height: 330 } });
     await page.goto(`file://${report}`);
     await page.screenshot({ path: `${folder}/chaos.png` });
   } finally {
