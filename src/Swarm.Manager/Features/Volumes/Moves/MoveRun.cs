@@ -95,10 +95,8 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     private async Task RefreshAsync(bool isFinal, CancellationToken cancellation)
     {
         // A move makes the standby the data, so it is compared while the tasks still run.
-        var result = await new StandbyRun(store, nodes, VolumesOf(store.View), time) { Compares = !isFinal }.PassAsync(
-            isFinal,
-            cancellation
-        );
+        var run = new StandbyRun(store, nodes, VolumesOf(store.View), time) { Compares = !isFinal };
+        var result = await RetryAsync(() => run.PassAsync(isFinal, cancellation), isFinal, cancellation);
         if (result.Warning.Length > 0)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, result.Warning);
@@ -205,27 +203,43 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     /// <summary>Brings the copy of a volume up to date. Returns the bytes that this took.</summary>
     private async Task<long> PassAsync(ServiceVolume volume, bool isFinal, CancellationToken cancellation)
     {
-        var (patience, copied) = (isFinal ? StoppedPatience : CopyingPatience, 0L);
+        var progress = new PassProgress();
+        while (!progress.IsDone)
+        {
+            progress = await RetryAsync(() => AdvanceAsync(volume, progress.Copied, isFinal, cancellation), isFinal, cancellation);
+        }
+
+        return progress.Transferred;
+    }
+
+    /// <summary>Pulls until the pass is done, or has copied more than it had.</summary>
+    private async Task<PassProgress> AdvanceAsync(ServiceVolume volume, long copied, bool isFinal, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var (size, progress) = await PullAsync(volume, isFinal, cancellation);
+            if (!isFinal)
+            {
+                await UpdateAsync(one => one.Id == volume.Id ? WithProgress(one, size, progress) : one, cancellation);
+            }
+
+            if (progress.IsDone || progress.Copied > copied)
+            {
+                return progress;
+            }
+        }
+    }
+
+    /// <summary>Repeats a step if a node is silent, or if a late request for the standby's previous pass has interrupted it.</summary>
+    private async Task<PassProgress> RetryAsync(Func<Task<PassProgress>> step, bool isFinal, CancellationToken cancellation)
+    {
+        var patience = isFinal ? StoppedPatience : CopyingPatience;
         long? failingSince = null;
         while (true)
         {
             try
             {
-                var (size, progress) = await PullAsync(volume, isFinal, cancellation);
-                if (!isFinal)
-                {
-                    await UpdateAsync(one => one.Id == volume.Id ? WithProgress(one, size, progress) : one, cancellation);
-                }
-
-                if (progress.IsDone)
-                {
-                    return progress.Transferred;
-                }
-
-                if (progress.Copied > copied)
-                {
-                    (failingSince, copied) = (null, progress.Copied);
-                }
+                return await step();
             }
             catch (RpcFault fault)
                 when (fault.Status == RpcStatus.Unavailable && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < patience)
