@@ -155,6 +155,25 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_candidate_is_not_waited_for_after_a_discard_whose_client_has_gone()
+    {
+        var (home, other) = (_world.Machines[1], _world.Machines[2]);
+        _world.Checks.Volumes.Acknowledged["data"] = home.Volumes.Mount("data").Orders = 7;
+        other.Volumes.Mount("data").Orders = 1;
+        Apply(Db);
+        Waits("several copies could be its data");
+
+        using var client = new CancellationTokenSource();
+        var discard = Task.CompletedTask;
+        _world.Call(() => discard = _world.Volumes.DiscardAsync("data", other.Id, "", force: true, client.Token));
+        Until(() => other.Volumes.Copies.Count == 0);
+        _world.Call(client.Cancel);
+        Until(() => discard.IsCanceled);
+
+        Assert.Same(home, Run(Db));
+    }
+
+    [Fact]
     public void A_second_replica_needs_consent()
     {
         Run(Db);
@@ -206,6 +225,27 @@ public sealed partial class VolumeTests
                 volume.Standby is { TakenAt: not null } next && next.NodeId != home.Id && next.NodeId != standby.NodeId
             )
         );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_move_to_the_standby_repeats_an_interrupted_pass(bool isStopping)
+    {
+        Run(Guarded);
+        Until(() => View.Volumes.All(volume => volume.Standby?.TakenAt is not null));
+        var standby = View.Volumes.First().Standby!;
+        var target = _world.Machines.Single(machine => machine.Id == standby.NodeId);
+        Ask(() => _world.Volumes.MoveAsync("data", target.Id, default));
+        Until(() => View.Volumes.All(volume => volume.Move?.IsStopping == isStopping));
+
+        target.Volumes.Fault = new RpcFault(RpcStatus.Unavailable, "the pass was interrupted");
+        _world.Run(TimeSpan.FromSeconds(3));
+        target.Volumes.Fault = null;
+        Settle();
+
+        Assert.Same(target, NodeOf("db"));
+        Assert.Equal(standby.CopyId, target.Volumes.Live("data")!.Id);
     }
 
     [Fact]

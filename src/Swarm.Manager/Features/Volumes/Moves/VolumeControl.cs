@@ -117,19 +117,19 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         foreach (var copy in copies)
         {
             await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.SetAside }, cancellation));
+
+            // A recorded candidate that disappears is waited for, so its record goes before its files.
+            await CommitAsync(view => new VolumeMap(view).Named(name).Select(volume => Without(volume, copy)), cancellation);
             await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.Discard }, cancellation));
         }
 
-        // A candidate that only disappears would be waited for.
-        await store.CommitAsync(view => (Forget(new VolumeMap(view).Named(name)), true), nameTaken: null, cancellation);
         await ListAsync(measures: false, cancellation);
 
-        StoreTransaction Forget(IEnumerable<ServiceVolume> volumes) =>
-            volumes
-                .Select(volume => volume with { Others = volume.Others.RemoveAll(IsDiscarded) })
-                .Aggregate(new StoreTransaction(), (all, one) => all.Update(one));
-
-        bool IsDiscarded(OtherVolumeCopy other) => other.NodeId == nodeId && copies.Exists(copy => copy.Id == other.CopyId);
+        ServiceVolume Without(ServiceVolume volume, VolumeCopy copy) =>
+            volume with
+            {
+                Others = volume.Others.RemoveAll(other => other.NodeId == nodeId && other.CopyId == copy.Id),
+            };
 
         bool IsReplaced(ServiceVolume volume, VolumeCopy copy) =>
             map.View.PhaseOf(volume) == VolumePhase.Ready
