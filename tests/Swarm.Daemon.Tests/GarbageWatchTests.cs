@@ -21,21 +21,14 @@ public sealed class GarbageWatchTests
     }
 
     [Fact]
-    public void A_small_heap_is_trimmed_once_after_a_lasting_calm()
-    {
-        var watch = new GarbageWatch(0, 13 * MiB);
+    public void A_small_heap_is_trimmed_once_after_a_lasting_calm() => Assert.Equal([10], Trims(30, _ => 0));
 
-        var trims = Enumerable
-            .Range(1, 3 * GarbageWatch.CalmSamples)
-            .Where(_ =>
-            {
-                var collects = watch.ShouldCollect(0, 20 * MiB);
-                watch.End(0);
-                return collects;
-            });
+    [Fact]
+    public void A_busy_sample_ends_the_calm() => Assert.Equal([20], Trims(30, sample => sample < 10 ? 0 : 5 * MiB));
 
-        Assert.Equal([GarbageWatch.CalmSamples], trims.ToList());
-    }
+    [Fact]
+    public void A_daemon_that_stays_calm_is_trimmed_whenever_it_has_allocated_2_MiB() =>
+        Assert.Equal([10, 18, 26], Trims(30, sample => sample * MiB / 4));
 
     [Fact]
     public void Garbage_of_a_burst_is_collected_under_steady_load()
@@ -50,6 +43,24 @@ public sealed class GarbageWatchTests
     {
         var watch = new GarbageWatch(0, 48 * MiB);
         Assert.All(Enumerable.Range(1, 20), number => Assert.False(SampleUnderLoad(watch, number, 70)));
+    }
+
+    /// <summary>Returns the numbers of the samples at which a small heap is collected.</summary>
+    private static List<int> Trims(int samples, Func<int, long> allocatedUntil)
+    {
+        var watch = new GarbageWatch(0, 13 * MiB);
+        List<int> trims = [];
+        for (var sample = 1; sample <= samples; sample++)
+        {
+            if (watch.ShouldCollect(allocatedUntil(sample), 20 * MiB))
+            {
+                trims.Add(sample);
+            }
+
+            watch.End(allocatedUntil(sample));
+        }
+
+        return trims;
     }
 
     /// <summary>Takes one sample of a daemon under steady load. A collection leaves 50 MiB.</summary>

@@ -45,9 +45,9 @@ internal sealed class GarbageWatch(long allocated, long held)
     /// <summary>Takes a sample and returns whether to collect now.</summary>
     public bool ShouldCollect(long allocated, long held)
     {
-        var isCalm = allocated - _lastAllocated <= Calm && allocated - _allocatedAtTrim >= Burst;
-        _calmSamples = (IsIdle ? 0 : _calmSamples) + (isCalm ? 1 : 0);
-        IsIdle = isCalm && (_calmSamples >= CalmSamples || IsLarge(held, _needed));
+        var isCalm = allocated - _lastAllocated <= Calm;
+        _calmSamples = isCalm ? _calmSamples + 1 : 0;
+        IsIdle = isCalm && allocated - _allocatedAtTrim >= Burst && (_calmSamples >= CalmSamples || IsLarge(held, _needed));
         (_needed, _retained) = (Math.Min(_needed, held), Math.Min(_retained, held));
         _samples = IsLarge(held, _retained) ? _samples + 1 : 0;
         return IsIdle ? _needed < SmallHeap || IsLarge(held, _needed) : held - _retained >= LargeGarbage || _samples >= SteadySamples;
