@@ -94,8 +94,9 @@ show_slowest_classes() {
 show_failed_tests() {
     [ ${#reports[@]} -gt 0 ] || return 0
     printf '\nFailed:\n'
-    sed -n '/<UnitTestResult .*outcome="Failed"/,/<\/UnitTestResult>/{s/.* testName="\([^"]*\)".*/  \1/p;s/.*<Message>/      /p}' "${reports[@]}" |
-        cut -c 1-300 | sed -n 1,40p
+    awk '/<UnitTestResult .*outcome="Failed"/ { sub(/.* testName="/, ""); sub(/".*/, ""); print "  " $0; failed = 1; next }
+        failed && sub(/.*<Message>/, "") { failed = 0; lines = 8 }
+        lines > 0 { lines = sub(/<\/Message>.*/, "") ? 0 : lines - 1; print "      " $0 }' "${reports[@]}" | cut -c 1-300 | sed -n 1,80p
 }
 
 show_skip_reasons() {
