@@ -38,4 +38,25 @@ public sealed class VolumeOffersTests
 
         Assert.EndsWith("was used after its tasks had stopped", Assert.Throws<RpcFault>(() => offers.Add(final, size: 1, uses: 2)).Message);
     }
+
+    [Fact]
+    public void A_late_offer_for_the_standby_does_not_hide_a_use()
+    {
+        var (offers, final) = (new VolumeOffers(_time), Offer with { IsFinal = true, MoveId = "move" });
+        offers.Add(final, size: 1, uses: 1);
+        offers.Add(Offer with { IsForStandby = true }, size: 1, uses: 2);
+
+        Assert.Throws<RpcFault>(() => offers.Add(final, size: 1, uses: 2));
+    }
+
+    [Fact]
+    public void A_move_to_the_standby_can_follow_one_that_was_cancelled()
+    {
+        var offers = new VolumeOffers(_time);
+        offers.Add(Offer with { IsFinal = true, MoveId = "first" }, size: 1, uses: 1);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        offers.Add(Offer with { MoveId = "second" }, size: 1, uses: 2);
+
+        Assert.Equal("second", offers.For("w1", "copy").MoveId);
+    }
 }

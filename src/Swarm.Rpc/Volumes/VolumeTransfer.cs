@@ -33,6 +33,10 @@ public sealed record VolumeOffer
     /// <summary>The time for which the target may have the volume's containers frozen.</summary>
     [Key(6)]
     public TimeSpan FreezeLimit { get; init; }
+
+    /// <summary>Tells apart the moves and the passes that share the copy of a standby. Empty for a pass, and from older managers.</summary>
+    [Key(7)]
+    public string MoveId { get; init; } = "";
 }
 
 [MessagePackObject]

@@ -94,13 +94,16 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
 
     private async Task RefreshAsync(bool isFinal, CancellationToken cancellation)
     {
-        // A move makes the standby the data, so it is compared while the tasks still run.
-        var run = new StandbyRun(store, nodes, VolumesOf(store.View), time) { Compares = !isFinal };
-        var result = await RetryAsync(() => run.PassAsync(isFinal, cancellation), isFinal, cancellation);
+        var result = await RetryAsync(BeginPassAsync, isFinal, cancellation);
         if (result.Warning.Length > 0)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, result.Warning);
         }
+
+        // A move makes the standby the data, so it is compared while the tasks still run. Each attempt reads the source again, because
+        // a source that has restarted does not know whether the volume was used.
+        Task<PassProgress> BeginPassAsync() =>
+            new StandbyRun(store, nodes, VolumesOf(store.View), time) { Compares = !isFinal }.PassAsync(isFinal, cancellation);
     }
 
     /// <summary>Changes the volumes that still have this move.</summary>

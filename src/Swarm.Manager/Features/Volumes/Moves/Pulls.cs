@@ -16,6 +16,7 @@ internal static class Pulls
             IsFinal = isFinal,
             SourceCopyId = volume.Identity?.CopyId ?? "",
             IsForStandby = volume.Move is null,
+            MoveId = volume.Move?.Id ?? "",
             FreezeLimit = StandbySettings.DefaultFreezeLimit,
         };
 
