@@ -174,6 +174,24 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_discard_spares_a_copy_that_has_become_the_data_meanwhile()
+    {
+        var home = Run(Db);
+        ScriptedCopy[] old = [new("old1", "data") { State = CopyState.SetAside }, new("old2", "data") { State = CopyState.SetAside }];
+        home.Volumes.Copies.AddRange(old);
+        var discard = Task.CompletedTask;
+        _world.Call(() => discard = _world.Volumes.DiscardAsync("data", home.Id, "", force: true, default));
+        Until(() => !home.Volumes.Copies.Contains(old[0]));
+
+        _world.Lead(-1);
+        Write(View.Volumes.Single() with { PendingCopyId = "old2" });
+        Until(() => discard.IsCompleted);
+
+        Assert.Contains("has become the data", discard.Exception?.InnerException?.Message);
+        Assert.Contains(old[1], home.Volumes.Copies);
+    }
+
+    [Fact]
     public void A_second_replica_needs_consent()
     {
         Run(Db);

@@ -116,20 +116,10 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
 
         foreach (var copy in copies)
         {
-            await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.SetAside }, cancellation));
-
-            // A recorded candidate that disappears is waited for, so its record goes before its files.
-            await CommitAsync(view => new VolumeMap(view).Named(name).Select(volume => Without(volume, copy)), cancellation);
-            await AskAsync(nodeId, one => one.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = CopyAction.Discard }, cancellation));
+            await DeleteAsync(nodeId, copy, cancellation);
         }
 
         await ListAsync(measures: false, cancellation);
-
-        ServiceVolume Without(ServiceVolume volume, VolumeCopy copy) =>
-            volume with
-            {
-                Others = volume.Others.RemoveAll(other => other.NodeId == nodeId && other.CopyId == copy.Id),
-            };
 
         bool IsReplaced(ServiceVolume volume, VolumeCopy copy) =>
             map.View.PhaseOf(volume) == VolumePhase.Ready
@@ -238,6 +228,41 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         }
 
         return (map, nodeId, others);
+    }
+
+    private async Task DeleteAsync(string nodeId, VolumeCopy copy, CancellationToken cancellation)
+    {
+        // Deleting the previous copy may have taken minutes.
+        EnsureIsNotData(await store.ReadAsync(cancellation));
+        await ChangeAsync(CopyAction.SetAside);
+
+        // A recorded candidate that disappears is waited for, so its record goes before its files.
+        await CommitAsync(Forget, cancellation);
+        await ChangeAsync(CopyAction.Discard);
+
+        Task ChangeAsync(CopyAction action) =>
+            AskAsync(nodeId, node => node.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = action }, cancellation));
+
+        IEnumerable<ServiceVolume> Forget(StoreView view)
+        {
+            EnsureIsNotData(view);
+            return from volume in new VolumeMap(view).Named(copy.Name)
+                select volume with
+                {
+                    Others = volume.Others.RemoveAll(other => other.NodeId == nodeId && other.CopyId == copy.Id),
+                };
+        }
+
+        void EnsureIsNotData(StoreView view)
+        {
+            if (new VolumeMap(view).Named(copy.Name).Any(volume => volume.IsSwitchingTo(copy.Id) || IsCurrent(volume)))
+            {
+                throw Conflict($"copy {copy.Id} has become the data of volume {copy.Name} meanwhile, so it was kept");
+            }
+        }
+
+        bool IsCurrent(ServiceVolume volume) =>
+            volume.Doubt == VolumeDoubt.None && volume.NodeId == nodeId && volume.Identity?.CopyId == copy.Id;
     }
 
     private async Task AskAsync(string nodeId, Func<INodeVolumes, Task> call)
