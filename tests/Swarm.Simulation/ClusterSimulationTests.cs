@@ -90,12 +90,16 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
     /// <summary>
     /// One of two candidates was chosen while the disk of the other was not mounted (19). A restore switched to its copy on a node that
-    /// had just been removed (816), or had gone down (917).
+    /// had just been removed (816), or had gone down (917). A machine left and joined again before it had installed its new copy (70086,
+    /// 70147, 70631).
     /// </summary>
     [Theory]
     [InlineData(19)]
     [InlineData(816)]
     [InlineData(917)]
+    [InlineData(70086)]
+    [InlineData(70147)]
+    [InlineData(70631)]
     public void Previously_failing_seeds_with_an_operator_succeed(int seed) => Simulate(seed, Scenario.Operators);
 
     [Fact]

@@ -61,7 +61,7 @@ internal static class CopyRecords
 
         if (volume.IsSwitching())
         {
-            return volume;
+            return volume.Move is null ? review.Rejoined(volume) : volume;
         }
 
         volume = volume.IsUnbound ? volume : review.Of(volume);

@@ -62,12 +62,29 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
     /// has another host name, or has been seen beside the original.
     /// </summary>
     internal bool MayHaveRejoined(ServiceVolume volume, string nodeId, VolumeCopy copy) =>
-        copy is { State: CopyState.Live, IsEmpty: false }
+        (copy is { State: CopyState.Live, IsEmpty: false } || copy.Id == volume.PendingCopyId)
         && copy.Id == volume.Identity?.CopyId
         && volume.NodeId.Length > 0
         && HomeOf(volume) is null
         && !volume.Others.Any(other => other.CopyId == copy.Id)
         && (map.View.Nodes.Find(volume.NodeId) is null || map.NameOfNode(volume.NodeId) == map.NameOfNode(nodeId));
+
+    /// <summary>Follows the volume's machine to the id with which it has joined again.</summary>
+    internal ServiceVolume Rejoined(ServiceVolume volume)
+    {
+        var holders = survey.Where(node => node.Copies.Any(copy => MayHaveRejoined(volume, node.NodeId, copy))).ToList();
+        if (holders is not [var holder] || VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is null)
+        {
+            return volume;
+        }
+
+        return volume with
+        {
+            NodeId = holder.NodeId,
+            Data = volume.Data! with { NodeId = holder.NodeId },
+            Doubt = VolumeDoubt.None,
+        };
+    }
 
     /// <summary>Returns the candidates that are gone although nobody has removed them, as on a disk that is not mounted.</summary>
     internal IEnumerable<OtherVolumeCopy> Vanished(ServiceVolume volume) =>
@@ -118,22 +135,6 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
             Users = [],
             Size = 0,
             Failure = null,
-            Doubt = VolumeDoubt.None,
-        };
-    }
-
-    private ServiceVolume Rejoined(ServiceVolume volume)
-    {
-        var holders = survey.Where(node => node.Live(volume.Name) is { } copy && MayHaveRejoined(volume, node.NodeId, copy)).ToList();
-        if (holders is not [var holder] || VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is null)
-        {
-            return volume;
-        }
-
-        return volume with
-        {
-            NodeId = holder.NodeId,
-            Data = volume.Data! with { NodeId = holder.NodeId },
             Doubt = VolumeDoubt.None,
         };
     }
