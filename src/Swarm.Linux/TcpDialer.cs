@@ -79,6 +79,9 @@ public static class TcpDialer
         try
         {
             await socket.ConnectAsync(address, port, cancellation);
+
+            // HttpClient reads this later, and lets a SocketException escape if the peer has reset the connection. The socket caches it.
+            _ = socket.RemoteEndPoint;
             return socket;
         }
         catch

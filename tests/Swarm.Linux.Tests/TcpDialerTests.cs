@@ -40,6 +40,22 @@ public sealed class TcpDialerTests : IDisposable
     }
 
     [Fact]
+    public async Task Connection_that_is_reset_at_once_fails_like_any_other_request()
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectCallback = OpenAndResetAsync });
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync($"http://{Open}:{_port}/"));
+
+        async ValueTask<Stream> OpenAndResetAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+        {
+            var stream = (NetworkStream)await TcpDialer.OpenAsync(context, cancellation);
+            (await _open.AcceptSocketAsync(cancellation)).Close(timeout: 0);
+            stream.Socket.Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead);
+            return stream;
+        }
+    }
+
+    [Fact]
     public async Task Failure_is_that_of_the_last_address_or_the_callers_cancellation()
     {
         var refused = await Assert.ThrowsAsync<SocketException>(() => TcpDialer.ConnectAsync([Closed, Closed], _port, default));

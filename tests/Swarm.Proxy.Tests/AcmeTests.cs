@@ -180,7 +180,8 @@ public sealed class AcmeTests : IAsyncLifetime
     private async Task StopAsync()
     {
         await _stop.CancelAsync();
-        Assert.True(await Record.ExceptionAsync(() => _running) is null or OperationCanceledException);
+        var failure = await Record.ExceptionAsync(() => _running);
+        Assert.True(failure is null or OperationCanceledException, $"{failure}");
         _stop = new();
     }
 

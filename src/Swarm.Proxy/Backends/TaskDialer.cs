@@ -65,6 +65,9 @@ internal sealed class TaskDialer(Action<Socket> bind, TimeProvider time)
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, LongSilence);
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes(isSmall ? ShortSilence * 1000 : 0));
             await socket.ConnectAsync(address, port, either.Token);
+
+            // A reset must fail here, where nothing has been sent, and not when HttpClient reads this.
+            _ = socket.RemoteEndPoint;
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch (Exception e)

@@ -203,8 +203,9 @@ internal sealed class AcmeClient : IDisposable
                 IsTemporary = response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError,
             };
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
+            cancellation.ThrowIfCancellationRequested();
             throw new AcmeException($"cannot reach {uri.Authority}: {e.GetBaseException().Message}", e) { IsTemporary = true };
         }
     }
