@@ -18,6 +18,9 @@ public enum RpcStatus : byte
 
     /// <summary>The cluster was recovered without the calling manager, which must no longer act as one.</summary>
     Outdated = 9,
+
+    /// <summary>A copy of a volume has a later generation than the caller knows.</summary>
+    LaterGeneration = 10,
 }
 
 /// <summary>An expected error of a call between nodes. Its status and message are transferred to the caller.</summary>

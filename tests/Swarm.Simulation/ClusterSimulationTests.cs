@@ -84,9 +84,14 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(636)]
     public void Previously_failing_seeds_succeed(int seed) => Simulate(seed);
 
-    /// <summary>The task of a removed service was forgotten while its node was away, and still ran when its volume moved.</summary>
-    [Fact]
-    public void A_previously_failing_seed_with_volumes_succeeds() => Simulate(342, Scenario.Volumes);
+    /// <summary>
+    /// The task of a removed service was forgotten while its node was away, and still ran when its volume moved (342). A late call
+    /// installed a copy again that had been set aside since (70240).
+    /// </summary>
+    [Theory]
+    [InlineData(342)]
+    [InlineData(70240)]
+    public void A_previously_failing_seed_with_volumes_succeeds(int seed) => Simulate(seed, Scenario.Volumes);
 
     /// <summary>
     /// One of two candidates was chosen while the disk of the other was not mounted (19). A restore switched to its copy on a node that

@@ -245,6 +245,22 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_switch_ends_although_the_managers_do_not_know_the_generation_of_its_copy()
+    {
+        var home = Run(Db);
+        var old = home.Volumes.Live("data")!;
+        Ask(() => _world.Volumes.MoveAsync("data", _world.Machines.First(machine => machine != home).Id, default));
+        Run(Db);
+        _world.Checks.Volumes.AreEnforced = false;
+
+        Ask(() => _world.Volumes.AdoptAsync("data", home.Id, default));
+        old.Data = (old.Data.Id, 7);
+
+        Assert.Same(home, Run(Db));
+        Assert.Equal((8, 8), (View.Volumes.Single().Data!.Generation, old.Data.Generation));
+    }
+
+    [Fact]
     public void A_new_service_waits_for_a_choice_if_several_nodes_have_data()
     {
         _world.Machines[1].Volumes.Mount("data").Orders = 3;

@@ -32,6 +32,10 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
         {
             await work();
         }
+        catch (EngineException e) when (e.Status == VolumeStore.LateCall)
+        {
+            throw new RpcFault(RpcStatus.LaterGeneration, e.Message, inner: e);
+        }
         catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException)
         {
             throw new RpcFault(RpcStatus.FailedPrecondition, DiskFull.Text(e), inner: e);
@@ -158,8 +162,8 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
         change.Action switch
         {
             CopyAction.Install => pulls.ReplaceAsync(change.CopyId, () => Install(change)),
-            CopyAction.SetAside => RunBlockingAsync(() => engine.Volumes.SetAside(change.CopyId, name => EnsureIdle(name))),
-            CopyAction.Discard => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Discard(change.CopyId)),
+            CopyAction.SetAside => RunBlockingAsync(() => SetAside(change)),
+            CopyAction.Discard => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Discard(change.CopyId, change.Data?.Generation)),
             _ => throw new RpcFault(RpcStatus.InvalidArgument, $"this node does not know action {change.Action}"),
         };
 
@@ -199,6 +203,8 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
 
     private void Install(CopyChange change) =>
         engine.Volumes.Install(change.CopyId, change.Data is { } data ? (data.Id, data.Generation) : null, name => EnsureIdle(name));
+
+    private void SetAside(CopyChange change) => engine.Volumes.SetAside(change.CopyId, change.Data?.Generation, name => EnsureIdle(name));
 
     private void Check(VolumePull pull, bool isMove)
     {

@@ -25,6 +25,9 @@ public sealed record StoredCopy(string Id, VolumeRecord? Record, string DataPath
 /// </summary>
 public sealed partial class VolumeStore
 {
+    /// <summary>The status of a call that a later switch has overtaken.</summary>
+    internal const int LateCall = 412;
+
     private const string IncomingPrefix = ".incoming-",
         AsidePrefix = ".aside-";
     private const int CopyIdLength = 24;
@@ -65,7 +68,8 @@ public sealed partial class VolumeStore
     /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use, or unknown.</exception>
     public void Install(string copyId, Action<string> ensureIdle) => Install(copyId, data: null, ensureIdle);
 
-    /// <param name="data">The identity that the copy gets, unless it has a later one.</param>
+    /// <param name="data">The identity that the copy gets, unless it is live with a later one.</param>
+    /// <exception cref="EngineException">412: the copy has had this generation already, and was set aside since.</exception>
     internal void Install(string copyId, (string Id, long Generation)? data, Action<string> ensureIdle)
     {
         Settle(copyId);
@@ -76,30 +80,20 @@ public sealed partial class VolumeStore
                 throw EngineException.NotFound($"the node has no whole copy {copyId}");
             }
 
-            var (dataId, generation) = data?.Generation > DataOf(record).Generation ? data.Value : DataOf(record);
-            if (CopyIdOf(record) != copyId || DataOf(record) != (dataId, generation))
-            {
-                record = record with { CopyId = copyId, DataId = dataId, Generation = generation, TakenAt = null };
-                WriteRecord(copy.Folder, record);
-            }
-
             if (!copy.IsLive)
             {
-                if (Find(record.Name) is { } previous)
-                {
-                    SetAside(previous, ensureIdle);
-                }
-
-                RefuseUnknownData(record.Name);
-                DeleteFiles(Path.Combine(_root, record.Name));
-                File.Delete(Path.Combine(copy.Folder, IncomingCopy.ManifestName));
-                DurableFile.SyncDirectory(copy.Folder);
-                Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
-                _events.Publish("volume", "create", record.Name, Driver);
+                RefuseLateCall(data?.Generation - 1, record);
+                record = Activate(copy, record, ensureIdle);
             }
 
-            _volumes = _volumes.SetItem(record.Name, record);
+            // The generation is written last, so a copy that has it and is not live was set aside, and not just interrupted.
             DurableFile.SyncDirectory(_root);
+            if (data?.Generation > DataOf(record).Generation)
+            {
+                record = Identify(Path.Combine(_root, record.Name), record, copyId, data.Value);
+                _volumes = _volumes.SetItem(record.Name, record);
+            }
+
             Ledger.Forget(record.Name);
             Ledger.Save();
         }
@@ -107,12 +101,16 @@ public sealed partial class VolumeStore
 
     /// <summary>Takes its name from a live copy, and keeps its files. Idempotent.</summary>
     /// <inheritdoc cref="Install" path="/param"/>
-    public void SetAside(string copyId, Action<string> ensureIdle)
+    public void SetAside(string copyId, Action<string> ensureIdle) => SetAside(copyId, known: null, ensureIdle);
+
+    /// <inheritdoc cref="RefuseLateCall"/>
+    internal void SetAside(string copyId, long? known, Action<string> ensureIdle)
     {
         lock (_lock)
         {
             if (FindCopy(copyId) is { IsLive: true, Record: { } record })
             {
+                RefuseLateCall(known, record);
                 SetAside(record, ensureIdle);
             }
 
@@ -121,7 +119,10 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Deletes a copy that is not live. If this is interrupted, the rest counts as an incoming copy. Idempotent.</summary>
-    public void Discard(string copyId)
+    public void Discard(string copyId) => Discard(copyId, known: null);
+
+    /// <inheritdoc cref="RefuseLateCall"/>
+    internal void Discard(string copyId, long? known)
     {
         string folder;
         lock (_lock)
@@ -131,6 +132,7 @@ public sealed partial class VolumeStore
                 return;
             }
 
+            RefuseLateCall(known, copy.Record);
             folder = copy.Folder;
             File.Delete(Path.Combine(folder, RecordName));
             File.Delete(Path.Combine(folder, IncomingCopy.ManifestName));
@@ -211,6 +213,16 @@ public sealed partial class VolumeStore
         }
     }
 
+    /// <param name="known">The latest generation that the caller knows. Managers of earlier versions do not always name one.</param>
+    /// <exception cref="EngineException">412: a switch has given the copy a later generation.</exception>
+    private static void RefuseLateCall(long? known, VolumeRecord? record)
+    {
+        if (record is not null && known < DataOf(record).Generation)
+        {
+            throw new EngineException(LateCall, $"volume {record.Name} has switched to copy {CopyIdOf(record)} since the request was made");
+        }
+    }
+
     private static string CopyIdOf(VolumeRecord volume) =>
         volume.CopyId
         ?? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{volume.Name} {volume.Created.UtcTicks}")))[..CopyIdLength];
@@ -228,6 +240,36 @@ public sealed partial class VolumeStore
     }
 
     private StoredCopy? FindCopy(string id) => Copies().FirstOrDefault(copy => copy.Id == id);
+
+    /// <summary>Gives a copy the name of its volume, and returns its record.</summary>
+    private VolumeRecord Activate(StoredCopy copy, VolumeRecord record, Action<string> ensureIdle)
+    {
+        if (CopyIdOf(record) != copy.Id)
+        {
+            record = Identify(copy.Folder, record, copy.Id, DataOf(record));
+        }
+
+        if (Find(record.Name) is { } previous)
+        {
+            SetAside(previous, ensureIdle);
+        }
+
+        RefuseUnknownData(record.Name);
+        DeleteFiles(Path.Combine(_root, record.Name));
+        File.Delete(Path.Combine(copy.Folder, IncomingCopy.ManifestName));
+        DurableFile.SyncDirectory(copy.Folder);
+        Directory.Move(copy.Folder, Path.Combine(_root, record.Name));
+        _volumes = _volumes.SetItem(record.Name, record);
+        _events.Publish("volume", "create", record.Name, Driver);
+        return record;
+    }
+
+    private VolumeRecord Identify(string folder, VolumeRecord record, string copyId, (string Id, long Generation) data)
+    {
+        record = record with { CopyId = copyId, DataId = data.Id, Generation = data.Generation, TakenAt = null };
+        WriteRecord(folder, record);
+        return record;
+    }
 
     private void SetAside(VolumeRecord volume, Action<string> ensureIdle)
     {

@@ -121,7 +121,7 @@ public sealed record CopyChange
     [Key(1)]
     public CopyAction Action { get; init; }
 
-    /// <summary>The identity that an installed copy gets.</summary>
+    /// <summary>The identity that an installed copy gets. For other actions, the one that the caller has seen.</summary>
     [Key(2)]
     public Model.VolumeData? Data { get; init; }
 }

@@ -61,7 +61,7 @@ internal static class FaultTrailers
     private static StatusCode CodeOf(RpcStatus status) =>
         status switch
         {
-            RpcStatus.NotLeader or RpcStatus.FailedPrecondition => StatusCode.FailedPrecondition,
+            RpcStatus.NotLeader or RpcStatus.FailedPrecondition or RpcStatus.LaterGeneration => StatusCode.FailedPrecondition,
             RpcStatus.Unavailable => StatusCode.Unavailable,
             RpcStatus.Unauthenticated => StatusCode.Unauthenticated,
             RpcStatus.PermissionDenied => StatusCode.PermissionDenied,

@@ -61,6 +61,29 @@ public sealed partial class VolumeTransferTests
     }
 
     [Fact]
+    public void Late_calls_do_not_undo_a_later_switch()
+    {
+        var id = VolumeStore.DataOf(_target.Create(new VolumeCreateRequest { Name = Name }, anonymous: false)).Id;
+        _target.Install(id, (id, 2), _ => { });
+        _target.SetAside(id, known: 2, _ => { });
+        Refuse(() => _target.Install(id, (id, 2), _ => { }));
+
+        _target.Install(id, (id, 4), _ => { });
+        Refuse(() => _target.SetAside(id, known: 2, _ => { }));
+        Pass();
+        Incoming().Finish(default);
+
+        // An interrupted installation is not taken for one that has ended.
+        Assert.Throws<IOException>(() => _target.Install(CopyId, (id, 5), _ => throw new IOException("interrupted")));
+        _target.Install(CopyId, (id, 5), _ => { });
+        Refuse(() => _target.Discard(id, known: 2));
+
+        Assert.Equal([(CopyId, true), (id, false)], _target.Copies().Select(copy => (copy.Id, copy.IsLive)));
+
+        static void Refuse(Action call) => Assert.Equal(VolumeStore.LateCall, Assert.Throws<EngineException>(call).Status);
+    }
+
+    [Fact]
     public void An_old_copy_is_the_base_of_the_next()
     {
         Run(Original, "head -c 8M /dev/urandom >big");

@@ -262,23 +262,34 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
             case (CopyAction.Install, not { IsWhole: true }):
                 throw new RpcFault(RpcStatus.NotFound, "no such copy");
             case (CopyAction.Install, { State: not CopyState.Live }):
+                RefuseLateCall(change.Data?.Generation - 1, copy);
                 SetAside(copy.Name);
                 copy.State = CopyState.Live;
                 break;
             case (CopyAction.SetAside, { State: CopyState.Live }):
+                RefuseLateCall(change.Data?.Generation, copy);
                 SetAside(copy.Name);
                 break;
             case (CopyAction.Discard, { State: not CopyState.Live }):
+                RefuseLateCall(change.Data?.Generation, copy);
                 Copies.Remove(copy);
                 break;
         }
 
-        if (change.Data?.Generation > copy?.Data.Generation)
+        if (change.Action == CopyAction.Install && change.Data?.Generation > copy?.Data.Generation)
         {
             copy.Data = (change.Data.Id, change.Data.Generation);
         }
 
         return new CopyChanged();
+    }
+
+    private static void RefuseLateCall(long? known, ScriptedCopy copy)
+    {
+        if (known < copy.Data.Generation)
+        {
+            throw new RpcFault(RpcStatus.LaterGeneration, "the volume has switched since");
+        }
     }
 
     private void SetAside(string name)

@@ -49,8 +49,22 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
         dial?.Invoke(AddressOf(nodeId), nodeId)
         ?? throw new RpcFault(RpcStatus.FailedPrecondition, "this manager cannot reach the volumes of nodes");
 
-    internal Task ChangeAsync(string nodeId, string copyId, CopyAction action, CancellationToken cancellation) =>
-        Of(nodeId).ChangeAsync(new CopyChange { CopyId = copyId, Action = action }, cancellation);
+    /// <param name="copy">The copy as the node has listed it.</param>
+    internal Task ChangeAsync(string nodeId, VolumeCopy copy, CopyAction action, CancellationToken cancellation)
+    {
+        // Nodes of earlier versions list no identity.
+        var seen = copy.DataId.Length > 0 ? new VolumeData { Id = copy.DataId, Generation = copy.Generation } : null;
+        return Of(nodeId)
+            .ChangeAsync(
+                new CopyChange
+                {
+                    CopyId = copy.Id,
+                    Action = action,
+                    Data = seen,
+                },
+                cancellation
+            );
+    }
 
     /// <summary>Asks all nodes at once.</summary>
     internal Task<NodeCopies[]> SurveyAsync(CopyQuery query, CancellationToken cancellation) =>

@@ -85,8 +85,18 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
             Action = CopyAction.Install,
             Data = volume.Identity,
         };
-        await nodes.Of(volume.NodeId).ChangeAsync(change, cancellation);
-        await store.TryCommitAsync(new StoreTransaction().Update(volume with { PendingCopyId = "" }), time, cancellation);
+        var next = volume with { PendingCopyId = "" };
+        try
+        {
+            await nodes.Of(volume.NodeId).ChangeAsync(change, cancellation);
+        }
+        catch (RpcFault fault) when (fault.Status == RpcStatus.LaterGeneration && volume.Identity is { } identity)
+        {
+            // Recovered managers may not know the copy's generation. This commit succeeds only if the switch is still wanted.
+            next = volume with { Data = identity with { Generation = identity.Generation + 1 } };
+        }
+
+        await store.TryCommitAsync(new StoreTransaction().Update(next), time, cancellation);
     }
 
     private async Task SetAsideAsync(ServiceVolume volume, string nodeId, CancellationToken cancellation)
@@ -104,7 +114,7 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
             var isAdopted = map.Named(volume.Name).Any(other => other.NodeId == nodeId);
             foreach (var copy in listed.Copies.Where(copy => copy.State == CopyState.Live && !isAdopted))
             {
-                await nodes.ChangeAsync(nodeId, copy.Id, CopyAction.SetAside, cancellation);
+                await nodes.ChangeAsync(nodeId, copy, CopyAction.SetAside, cancellation);
             }
         }
 

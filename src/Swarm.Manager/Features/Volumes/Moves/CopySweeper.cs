@@ -125,7 +125,7 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
 
             try
             {
-                await nodes.ChangeAsync(nodeId, copy.Id, CopyAction.Discard, cancellation);
+                await nodes.ChangeAsync(nodeId, copy, CopyAction.Discard, cancellation);
                 hasDeleted = true;
             }
             catch (RpcFault fault)

@@ -240,8 +240,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         await CommitAsync(Forget, cancellation);
         await ChangeAsync(CopyAction.Discard);
 
-        Task ChangeAsync(CopyAction action) =>
-            AskAsync(nodeId, node => node.ChangeAsync(new CopyChange { CopyId = copy.Id, Action = action }, cancellation));
+        Task ChangeAsync(CopyAction action) => AskAsync(nodeId, _ => _nodes.ChangeAsync(nodeId, copy, action, cancellation));
 
         IEnumerable<ServiceVolume> Forget(StoreView view)
         {
