@@ -3,10 +3,10 @@
 
 debian_needs=(mmdebstrap:mmdebstrap /usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring)
 machine_needs=("${debian_needs[@]}" qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils ssh:openssh-client)
-network_needs=(socat:socat ping:iputils-ping)
+network_needs=(socat:socat ping:iputils-ping conntrack:conntrack)
 test_needs=(
     "${debian_needs[@]}" slirp4netns:slirp4netns fuse-overlayfs:fuse-overlayfs pgrep:procps runc:runc openssl:openssl
-    ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils skopeo:skopeo conntrack:conntrack
+    ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils skopeo:skopeo
     iptables-nft:iptables "${network_needs[@]}" curl:curl pebble:pebble /usr/bin/mypy:mypy chromium:chromium python3/docker:python3-docker
     /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross npm:npm pytest-3:python3-pytest
 )

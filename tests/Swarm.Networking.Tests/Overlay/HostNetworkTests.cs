@@ -142,6 +142,7 @@ public sealed class HostNetworkTests : IAsyncLifetime
     [Fact]
     public async Task Half_closed_connection_is_translated_for_an_hour()
     {
+        Requires.Programs("conntrack");
         _net.Tables.AddService("slow", new PortConfig { TargetPort = 80, PublishedPort = Port });
         await _net.RunAsync("h2", "slow", "slow");
         using var task = _net.Open("h2", "slow");

@@ -88,6 +88,7 @@ public sealed class OverlayTrafficTests : IAsyncLifetime
     [Fact]
     public async Task Draining_backend_keeps_its_connections_until_it_is_removed()
     {
+        Requires.Programs("conntrack");
         var vip = _net.Tables.AddService("web");
         await _net.RunAsync("h1", "client");
         await WebAsync("h2", "web-1");
