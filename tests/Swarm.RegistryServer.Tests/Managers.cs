@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Registry;
@@ -97,7 +98,7 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
     /// <summary>Creates a user who may push to one repository, and returns a client with her token.</summary>
     internal async Task<HttpClient> LogInAsync(string user, string repository)
     {
-        await Control.SetUserAsync(user, Password, lifetime: null, CancellationToken.None);
+        await AddUserAsync(user);
         await Control.GrantAsync(user, repository, RegistryAccess.Push, CancellationToken.None);
         var client = Client();
         await client.LogInAsync(user, Password, $"repository:{repository}:pull,push");
@@ -150,6 +151,22 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
     {
         using var file = storage.TryOpen(digest);
         return file is not null;
+    }
+
+    /// <summary>Stores a hash with one iteration, because a real one takes longer than most tests.</summary>
+    private async Task AddUserAsync(string name)
+    {
+        var salt = RandomNumberGenerator.GetBytes(16);
+        var hash = Rfc2898DeriveBytes.Pbkdf2(Password, salt, iterations: 1, HashAlgorithmName.SHA512, outputLength: 32);
+        var user = new RegistryUser
+        {
+            Name = name,
+            PasswordHash = $"pbkdf2-sha512$1${Convert.ToBase64String(salt)}${Convert.ToBase64String(hash)}",
+        };
+        var cluster = Store.View.Cluster!;
+        var registry = cluster.Registry! with { Users = cluster.Registry.Users.Add(user) };
+        var result = await Store.CommitAsync(new StoreTransaction().Update(cluster with { Registry = registry }), CancellationToken.None);
+        Assert.True(result.IsCommitted);
     }
 
     private async Task StartOneAsync(string id)

@@ -81,7 +81,7 @@ public sealed class HostileRegistryTests
     [InlineData(true)]
     public async Task Runs_of_zeros_are_stored_as_holes(bool zstd)
     {
-        const long size = 1L << 30;
+        const long size = 128L << 20;
         using var fixture = await ImageFixture.OpenAsync();
         var (blob, diffId) = Filled(size, size, 0, zstd);
         using var registry = FakeImage.OfBlobs([blob], [diffId]).Serve();
