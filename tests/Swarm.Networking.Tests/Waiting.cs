@@ -12,7 +12,7 @@ internal static class Waiting
         while (!condition())
         {
             Assert.False(deadline.IsCancellationRequested, $"not within {Timeout.TotalSeconds:0} s: {expected}");
-            await Task.Yield();
+            await Task.Delay(10);
         }
     }
 }

@@ -279,7 +279,7 @@ public sealed class LifeTests
         while (seen() is var now && now != wanted)
         {
             Assert.False(deadline.IsCancellationRequested, $"last seen: {now}\nwanted: {wanted}");
-            await Task.Yield();
+            await Task.Delay(10);
         }
     }
 
