@@ -22,16 +22,10 @@ internal sealed class ShimClientConnection(int fd)
     public bool SaidHello { get; set; }
     public bool HasPending => _pendingEnd > _pendingStart;
 
-    /// <summary>Sends a frame. Returns `false` if the client has disconnected.</summary>
+    /// <summary>Sends a frame. Returns `false` if the socket has failed.</summary>
     public bool Send(ReadOnlySpan<byte> frame)
     {
-        var sent = 0;
-        if (!HasPending)
-        {
-            sent = LocalSocket.Send(fd, frame);
-            sent = sent == -LinuxError.Again ? 0 : sent;
-        }
-
+        var sent = HasPending ? 0 : Write(frame);
         if (sent >= 0 && sent < frame.Length)
         {
             Keep(frame[sent..]);
@@ -40,13 +34,13 @@ internal sealed class ShimClientConnection(int fd)
         return sent >= 0;
     }
 
-    /// <summary>Sends pending data. Returns `false` if the client has disconnected.</summary>
+    /// <summary>Sends pending data. Returns `false` if the socket has failed.</summary>
     public bool Flush()
     {
-        var sent = LocalSocket.Send(fd, _pending.AsSpan(_pendingStart, _pendingEnd - _pendingStart));
-        if (sent <= 0)
+        var sent = Write(_pending.AsSpan(_pendingStart, _pendingEnd - _pendingStart));
+        if (sent < 0)
         {
-            return sent == -LinuxError.Again;
+            return false;
         }
 
         _pendingStart += sent;
@@ -59,10 +53,16 @@ internal sealed class ShimClientConnection(int fd)
     }
 
     /// <summary>
-    /// Reads the available input. Returns `false` if the client has disconnected or violates the protocol.
+    /// Reads the available input, unless a frame still waits to be handled. Returns `false` if the client has disconnected
+    /// or violates the protocol.
     /// </summary>
     public bool Receive()
     {
+        if (TryPeek(out _, out _))
+        {
+            return true;
+        }
+
         _input ??= new byte[ShimFrame.HeaderSize + ShimFrame.MaximumPayload];
         var count = FileDescriptors.Read(fd, _input.AsSpan(_inputLength));
         if (count <= 0)
@@ -100,6 +100,18 @@ internal sealed class ShimClientConnection(int fd)
         _input.AsSpan(size, _inputLength - size).CopyTo(_input);
         _inputLength -= size;
     }
+
+    /// <summary>
+    /// Returns the number of bytes that are done with, or the negative errno. Output for a client that has left is discarded
+    /// without an error, because its last input may still be unread. <see cref="Receive"/> reports the disconnection after that.
+    /// </summary>
+    private int Write(ReadOnlySpan<byte> data) =>
+        LocalSocket.Send(fd, data) switch
+        {
+            -LinuxError.Again => 0,
+            -LinuxError.BrokenPipe or -LinuxError.ConnectionReset => data.Length,
+            var result => result,
+        };
 
     private void Keep(ReadOnlySpan<byte> rest)
     {

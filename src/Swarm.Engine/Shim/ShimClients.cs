@@ -52,7 +52,7 @@ internal sealed class ShimClients(Action<ShimClientConnection> onDrop)
         }
     }
 
-    /// <summary>Sends a frame. Returns `false` if the client has disconnected.</summary>
+    /// <summary>Sends a frame. Returns `false` if the socket has failed.</summary>
     public static bool Send(ShimClientConnection client, ShimFrameKind kind, ReadOnlySpan<byte> payload) =>
         client.Send(ShimFrame.Of(kind, payload));
 

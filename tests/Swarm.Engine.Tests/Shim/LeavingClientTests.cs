@@ -1,0 +1,95 @@
+using Swarm.Engine.Containers;
+using Swarm.Engine.Shim;
+using Swarm.Engine.Tests.Containers;
+using Swarm.Linux;
+
+namespace Swarm.Engine.Tests.Shim;
+
+/// <summary>The shim delivers all input of a client, even if it can no longer write to that client.</summary>
+public sealed class LeavingClientTests
+{
+    private const string CountInput = "exit $(($(wc -c) / 1000))";
+
+    [RootFact]
+    public async Task Input_arrives_if_the_client_leaves_before_the_shim_has_replied()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await StartAsync(fixture, CountInput);
+        var (exit, shim) = (container.NextExit, container.Run!.ShimPid);
+
+        Assert.True(ChildProcess.Signal(shim, Signal.Stop));
+        try
+        {
+            await EngineFixture.UntilAsync("the shim is stopped", () =>
+                File.ReadLines($"/proc/{shim}/status").Contains("State:\tT (stopped)")
+            );
+            using var client = await ConnectAsync(fixture, container);
+            await SendAsync(client, kilobytes: 3);
+        }
+        finally
+        {
+            ChildProcess.Signal(shim, Signal.Continue);
+        }
+
+        Assert.Equal(3, (await exit.WaitAsync(EngineFixture.Deadline)).ExitCode);
+    }
+
+    /// <summary>The input is larger than a pipe, and the process reads it only after more output than a socket holds.</summary>
+    [RootFact]
+    public async Task Input_arrives_if_the_client_leaves_while_the_process_writes()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await StartAsync(fixture, $"read -r go; head -c 4000000 /dev/zero; {CountInput}");
+        var exit = container.NextExit;
+
+        using (var client = await ConnectAsync(fixture, container))
+        {
+            Assert.Equal(ShimFrameKind.Attached, (await client.ReadAsync(CancellationToken.None))?.Kind);
+            await client.SendAsync(ShimFrameKind.Stdin, "go\n"u8.ToArray(), CancellationToken.None);
+            await SendAsync(client, kilobytes: 120);
+        }
+
+        Assert.Equal(120, (await exit.WaitAsync(EngineFixture.Deadline)).ExitCode);
+    }
+
+    /// <summary>A frame waits while the process does not read, and epoll reports the hang-up anyway if output is pending.</summary>
+    [Fact]
+    public void Disconnection_is_reported_after_the_last_frame_has_been_handled()
+    {
+        var (shimEnd, clientEnd) = LocalSocket.Pair();
+        LocalSocket.Send(clientEnd, ShimFrame.Of(ShimFrameKind.Stdin, "last"u8));
+        FileDescriptors.Close(clientEnd);
+        var client = new ShimClientConnection(shimEnd);
+
+        Assert.True(client.Receive());
+        Assert.True(client.Receive());
+        Assert.True(client.TryPeek(out _, out var payload));
+        client.Consume(payload.Length);
+        Assert.False(client.Receive());
+        FileDescriptors.Close(shimEnd);
+    }
+
+    private static async Task<Container> StartAsync(EngineFixture fixture, string script)
+    {
+        var container = await fixture.CreateAsync(script, stdin: true);
+        await fixture.Engine.Lifecycle.StartAsync(container, CancellationToken.None);
+        return container;
+    }
+
+    private static async Task<ShimConnection> ConnectAsync(EngineFixture fixture, Container container) =>
+        Assert.IsType<ShimConnection>(
+            await ShimConnection.ConnectAsync(
+                fixture.Store.Bundle(container.Id),
+                ShimInterest.Stdin | ShimInterest.Stdout,
+                CancellationToken.None
+            )
+        );
+
+    private static async Task SendAsync(ShimConnection client, int kilobytes)
+    {
+        foreach (var payload in new byte[kilobytes * 1000].Chunk(ShimFrame.MaximumPayload))
+        {
+            await client.SendAsync(ShimFrameKind.Stdin, payload, CancellationToken.None);
+        }
+    }
+}
