@@ -114,18 +114,24 @@ public static unsafe partial class LocalSocket
     /// Returns whether the peer has closed the connection completely, not only its sending side (POLLHUP, poll(2) and
     /// unix(7)).
     /// </summary>
+    public static bool IsHungUp(int fd)
+    {
+        const ulong hangUp = 0x10UL << 48;
+
+        // struct pollfd: descriptor, requested events (POLLHUP is always reported), returned events.
+        var descriptor = (ulong)(uint)fd;
+        return poll(&descriptor, 1, 0) > 0 && (descriptor & hangUp) != 0;
+    }
+
+    /// <inheritdoc cref="IsHungUp(int)"/>
     /// <exception cref="ObjectDisposedException">The socket is disposed.</exception>
     public static bool IsHungUp(SafeHandle socket)
     {
-        const ulong hangUp = 0x10UL << 48;
         var held = false;
         try
         {
             socket.DangerousAddRef(ref held);
-
-            // struct pollfd: descriptor, requested events (POLLHUP is always reported), returned events.
-            var descriptor = (ulong)(uint)(int)socket.DangerousGetHandle();
-            return poll(&descriptor, 1, 0) > 0 && (descriptor & hangUp) != 0;
+            return IsHungUp((int)socket.DangerousGetHandle());
         }
         finally
         {

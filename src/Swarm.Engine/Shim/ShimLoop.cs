@@ -17,8 +17,8 @@ internal sealed class ShimLoop : IDisposable
     /// Name of the exit record in the bundle, which is written only if <see cref="ShimOptions.ExitFile"/> cannot be.
     /// </summary>
     public const string ExitName = "exit";
+    public const int MaximumClients = 64;
     private const int ControlDescriptor = 0,
-        MaximumClients = 64,
         EventBatch = 16;
 
     /// <summary>
@@ -61,6 +61,8 @@ internal sealed class ShimLoop : IDisposable
         _clients.Add(new ShimClientConnection(ControlDescriptor) { Interest = ShimInterest.Lifecycle, SaidHello = true });
     }
 
+    private bool IsFull => _clients.Count >= MaximumClients;
+
     public int Run()
     {
         _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Ready, default);
@@ -68,6 +70,7 @@ internal sealed class ShimLoop : IDisposable
         var linger = 0;
         while (!_done)
         {
+            MakeRoomForClients();
             Rearm();
             var count = _epoll.Wait(ready, linger > 0 ? linger : _oomKills.Timeout);
             if (count == 0)
@@ -155,7 +158,7 @@ internal sealed class ShimLoop : IDisposable
     {
         while (client.TryPeek(out var kind, out var payload))
         {
-            if (kind == ShimFrameKind.Stdin && _input.IsBlocked)
+            if (kind == ShimFrameKind.Stdin && IsPaused(client))
             {
                 break; // ContinueInput handles it later; frames of other clients are handled meanwhile
             }
@@ -362,6 +365,17 @@ internal sealed class ShimLoop : IDisposable
         }
     }
 
+    /// <summary>Gives up input whose senders have left if it takes all connections, because the next daemon needs one.</summary>
+    private void MakeRoomForClients()
+    {
+        if (IsFull)
+        {
+            _clients.DropWhere(client => IsPaused(client) && LocalSocket.IsHungUp(client.Descriptor));
+        }
+    }
+
+    private bool IsPaused(ShimClientConnection client) => _input.IsBlocked && client.Interest.HasFlag(ShimInterest.Stdin);
+
     private void OnDisconnected(ShimClientConnection client)
     {
         _epoll.Forget(client.Descriptor);
@@ -386,7 +400,7 @@ internal sealed class ShimLoop : IDisposable
         // Before the runtime has succeeded, the output may be its own error message, which belongs to the daemon and
         // not to the log.
         var flowing = _processes.Pid > 0 && !_clients.AnyPending && _exit is null;
-        _epoll.Watch(_listener, _clients.Count < MaximumClients ? Epoll.In : 0);
+        _epoll.Watch(_listener, IsFull ? 0 : Epoll.In);
         _epoll.Watch(_processes.Watched, Epoll.In);
         _epoll.Watch(_stdio.Error, flowing ? Epoll.In : 0);
         var blocked = _input.IsBlocked ? Epoll.Out : 0;
@@ -400,10 +414,10 @@ internal sealed class ShimLoop : IDisposable
             _epoll.Watch(_stdio.Input, blocked);
         }
 
+        var ofPaused = IsFull ? Epoll.HangUp : 0; // for MakeRoomForClients
         foreach (var client in _clients.All)
         {
-            var paused = _input.IsBlocked && client.Interest.HasFlag(ShimInterest.Stdin);
-            _epoll.Watch(client.Descriptor, (paused ? 0 : Epoll.In) | (client.HasPending ? Epoll.Out : 0));
+            _epoll.Watch(client.Descriptor, (IsPaused(client) ? ofPaused : Epoll.In) | (client.HasPending ? Epoll.Out : 0));
         }
     }
 

@@ -39,17 +39,38 @@ public sealed class LeavingClientTests
     public async Task Input_arrives_if_the_client_leaves_while_the_process_writes()
     {
         await using var fixture = await EngineFixture.StartAsync();
-        var container = await StartAsync(fixture, $"read -r go; head -c 4000000 /dev/zero; {CountInput}");
+        var container = await StartAsync(fixture, $"read -r go; head -c 600000 /dev/zero; {CountInput}");
         var exit = container.NextExit;
 
         using (var client = await ConnectAsync(fixture, container))
         {
-            Assert.Equal(ShimFrameKind.Attached, (await client.ReadAsync(CancellationToken.None))?.Kind);
+            await UntilAcceptedAsync(client);
             await client.SendAsync(ShimFrameKind.Stdin, "go\n"u8.ToArray(), CancellationToken.None);
             await SendAsync(client, kilobytes: 120);
         }
 
         Assert.Equal(120, (await exit.WaitAsync(EngineFixture.Deadline)).ExitCode);
+    }
+
+    /// <summary>A shim without a free connection would keep the next daemon from starting.</summary>
+    [RootFact]
+    public async Task Clients_that_have_left_a_process_that_never_reads_make_room_for_others()
+    {
+        await using var fixture = await EngineFixture.StartAsync();
+        var container = await StartAsync(fixture, "sleep 1000");
+        var clients = new List<ShimConnection>();
+
+        // The engine has one connection already.
+        while (clients.Count < ShimLoop.MaximumClients - 1)
+        {
+            clients.Add(await ConnectAsync(fixture, container));
+            await UntilAcceptedAsync(clients[^1]);
+            await SendAsync(clients[^1], kilobytes: 120);
+        }
+
+        clients.ForEach(client => client.Dispose());
+        using var next = await ConnectAsync(fixture, container);
+        await UntilAcceptedAsync(next);
     }
 
     /// <summary>A frame waits while the process does not read, and epoll reports the hang-up anyway if output is pending.</summary>
@@ -84,6 +105,12 @@ public sealed class LeavingClientTests
                 CancellationToken.None
             )
         );
+
+    private static async Task UntilAcceptedAsync(ShimConnection client)
+    {
+        using var limit = new CancellationTokenSource(EngineFixture.Deadline);
+        Assert.Equal(ShimFrameKind.Attached, (await client.ReadAsync(limit.Token))?.Kind);
+    }
 
     private static async Task SendAsync(ShimConnection client, int kilobytes)
     {
