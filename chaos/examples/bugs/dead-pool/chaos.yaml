@@ -7,5 +7,6 @@ converge: 10s
 x-limits: &limits { errors: 0%, excuse: forced }
 probes:
   - { http: "http://web/page", <<: *limits }
-cycles:
+cycles: # A short fault breaks only some of the connections. It comes twice, because it may meet no request.
+  - { kind: refuse, target: service cache, port: 7000, for: 150ms }
   - { kind: refuse, target: service cache, port: 7000, for: 150ms }

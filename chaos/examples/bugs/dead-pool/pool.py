@@ -18,7 +18,7 @@ class Echo(socketserver.StreamRequestHandler):
 def page() -> str:
     connection = pool.get()
     try:
-        connection = connection or socket.create_connection(("cache", 7000), timeout=0.2)
+        connection = connection or socket.create_connection(("cache", 7000), timeout=1)
         connection.sendall(b"page\n")
         if not connection.recv(100):
             raise ConnectionError("connection already closed")
