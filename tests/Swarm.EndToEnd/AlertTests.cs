@@ -47,7 +47,7 @@ public sealed class AlertTests : IAsyncLifetime
             echo http://{Address}:9093 | swarm alert add alertmanager alertmanager
             echo http://{Address}:8000/alive | swarm alert add ping ping
             swarm service create -q --name web --constraint node.hostname==m2 --stop-signal KILL --update-monitor 1s busybox sleep 999
-            swarm service update -d --env-add KEY=PRIVATE --args 'sh -c "echo OUTPUT $KEY; exit 3"' web
+            swarm service update -d --update-monitor 1m --env-add KEY=PRIVATE --args 'sh -c "echo OUTPUT $KEY; exit 3"' web
             lab kill m1
             """
         );

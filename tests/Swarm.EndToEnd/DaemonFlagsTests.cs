@@ -104,7 +104,7 @@ public sealed class DaemonFlagsTests : IAsyncLifetime
         Assert.True(IPNetwork.Parse("10.99.0.128/25").Contains(IPAddress.Parse(address)), address);
         await daemon.DockerOkAsync("pause", "web");
         await daemon.DockerOkAsync("unpause", "web");
-        Assert.Equal("color=red hi", await daemon.DockerOkAsync("logs", "--details", "web"));
+        Assert.Equal("color=red hi", await daemon.FirstLogsAsync("--details", "web"));
         var log = await daemon.DockerOkAsync("inspect", "-f", "{{.LogPath}}", "web");
         var id = await daemon.DockerOkAsync("inspect", "-f", "{{.Id}}", "web");
         Assert.Equal(Path.Combine(daemon.DataRoot, "containers", id, id + "-json.log"), log);
@@ -154,7 +154,7 @@ public sealed class DaemonFlagsTests : IAsyncLifetime
             await daemon.DockerOkAsync("run", "-d", "--name", "same", "box", "sh", "-c", "echo said; sleep 1000");
         }
 
-        Assert.Equal("said", await two.DockerOkAsync("logs", "same"));
+        Assert.Equal("said", await two.FirstLogsAsync("same"));
         Assert.Equal("", await two.DockerOkAsync("inspect", "-f", "{{.LogPath}}", "same"));
         Assert.Equal("1", await one.DockerOkAsync("info", "-f", "{{.ContainersRunning}}"));
         var bridges = await Task.WhenAll(

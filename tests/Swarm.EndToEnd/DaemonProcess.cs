@@ -95,6 +95,12 @@ internal sealed class DaemonProcess : IAsyncDisposable
             () => Log
         );
 
+    /// <summary>Waits until a container has logged something. `run -d` can return before its program has begun.</summary>
+    public Task<string> FirstLogsAsync(params string[] arguments) =>
+        UntilAsync("the container has logged", async () =>
+            await DockerOkAsync(["logs", .. arguments]) is { Length: > 0 } text ? text : null
+        );
+
     /// <summary>Waits for the exit and returns the exit status.</summary>
     public async Task<int> ExitAsync()
     {

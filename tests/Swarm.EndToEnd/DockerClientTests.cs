@@ -46,9 +46,13 @@ public sealed class DockerClientTests(LabFixture lab) : IAsyncLifetime
     [Fact]
     public async Task Node_ls_shows_all_nodes_ready_and_one_leader()
     {
-        var lines = (
-            await lab.DockerOkAsync("m2", "node", "ls", "--format", "{{.Hostname}}|{{.Status}}|{{.Availability}}|{{.ManagerStatus}}")
-        ).Split('\n');
+        // One late response makes a manager unreachable until its next one.
+        const string format = "{{.Hostname}}|{{.Status}}|{{.Availability}}|{{.ManagerStatus}}";
+        var lines = await lab.UntilAsync("no manager is unreachable", async () =>
+        {
+            var nodes = await lab.DockerOkAsync("m2", "node", "ls", "--format", format);
+            return nodes.Contains("Unreachable", StringComparison.Ordinal) ? null : nodes.Split('\n');
+        });
         Assert.Equal(["m1", "m2", "m3", "w1", "w2"], lines.Select(l => l.Split('|')[0]).Order());
         Assert.All(lines, line => Assert.Contains("|Ready|Active|", line, StringComparison.Ordinal));
         Assert.Equal(["", "", "Leader", "Reachable", "Reachable"], lines.Select(l => l.Split('|')[3]).Order());

@@ -179,6 +179,18 @@ public sealed class LabFixture : IAsyncLifetime
             var ready = nodes.Where(n => n.Status is { State: "ready", Message: null or "" }).Select(n => n.Description?.Hostname);
             return AllNodes.Except(ready).Any() ? null : "yes";
         });
+
+        // A node removes a container only after its task is gone.
+        foreach (var node in AllNodes)
+        {
+            await UntilAsync($"{node} has no containers of tasks", async () =>
+            {
+                using var client = Lab.Connect(node);
+                var left = await client.ContainersAsync(all: true, Soon(), KeyValuePair.Create("label", "com.docker.swarm.task.id"));
+                _seen = string.Join("; ", left.Select(container => container.Labels["com.docker.swarm.task.id"]));
+                return left.Count == 0 ? "yes" : null;
+            });
+        }
     }
 
     /// <summary>Returns the last lines of each daemon's log.</summary>

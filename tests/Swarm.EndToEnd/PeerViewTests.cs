@@ -17,11 +17,14 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
 
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(30));
     private readonly Stack<IDisposable> _opened = [];
+    private Socket? _listener;
 
     public static TheoryData<string> Ways => ["overlay", "mesh", "mesh of its node", "host port"];
 
     public void Dispose()
     {
+        // A process that another test is starting has a copy of the descriptor, which would keep the port in use.
+        _listener?.Shutdown(SocketShutdown.Both);
         _opened.ToList().ForEach(one => one.Dispose());
         _limit.Dispose();
     }
@@ -185,6 +188,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
         var listener = Open(NetworkOf(peers.Server));
         listener.Bind(new IPEndPoint(IPAddress.Any, Port));
         listener.Listen();
+        _listener = listener;
         return listener;
     }
 

@@ -117,7 +117,7 @@ public sealed class ServiceRunTests : TranscriptTest
     public async Task Command_runs_once_and_ends_with_its_client_its_manager_and_its_node()
     {
         const string start = """
-            rm -f out; swarm service run db sh -c 'echo ran | tee -a /data/f; sleep 999' >out 2>&1 & wait_for 'grep ran out'
+            rm -f out; swarm service run db sh -c 'echo ran >>/data/f; echo ran; sleep 999' >out 2>&1 & wait_for 'grep ran out'
 
             """;
         await ExpectAsync("", $"create --name db --replicas 0 {OnWorker} --mount src=data,dst=/data busybox cat /data/f");

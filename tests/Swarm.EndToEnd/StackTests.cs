@@ -155,7 +155,7 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
             + "deploy: {update_config: {failure_action: rollback, monitor: 1s}, rollback_config: {monitor: 0s}}}}";
         Write(Stack.Replace("COMMAND", "sleep infinity", StringComparison.Ordinal));
         await DeployAsync();
-        Write(Stack.Replace("COMMAND", "\"false\"", StringComparison.Ordinal));
+        Write(Stack.Replace("COMMAND", "\"false\"", StringComparison.Ordinal).Replace("1s", "1m", StringComparison.Ordinal));
         var deployed = await SwarmAsync("stack", "deploy", "-c", Compose, "--detach=false", "--resolve-image", "never", "shop");
         Assert.Equal(1, deployed.ExitCode);
         Assert.StartsWith("service shop_web was rolled back: update rolled back due to failure", deployed.Error, StringComparison.Ordinal);

@@ -15,6 +15,10 @@ public abstract class TranscriptTest : IAsyncLifetime
 
         """;
 
+    /// <summary>The lines that `service run` adds on a slow machine, while its task goes through the usual steps.</summary>
+    private const string Progress =
+        @"^\w+: (created|pending task scheduling|scheduler assigned task to node|accepted|waiting for network \w+|preparing|creating)\s+";
+
     private protected ScriptedLab Nodes { get; } = new() { Name = "e2e-script" };
 
     public Task InitializeAsync() => Nodes.UpAsync(managers: 1, workers: 1);
@@ -24,7 +28,8 @@ public abstract class TranscriptTest : IAsyncLifetime
     /// <param name="pattern">A regular expression for the output, with spaces for its line ends.</param>
     protected async Task ExpectAsync(string pattern, string script)
     {
-        var output = (await Nodes.TryAsync(Functions + script)).Output.ReplaceLineEndings(" ").Trim();
+        var printed = (await Nodes.TryAsync(Functions + script)).Output;
+        var output = Regex.Replace(printed, Progress, "", RegexOptions.Multiline).ReplaceLineEndings(" ").Trim();
         Assert.True(Regex.IsMatch(output, $"^{pattern}$"), $"{script}\nexpected: {pattern}\nprinted: {output}");
     }
 }

@@ -77,6 +77,7 @@ public sealed class UnattendedTests : IAsyncLifetime
         Assert.Contains("\"updating\"", called.Output, StringComparison.Ordinal);
         await OkAsync("autoupdate", "check", "web");
 
+        await OkAsync("service", "update", "--detach", "--update-monitor", "1m", "web");
         await PushAsync("exit 3");
         Assert.Matches(@"rolled back.*exit \(3\)", await FailsAsync("autoupdate", "check", "web"));
         Assert.Contains("blocked", await FailsAsync("autoupdate", "check", "web"), StringComparison.Ordinal);

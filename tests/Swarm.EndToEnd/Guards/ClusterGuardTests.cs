@@ -110,7 +110,10 @@ public sealed class ClusterGuardTests(LabFixture lab) : IAsyncLifetime
             await Assert.ThrowsAnyAsync<Exception>(() => client.RequestAsync(HttpMethod.Post, $"/hooks/update/x?token={marker}", default));
         }
 
-        var audit = await SwarmAsync("m1", "audit", since);
+        // A result is recorded after its response.
+        var audit = await lab.UntilAsync("the last request has its result", async () =>
+            await SwarmAsync("m1", "audit", since) is var text && text.Contains("failed (403)", StringComparison.Ordinal) ? text : null
+        );
         Assert.Matches(@"m1 +user root.* socket, pid \d+ +ok +POST /services/create name=audited image=busybox", audit);
         Assert.Matches(@"m2 .* ok +POST /tasks/.*/exec", audit);
         Assert.Matches($@"m3 .* ok +DELETE /services/{task.ServiceID} name=audited\n", audit);

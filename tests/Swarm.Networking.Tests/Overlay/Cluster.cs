@@ -236,7 +236,8 @@ public sealed class Cluster : IAsyncDisposable
 
     private void Start(NetworkNamespace ns, string listen, string answer)
     {
-        var process = ns.Start(new ProcessStartInfo("socat", ["-d", "-d", listen, answer]) { RedirectStandardError = true });
+        // Without -t, the command has only half a second to respond to a client that has closed its sending half.
+        var process = ns.Start(new ProcessStartInfo("socat", ["-d", "-d", "-t30", listen, answer]) { RedirectStandardError = true });
         _processes.Add(process);
         while (process.StandardError.ReadLine() is { } line)
         {

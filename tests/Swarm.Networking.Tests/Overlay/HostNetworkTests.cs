@@ -45,12 +45,12 @@ public sealed class HostNetworkTests : IAsyncLifetime
     {
         await PublishAsync();
         var host = _net.Hosts["h1"];
-        const string tunnel = "ip route add blackhole default table 51820 && ip rule add not fwmark 51820 table 51820";
-        Assert.Equal("", Cluster.Shell(host, tunnel + " && ip rule add table main suppress_prefixlength 0"));
+        const string tunnel = "ip route add blackhole default table 51820 && ip rule add pref 899 not fwmark 51820 table 51820";
+        Assert.Equal("", Cluster.Shell(host, tunnel + " && ip rule add pref 898 table main suppress_prefixlength 0"));
         await Waiting.UntilAsync("the rule is the first", () => Cluster.Shell(host, "ip rule show pref 897").Length > 0);
         Assert.StartsWith("web", Cluster.Ask(_net.Client, "192.0.2.1", Port));
 
-        Assert.Equal("", Cluster.Shell(host, "ip rule del pref 898 && ip rule del pref 899"));
+        Assert.Equal("", Cluster.Shell(host, "ip rule del pref 898 table main && ip rule del pref 899 table 51820"));
         await Waiting.UntilAsync("the rule is back", () => Cluster.Shell(host, "ip rule | grep fwmark | cut -d: -f1") == "900\n");
     }
 
