@@ -95,9 +95,9 @@ public sealed class EngineFixture : IAsyncDisposable
             CancellationToken.None
         );
 
-    public async Task<Container> RunAsync(string script, HostConfig? host = null)
+    public async Task<Container> RunAsync(string script, HostConfig? host = null, bool stdin = false)
     {
-        var container = await CreateAsync(script, host);
+        var container = await CreateAsync(script, host, stdin);
         await Engine.Lifecycle.StartAsync(container, CancellationToken.None);
         return container;
     }

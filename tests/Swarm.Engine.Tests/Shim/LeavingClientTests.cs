@@ -14,7 +14,7 @@ public sealed class LeavingClientTests
     public async Task Input_arrives_if_the_client_leaves_before_the_shim_has_replied()
     {
         await using var fixture = await EngineFixture.StartAsync();
-        var container = await StartAsync(fixture, CountInput);
+        var container = await fixture.RunAsync(CountInput, stdin: true);
         var (exit, shim) = (container.NextExit, container.Run!.ShimPid);
 
         Assert.True(ChildProcess.Signal(shim, Signal.Stop));
@@ -39,7 +39,7 @@ public sealed class LeavingClientTests
     public async Task Input_arrives_if_the_client_leaves_while_the_process_writes()
     {
         await using var fixture = await EngineFixture.StartAsync();
-        var container = await StartAsync(fixture, $"read -r go; head -c 600000 /dev/zero; {CountInput}");
+        var container = await fixture.RunAsync($"read -r go; head -c 600000 /dev/zero; {CountInput}", stdin: true);
         var exit = container.NextExit;
 
         using (var client = await ConnectAsync(fixture, container))
@@ -57,7 +57,7 @@ public sealed class LeavingClientTests
     public async Task Clients_that_have_left_a_process_that_never_reads_make_room_for_others()
     {
         await using var fixture = await EngineFixture.StartAsync();
-        var container = await StartAsync(fixture, "sleep 1000");
+        var container = await fixture.RunAsync("sleep 1000", stdin: true);
         var clients = new List<ShimConnection>();
 
         // The engine has one connection already.
@@ -88,13 +88,6 @@ public sealed class LeavingClientTests
         client.Consume(payload.Length);
         Assert.False(client.Receive());
         FileDescriptors.Close(shimEnd);
-    }
-
-    private static async Task<Container> StartAsync(EngineFixture fixture, string script)
-    {
-        var container = await fixture.CreateAsync(script, stdin: true);
-        await fixture.Engine.Lifecycle.StartAsync(container, CancellationToken.None);
-        return container;
     }
 
     private static async Task<ShimConnection> ConnectAsync(EngineFixture fixture, Container container) =>
