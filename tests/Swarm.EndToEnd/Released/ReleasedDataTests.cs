@@ -19,6 +19,7 @@ public sealed class ReleasedDataTests : IAsyncLifetime
     [InlineData("6a584857", "failover", 3, "0/0 (1/1 completed)", "1/1", "2/2")]
     [InlineData("3b693a1f", "wait", 4, "1/1", "3/3")]
     [InlineData("1c7ab0b1", "wait", 4, "0/1", "1/1", "3/3")]
+    [InlineData("8ec692fa", "wait", 4, "1/1", "3/3")]
     public async Task Data_root_of_a_released_version_opens_completely(string commit, string policy, int tasks, params string[] replicas)
     {
         // Restores the address and hostname that the node had.
