@@ -197,8 +197,13 @@ internal sealed class ManagerRole : IAsyncDisposable
     /// <see cref="JoinAgain"/>. This covers nodes that were promoted, restarted or moved. Call it once <see
     /// cref="Services"/> are offered.
     /// </summary>
-    internal void MaintainMembership(MembershipClient membership, OwnAddress address, TimeProvider time, ILogger logger) =>
-        _loops.Run("join", async cancellation =>
+    internal void MaintainMembership(
+        MembershipClient membership,
+        OwnAddress address,
+        TaskCompletionSource admitted,
+        TimeProvider time,
+        ILogger logger
+    ) => _loops.Run("join", async cancellation =>
         {
             while (true)
             {
@@ -206,6 +211,8 @@ internal sealed class ManagerRole : IAsyncDisposable
                 try
                 {
                     await membership.JoinManagerAsync(new JoinManagerRequest { Address = current }, cancellation);
+                    await StoreFaults.ReadAsync(Store, cancellation);
+                    admitted.TrySetResult();
                     _conditions.Clear("role", "join");
                     using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                     var waits = new[] { address.WaitForChangeAsync(current, either.Token), _joins.WaitAndResetAsync(either.Token) };

@@ -28,6 +28,7 @@ internal static class ClusterFiles
                 "managers",
                 "log-identity",
                 "recovering",
+                JoinIntent.FileName,
                 "task-images.json",
                 "probe.tmp"
             )

@@ -280,6 +280,12 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     /// <summary>Completes when the managers consider this node ready. Valid only after <see cref="StartWorking"/>.</summary>
     internal Task Registered => _agent!.Registered;
 
+    /// <inheritdoc cref="RoleSwitch.Admitted"/>
+    internal Task Admitted => _role.Admitted;
+
+    /// <inheritdoc cref="MembershipClient.WithdrawAsync"/>
+    internal Task<bool> WithdrawAsync(CancellationToken cancellation) => _membership.WithdrawAsync(cancellation);
+
     /// <summary>Hands over leadership before a clean stop, while everything still runs.</summary>
     internal Task HandOverAsync() => Manager is { } manager ? manager.HandOverAsync(Identity.NodeId, _parts.Time) : Task.CompletedTask;
 

@@ -31,11 +31,15 @@ internal sealed partial class RoleSwitch(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
     private readonly SemaphoreSlim _change = new(1, 1);
+    private readonly TaskCompletionSource _admitted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ManagerRole? _manager;
     private volatile Dismissal? _refusal;
 
     /// <summary>The running manager role, or <c>null</c> on a worker.</summary>
     internal ManagerRole? Manager => _manager;
+
+    /// <summary>Completes when the leader has first confirmed this node's vote, and its replica is current.</summary>
+    internal Task Admitted => _admitted.Task;
 
     /// <summary>Why this node has stopped being a manager without a demotion. Empty if it has not.</summary>
     internal string Refusal => _refusal is { IsDivergence: true } ? $"{DivergedText(_refusal)}: {Remedy}" : _refusal?.Reason ?? "";
@@ -89,7 +93,7 @@ internal sealed partial class RoleSwitch(
     internal void OfferManager() => Offer(_manager!.Services);
 
     /// <summary>Requests membership in the Raft group while this node is a manager.</summary>
-    internal void MaintainMembership() => _manager?.MaintainMembership(membership, address, parts.Time, logger);
+    internal void MaintainMembership() => _manager?.MaintainMembership(membership, address, _admitted, parts.Time, logger);
 
     /// <summary>Applies the role in the node's certificate.</summary>
     internal async Task FollowCertificateAsync(CancellationToken cancellation)

@@ -125,6 +125,11 @@ internal sealed partial class SwarmMembership
             await LeaveConsensusAsync(member, cancellation);
         }
 
+        await ForgetClusterAsync(member);
+    }
+
+    private async Task ForgetClusterAsync(ClusterMember member)
+    {
         // From here on, the node is no longer a member, whatever happens. The next start cleans up the rest.
         NodeRecord.Delete(directory);
         tasks.Volumes?.Services.Leave();

@@ -5,8 +5,6 @@ using Swarm.Engine;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Logs;
 using Swarm.Model;
-using Swarm.Rpc;
-using Swarm.Rpc.Clients;
 using Swarm.Security;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
@@ -37,11 +35,8 @@ internal sealed partial class SwarmMembership(
 
     private const string NotInSwarm = "This node is not part of a swarm";
 
-    /// <summary>Time for the first commit of a new cluster, and for a leaving manager to notify the others.</summary>
+    /// <summary>Time for the first node of a cluster to become ready, and for a leaving manager to notify the others.</summary>
     private static readonly TimeSpan ClusterTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>Time for a joining manager to become a member.</summary>
-    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ILogger _logger = loggers.CreateLogger<SwarmMembership>();
     private readonly NodeRecords _records = new(ownBridge, hints);
@@ -164,12 +159,12 @@ internal sealed partial class SwarmMembership(
         var founded = ClusterFounding.Found(founding, folder, random, time, nodeLock) with { NodeSubnets = NodeSubnets.Read() };
         var record = NodeRecords.Create(founded.Credentials, addresses, request.DataPathAddress);
         var keys = _keys = NodeKeyRing.Open(folder, nodeLock, founded.Credentials);
-        await JoinClusterAsync(
+        _member = await EnterAsync(
             PartsOf(record, keys),
             RaftBootstrap.Found,
-            async (member, token) =>
+            async member =>
             {
-                var commit = await member.Manager!.Store.CommitAsync(founded.Write(random), token);
+                var commit = await member.Manager!.Store.CommitAsync(founded.Write(random), cancellation);
                 if (!commit.IsCommitted)
                 {
                     throw new EngineException(500, $"could not commit the new cluster: {commit.Status}");
@@ -178,68 +173,10 @@ internal sealed partial class SwarmMembership(
                 // Locks the manager before the response, as the caller requested.
                 LockLoop.Follow(member.Manager.Store.View, keys);
             },
-            ClusterTimeout,
             cancellation
         );
+        await WaitUntilReadyAsync(_member, ClusterTimeout, cancellation);
         return founded.Credentials.Identity.NodeId;
-    }
-
-    public async Task JoinAsync(SwarmJoin request, CancellationToken cancellation)
-    {
-        if (request.RemoteAddresses.Count == 0)
-        {
-            throw EngineException.BadRequest("at least 1 RemoteAddr is required to join");
-        }
-
-        using var changeLock = await BeginChangeAsync(cancellation);
-        EnsureNotInSwarm();
-        if (request.JoinToken.Length == 0)
-        {
-            throw EngineException.BadRequest("A valid join token is necessary to join this cluster");
-        }
-
-        NodeAddresses.CheckDataPath(request.DataPathAddress);
-        var remotes = request.RemoteAddresses.Select(NodeAddresses.Remote).ToList();
-        var addresses = _records.Choose(request.ListenAddress, request.AdvertiseAddress, remotes);
-        _joining = true;
-        try
-        {
-            Directory.CreateDirectory(directory);
-            var folder = CertificatesFolder();
-            var nodeLock = NodeLock.LoadOrCreate(folder);
-            var joined = await new JoinClient(time).JoinAsync(
-                remotes,
-                request.JoinToken,
-                request.Availability,
-                folder,
-                cancellation,
-                nodeLock
-            );
-            new PeerAddressBook(new NodeDirectory(directory)).Replace(joined.Managers);
-            if (joined.Credentials.Identity.Role == NodeRole.Worker)
-            {
-                addresses = NodeRecords.WithFreePort(addresses);
-            }
-
-            var record = NodeRecords.Create(joined.Credentials, addresses, request.DataPathAddress);
-            var keys = _keys = NodeKeyRing.Open(folder, nodeLock, joined.Credentials);
-            await JoinClusterAsync(
-                PartsOf(record, keys),
-                RaftBootstrap.Join,
-                static (_, _) => Task.CompletedTask,
-                JoinTimeout,
-                cancellation
-            );
-        }
-        catch (RpcFault fault)
-        {
-            DeleteClusterData();
-            throw new EngineException(fault.Status is RpcStatus.InvalidArgument ? 400 : 503, fault.Message, fault);
-        }
-        finally
-        {
-            _joining = false;
-        }
     }
 
     public async ValueTask DisposeAsync()
@@ -254,32 +191,22 @@ internal sealed partial class SwarmMembership(
         _change.Dispose();
     }
 
-    private async Task JoinClusterAsync(
+    /// <summary>Starts a new member, and makes its identity durable. Until then it asks for nothing, so a failure can delete it.</summary>
+    private async Task<ClusterMember> EnterAsync(
         ClusterMember.Parts parts,
         RaftBootstrap bootstrap,
-        Func<ClusterMember, CancellationToken, Task> onStarted,
-        TimeSpan timeout,
+        Func<ClusterMember, Task> onStarted,
         CancellationToken cancellation
     )
     {
-        using var deadline = new CancellationTokenSource(timeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         ClusterMember? member = null;
         try
         {
-            member = await ClusterMember.StartAsync(parts, bootstrap, linked.Token);
-            await onStarted(member, linked.Token);
-            member.StartWorking();
-            if (member.Manager is { } manager)
-            {
-                await WaitForClusterRecordAsync(manager.Store, linked.Token);
-            }
-
+            member = await ClusterMember.StartAsync(parts, bootstrap, cancellation);
+            await onStarted(member);
             parts.Record.Save(directory);
-            _member = member;
-
-            // The response waits until the managers consider the node ready. The node has joined even if that takes longer.
-            await member.Registered.WaitAsync(linked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            member.StartWorking();
+            return member;
         }
         catch (Exception failure)
         {
@@ -288,16 +215,8 @@ internal sealed partial class SwarmMembership(
                 await member.DisposeAsync();
             }
 
+            NodeRecord.Delete(directory);
             DeleteClusterData();
-            if (failure is OperationCanceledException && deadline.IsCancellationRequested)
-            {
-                throw new EngineException(
-                    500,
-                    "Timeout was reached before node joined. The join was aborted: check that the managers can reach this "
-                        + "node's advertised address."
-                );
-            }
-
             if (failure is IOException)
             {
                 throw new EngineException(500, failure.Message, failure);
@@ -307,26 +226,9 @@ internal sealed partial class SwarmMembership(
         }
     }
 
-    private static async Task WaitForClusterRecordAsync(IObjectStore store, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            using var watch = store.Watch();
-            if (watch.Start.Cluster is not null)
-            {
-                return;
-            }
-
-            try
-            {
-                await watch.Commits.ReadAsync(cancellation);
-            }
-            catch (WatchLaggedException)
-            {
-                // A snapshot arrived: check again.
-            }
-        }
-    }
+    /// <summary>Waits until the managers consider the node ready. It has joined even if that takes longer.</summary>
+    private async Task WaitUntilReadyAsync(ClusterMember member, TimeSpan timeout, CancellationToken cancellation) =>
+        await member.Registered.WaitAsync(timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private static void CheckRanges(SwarmInit request)
     {

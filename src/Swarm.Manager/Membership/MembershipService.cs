@@ -62,7 +62,7 @@ public sealed class MembershipService(
 
         while (true)
         {
-            if (await EnqueueAsync(stopping => JoinAsync(caller.NodeId, request.Address, stopping), cancellation) is { } joined)
+            if (await EnqueueAsync(stopping => JoinAsync(caller.NodeId, request, stopping), cancellation) is { } joined)
             {
                 return joined;
             }
@@ -72,7 +72,7 @@ public sealed class MembershipService(
     public Task<LeaveManagerResponse> LeaveManagerAsync(NodeIdentity caller, LeaveManagerRequest request, CancellationToken cancellation)
     {
         EnsureLeader();
-        return EnqueueAsync(stopping => LeaveAsync(caller.NodeId, stopping), cancellation);
+        return EnqueueAsync(stopping => LeaveAsync(caller.NodeId, request.Demote, stopping), cancellation);
     }
 
     public Task<TransferLeadershipResponse> TransferLeadershipAsync(
@@ -101,9 +101,15 @@ public sealed class MembershipService(
     /// Adds the calling node. Returns <c>null</c> if other changes have to go first. The node keeps the part of the log
     /// that it has received, and the next attempt continues there.
     /// </summary>
-    private async Task<JoinManagerResponse?> JoinAsync(string nodeId, string address, CancellationToken stopping)
+    private async Task<JoinManagerResponse?> JoinAsync(string nodeId, JoinManagerRequest request, CancellationToken stopping)
     {
-        var leader = EnsureLeader();
+        var (leader, address) = (EnsureLeader(), request.Address);
+        if (!IsVoter(nodeId) && request.IssuedAt > 0 && request.IssuedAt < store.View.Nodes.Find(nodeId)?.PromotedAt)
+        {
+            // The node may still act on its demotion, and delete its log.
+            throw new RpcFault(RpcStatus.FailedPrecondition, $"node {nodeId} has not yet renewed its certificate since its promotion");
+        }
+
         // Commit the address first, so that every manager that learns of the member from the log can dial it.
         await UpdateAsync(
             nodeId,
@@ -123,6 +129,8 @@ public sealed class MembershipService(
             var addition = await TryAddAsync(nodeId, address, stopping);
             if (addition != Addition.Done)
             {
+                // The entry of a cancelled addition may still commit.
+                await StoreFaults.ReadAsync(store, stopping);
                 EnsureLeader();
                 if (!consensus.Members.Any(member => member.NodeId == nodeId))
                 {
@@ -237,8 +245,10 @@ public sealed class MembershipService(
         }
     }
 
-    private async Task<LeaveManagerResponse> LeaveAsync(string nodeId, CancellationToken stopping)
+    private async Task<LeaveManagerResponse> LeaveAsync(string nodeId, bool demote, CancellationToken stopping)
     {
+        // The caller deletes its log afterwards, so no addition of it may still be in flight.
+        await StoreFaults.ReadAsync(store, stopping);
         var leader = EnsureLeader();
         if (consensus.Members.Any(member => member.NodeId == nodeId))
         {
@@ -259,10 +269,12 @@ public sealed class MembershipService(
             }
         }
 
-        await UpdateAsync(nodeId, node => node with { Manager = null }, stopping);
+        await UpdateAsync(nodeId, node => (demote ? AsWorker(node) : node) with { Manager = null }, stopping);
         book.Remove(nodeId);
         log.Left(nodeId);
-        return new LeaveManagerResponse();
+        return new LeaveManagerResponse { IsDemoted = demote };
+
+        static Node AsWorker(Node node) => node with { Role = NodeRole.Worker, Spec = node.Spec with { Role = NodeRole.Worker } };
     }
 
     private async Task<TransferLeadershipResponse> TransferAsync(string successor, CancellationToken stopping)

@@ -47,10 +47,15 @@ public sealed class MembershipClient(RpcChannels channels, PeerAddressBook manag
     }
 
     /// <inheritdoc cref="IMembership.LeaveManagerAsync"/>
-    public Task LeaveManagerAsync(CancellationToken cancellation) =>
+    public Task LeaveManagerAsync(CancellationToken cancellation) => LeaveAsync(new LeaveManagerRequest(), cancellation);
+
+    /// <summary>Leaves the Raft group and gives up the role, so that no later request adds this node. Returns whether it has.</summary>
+    internal async Task<bool> WithdrawAsync(CancellationToken cancellation) =>
+        (await LeaveAsync(new LeaveManagerRequest { Demote = true }, cancellation)).IsDemoted;
+
+    private Task<LeaveManagerResponse> LeaveAsync(LeaveManagerRequest request, CancellationToken cancellation) =>
         _calls.CallAsync(
-            (address, token) =>
-                channels.CallAsync(address, RpcMethods.LeaveManager, new LeaveManagerRequest(), RpcLimits.CommitTimeout, token),
+            (address, token) => channels.CallAsync(address, RpcMethods.LeaveManager, request, RpcLimits.CommitTimeout, token),
             cancellation
         );
 }

@@ -65,7 +65,8 @@ internal sealed partial class RpcCalls(
         Unary(RpcMethods.JoinManager, CallPolicy.Manager, (caller, request, context, cancellation) =>
         {
             var address = PeerAddress.Resolve(request.Address, Caller.Of(context).Address);
-            return Available(services().Membership).JoinManagerAsync(caller, request with { Address = address }, cancellation);
+            var completed = request with { Address = address, IssuedAt = Caller.Of(context).StoreIndex };
+            return Available(services().Membership).JoinManagerAsync(caller, completed, cancellation);
         });
         Unary(RpcMethods.LeaveManager, CallPolicy.Manager, (caller, request, _, cancellation) =>
             Available(services().Membership).LeaveManagerAsync(caller, request, cancellation)

@@ -47,6 +47,10 @@ public sealed record JoinManagerRequest
     /// </summary>
     [Key(0)]
     public string Address { get; init; } = "";
+
+    /// <summary>The store index at which the caller's certificate was issued, or 0 if it has none. The receiver sets it.</summary>
+    [Key(1)]
+    public long IssuedAt { get; init; }
 }
 
 [MessagePackObject]
@@ -100,7 +104,16 @@ public sealed record MeetResponse
 }
 
 [MessagePackObject]
-public sealed record LeaveManagerRequest;
+public sealed record LeaveManagerRequest
+{
+    /// <summary>Whether the caller also becomes a worker. Older leaders ignore it.</summary>
+    [Key(0)]
+    public bool Demote { get; init; }
+}
 
 [MessagePackObject]
-public sealed record LeaveManagerResponse;
+public sealed record LeaveManagerResponse
+{
+    [Key(0)]
+    public bool IsDemoted { get; init; }
+}

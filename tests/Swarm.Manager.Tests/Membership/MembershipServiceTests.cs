@@ -43,6 +43,33 @@ public sealed class MembershipServiceTests
     }
 
     [Fact]
+    public async Task Certificate_from_before_the_last_promotion_gets_no_vote()
+    {
+        await using var managers = Managers("self");
+        await managers.CommitAsync(new StoreTransaction().Create(ManagersFixture.Manager("m2") with { Manager = null, PromotedAt = 9 }));
+        var service = ServiceWithReach(managers, (_, _, _) => Task.CompletedTask);
+        var request = new JoinManagerRequest { Address = "h:1", IssuedAt = 8 };
+
+        await Assert.ThrowsAsync<RpcFault>(() => service.JoinManagerAsync(Caller("m2"), request, managers.Token));
+        Assert.Single(managers.Consensus.Members);
+
+        await service.JoinManagerAsync(Caller("m2"), request with { IssuedAt = 10 }, managers.Token);
+        Assert.Equal(2, managers.Consensus.Members.Count);
+    }
+
+    [Fact]
+    public async Task Late_request_does_not_add_a_node_that_has_withdrawn()
+    {
+        await using var managers = Managers("self", "m2");
+        var service = ServiceWithReach(managers, (_, _, _) => Task.CompletedTask);
+
+        Assert.True((await service.LeaveManagerAsync(Caller("m2"), new LeaveManagerRequest { Demote = true }, managers.Token)).IsDemoted);
+
+        await Assert.ThrowsAsync<RpcFault>(() => JoinAsync(managers, "m2", "h:1"));
+        Assert.Single(managers.Consensus.Members);
+    }
+
+    [Fact]
     public async Task Node_without_a_record_cannot_join_the_managers()
     {
         await using var managers = Managers("self");
