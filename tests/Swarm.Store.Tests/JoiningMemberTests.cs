@@ -9,22 +9,19 @@ namespace Swarm.Store.Tests;
 /// </summary>
 public sealed class JoiningMemberTests
 {
-    // Guard: GuardedCluster.AdmitCandidateAsync. Without it, a cluster that has just grown to two members and loses its
+    // Guard: GuardedCluster.StandInForAsync. Without it, a cluster that has just grown to two members and loses its
     // leader never gets a new one.
     [Fact]
     public async Task A_new_member_votes_even_before_it_knows_the_membership()
     {
-        var directory = Directory.CreateTempSubdirectory("swarm-joiner-");
-        try
-        {
-            await using var node = await RaftNode.StartAsync(new Network(), "b", directory.FullName, RaftBootstrap.Join);
-            Assert.Equal((byte)PreVoteResult.Accepted, await AskAsync(node, RaftKind.PreVote, term: 3));
-            Assert.Equal(1, await AskAsync(node, RaftKind.Vote, term: 3));
-        }
-        finally
-        {
-            directory.Delete(recursive: true);
-        }
+        await using var cluster = await RaftTestCluster.OfEmptyNodesAsync("b");
+        var leader = new ScriptedManager("a", term: 1);
+        await leader.AppendAsync(cluster["b"], after: default, commit: 1, leader.NoOp);
+        await cluster.StopAsync("b");
+        await cluster.RestartAsync("b");
+
+        Assert.Equal((byte)PreVoteResult.Accepted, await AskAsync(cluster.Raft("b"), RaftKind.PreVote, term: 3));
+        Assert.Equal(1, await AskAsync(cluster.Raft("b"), RaftKind.Vote, term: 3));
     }
 
     // The leader lets other changes go first while a joiner catches up slowly.
@@ -54,10 +51,10 @@ public sealed class JoiningMemberTests
         Assert.Equal(["a", "b", "c"], consensus.Members.Select(member => member.NodeId).Order());
     }
 
-    private static async Task<byte> AskAsync(RaftNode node, RaftKind kind, long term)
+    private static async Task<byte> AskAsync(RaftConsensus node, RaftKind kind, long term)
     {
         var request = new WireWriter().Byte((byte)kind).Number(term).Number(1).Number(1).Written;
-        var reader = new WireReader(await node.Store.HandleAsync("a", request, CancellationToken.None));
+        var reader = new WireReader(await node.HandleAsync("a", request, CancellationToken.None));
         reader.Number();
         return reader.Byte();
     }

@@ -22,6 +22,9 @@ internal sealed class Network
     /// <summary>Called for every request, which is delivered when the result completes.</summary>
     internal Func<ReadOnlyMemory<byte>, Task> Hold { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Called for every request after it was handled.</summary>
+    internal Func<ReadOnlyMemory<byte>, bool> LosesResponse { get; set; } = _ => false;
+
     /// <summary>The simulated latency, or <c>null</c> to deliver messages immediately.</summary>
     internal Latency? Latency { get; set; }
 
@@ -74,6 +77,11 @@ internal sealed class Network
         if (_cut.ContainsKey((to, from)) || _silent.ContainsKey(to))
         {
             await Task.Delay(Timeout.Infinite, cancellation);
+        }
+
+        if (LosesResponse(copy))
+        {
+            throw new IOException("lost");
         }
 
         return answer.ToArray();

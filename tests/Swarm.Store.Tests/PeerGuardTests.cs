@@ -157,6 +157,45 @@ public sealed class PeerGuardTests
         Assert.Equal(0, _matches.MajorityIndex(["self", "peer"], "self", 1, 3));
     }
 
+    // The core gives a new member its vote at the first result "with leader term" that reaches the commit index of its start.
+    [Theory]
+    [InlineData(3, HeartbeatResult.ReplicatedWithLeaderTerm)]
+    [InlineData(4, HeartbeatResult.Replicated)]
+    public async Task A_member_has_caught_up_only_when_one_round_brings_it_all_that_is_committed(long committed, HeartbeatResult expected)
+    {
+        using var peer = Peer(new Follower());
+        var result = await peer.AppendEntriesAsync<CoreEntry, CoreEntry[]>(1, Entries(3, 10), 0, 0, committed, CancellationToken.None);
+        Assert.Equal(expected, result.Value.Result);
+    }
+
+    [Fact]
+    public async Task A_member_that_responds_but_does_not_follow_the_log_is_not_reachable()
+    {
+        var follower = new Follower { Wiped = true };
+        using var peer = Peer(follower);
+        Assert.True(await IsReachableAsync());
+
+        _time.Advance(2 * _options.UpperElectionTimeout);
+        Assert.False(await IsReachableAsync());
+
+        follower.Wiped = false;
+        Assert.True(await IsReachableAsync());
+
+        async Task<bool> IsReachableAsync()
+        {
+            await peer.AppendEntriesAsync<CoreEntry, CoreEntry[]>(1, [], 3, 1, 3, CancellationToken.None);
+            return peer.IsReachable;
+        }
+    }
+
+    [Fact]
+    public async Task A_call_that_was_queued_for_a_removed_member_ends_normally()
+    {
+        var peer = Peer(new Follower { FailAfter = 0 });
+        peer.Dispose();
+        await Assert.ThrowsAsync<MemberUnavailableException>(() => peer.PreVoteAsync(2, 1, 1, CancellationToken.None));
+    }
+
     private static CoreEntry[] Entries(int count, int bytes) =>
         [.. Enumerable.Range(0, count).Select(_ => new CoreEntry(1, LogItemKind.Data, new byte[bytes]))];
 
@@ -165,7 +204,7 @@ public sealed class PeerGuardTests
     private static RaftPeer Peer(string nodeId, RaftPeer.Shared shared) => new(nodeId, shared);
 
     private RaftPeer.Shared Shared(IPeerTransport transport, bool abstains = false) =>
-        new(new RaftLimits(_options), transport, _time, _matches, _ => null, _ => false, new Ballot(() => 3), () => abstains);
+        new(new RaftLimits(_options), transport, _time, _matches, _ => null, _ => false, new Ballot(() => 3), () => abstains, () => { });
 
     private sealed class Unresponsive : IPeerTransport
     {

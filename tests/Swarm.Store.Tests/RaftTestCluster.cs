@@ -26,6 +26,26 @@ internal sealed class RaftTestCluster : TestCluster
         return cluster;
     }
 
+    internal static async Task<RaftTestCluster> OfEmptyNodesAsync(params string[] ids)
+    {
+        var cluster = new RaftTestCluster(options => options);
+        foreach (var id in ids)
+        {
+            await cluster.StartEmptyAsync(id);
+        }
+
+        return cluster;
+    }
+
+    /// <summary>Lets the founder lead throughout a test, also on a busy machine.</summary>
+    internal static RaftOptions WithoutElections(RaftOptions options) =>
+        options with
+        {
+            LowerElectionTimeout = TimeSpan.FromSeconds(30),
+            UpperElectionTimeout = TimeSpan.FromSeconds(40),
+            AppendTimeout = TimeSpan.FromSeconds(30),
+        };
+
     internal string DirectoryOf(string id) => Path.Combine(_root, id);
 
     internal override Task StartEmptyAsync(string id) => StartAsync(id, RaftBootstrap.Join);

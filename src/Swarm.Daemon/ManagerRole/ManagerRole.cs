@@ -175,7 +175,7 @@ internal sealed class ManagerRole : IAsyncDisposable
                 {
                     Reach = (id, at, token) => nodes.MeetAsync(at, id, address.Current, token),
                 },
-                Consensus = store.HandleAsync,
+                Consensus = PeerTransport.Serve(store),
                 ImageDirectory = images,
                 UpdateHooks = new UpdateHooks(follower, parts.Tasks.Audit, parts.Time),
                 RegistryStorage = registry,

@@ -29,6 +29,7 @@ internal static class ClusterFailures
         CertificateExpiry.Topic,
         DataConditions.Topic,
         FloatingStatus.Topic,
+        LaggingManagers.Topic,
         StandbyPlan.Topic,
         VolumeConditions.Topic,
         ReceiverTopic,

@@ -18,11 +18,13 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         try
         {
             var index = -1L;
+            var lagging = new LaggingManagers();
             VolumeInputs? examined = null;
             while (true)
             {
                 var view = store.View;
                 section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
+                section.Replace(LaggingManagers.Topic, lagging.Check(view, await store.MembersAsync(leading)));
                 section.Replace(BackupAge.Topic, BackupAge.Of(view.Cluster, time.GetUtcNow()));
                 if (view.Index != index)
                 {

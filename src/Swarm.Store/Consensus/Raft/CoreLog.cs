@@ -31,6 +31,9 @@ internal sealed class CoreLog : WriteAheadLog, IPersistentState
         return core;
     }
 
+    /// <summary>The node whose request for a vote the core is handling, under the name of a member (H13).</summary>
+    internal ClusterMemberId? Candidate { get; set; }
+
     int IPersistentState.Version => 0;
 
     bool IAuditTrail.IsLogEntryLengthAlwaysPresented => true;
@@ -43,7 +46,7 @@ internal sealed class CoreLog : WriteAheadLog, IPersistentState
 
     Task IAuditTrail.InitializeAsync(CancellationToken token) => _log.StartAsync(token);
 
-    bool IPersistentState.IsVotedFor(in ClusterMemberId id) => _log.IsVotedFor(id);
+    bool IPersistentState.IsVotedFor(in ClusterMemberId id) => _log.IsVotedFor(Candidate ?? id);
 
     ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token)
     {
@@ -67,7 +70,7 @@ internal sealed class CoreLog : WriteAheadLog, IPersistentState
 
     ValueTask IPersistentState.UpdateVotedForAsync(ClusterMemberId member, CancellationToken token)
     {
-        _log.Vote(_log.Term, MemberBytes.Of(member));
+        _log.Vote(_log.Term, MemberBytes.Of(Candidate ?? member));
         return ValueTask.CompletedTask;
     }
 
@@ -136,13 +139,9 @@ internal sealed class CoreLog : WriteAheadLog, IPersistentState
         }
 
         ArgumentOutOfRangeException.ThrowIfGreaterThan(endIndex, _log.LastIndex);
-        if (reader.LogEntryMetadataOnly && startIndex == endIndex && !_log.IsCovered(startIndex))
+        if (reader.LogEntryMetadataOnly && startIndex == endIndex && !_log.IsCovered(startIndex) && _log.FindTerm(startIndex) is { } term)
         {
-            return reader.ReadAsync<CoreEntry, CoreEntry[]>(
-                [new CoreEntry(_log.TermOf(startIndex), LogItemKind.Empty, default)],
-                null,
-                token
-            );
+            return reader.ReadAsync<CoreEntry, CoreEntry[]>([new CoreEntry(term, LogItemKind.Empty, default)], null, token);
         }
 
         var items = _log.IsCovered(startIndex) ? [] : _log.Read(startIndex, endIndex);

@@ -1,3 +1,4 @@
+using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
 
 namespace Swarm.Store.Consensus.Raft;
@@ -36,6 +37,12 @@ internal sealed class CoreLogger(ILogger target, TimeProvider time) : ILogger
             }
 
             _written = time.GetTimestamp();
+        }
+
+        // The core reports it as an error when a change of its role or its members ends an election or a round.
+        if (exception is OperationCanceledException or ObjectDisposedException or NotLeaderException)
+        {
+            logLevel = LogLevel.Debug;
         }
 
         target.Log(logLevel, eventId, state, exception, formatter);

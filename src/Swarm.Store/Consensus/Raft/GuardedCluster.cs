@@ -16,6 +16,8 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
 {
     /// <summary>Maximum number of rounds for bringing a new member up to date before it may vote.</summary>
     private const int CatchUpRounds = 200;
+    private readonly SemaphoreSlim _voting = new(1, 1);
+    private readonly CoreLog _log;
     private readonly MemberStorage _storage;
     private readonly Func<string, RaftPeer> _createPeer;
 
@@ -23,7 +25,7 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
     internal GuardedCluster(RaftOptions options, CoreLog log, MemberStorage storage, Func<string, RaftPeer> createPeer, ILogger logger)
         : base(new Configuration(options))
     {
-        AuditTrail = log;
+        AuditTrail = _log = log;
         log.ConfigurationStorage = storage;
         _storage = storage;
         _createPeer = createPeer;
@@ -32,8 +34,11 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
 
     protected override ILogger Logger { get; }
 
-    /// <summary>The last committed members, which the running core follows a moment later.</summary>
-    internal MemberSet Committed => _storage.Members;
+    /// <summary>Returns whether the running core has these members. It follows the log a moment later.</summary>
+    internal bool Uses(MemberSet members) => members.Members.SetEquals(Members.Select(peer => peer.EndPoint));
+
+    /// <summary>After an unexpected error in an election, the core never stands again. It shows that only by throwing here.</summary>
+    internal void ThrowIfFailed() => _ = ConsensusToken;
 
     internal void StartFollower() => StartFollowing();
 
@@ -50,26 +55,6 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
         {
             scope.MarkAsAdded(_createPeer(nodeId));
         }
-    }
-
-    /// <summary>
-    /// Lets this node vote for an unknown candidate as long as it knows no membership that includes itself. Its first
-    /// membership is in the log, which arrives with the next leader, and that leader may need this node's vote. DotNext
-    /// rejects unknown candidates; Raft does not.
-    /// </summary>
-    internal async ValueTask AdmitCandidateAsync(string candidate, CancellationToken cancellation)
-    {
-        if (IsUnknown(Members, candidate))
-        {
-            await using var scope = await ChangeConfigurationAsync(cancellation);
-            if (IsUnknown(scope.Members.Values, candidate))
-            {
-                scope.MarkAsAdded(_createPeer(candidate));
-            }
-        }
-
-        static bool IsUnknown(IEnumerable<RaftPeer> members, string candidate) =>
-            members.All(peer => peer.IsRemote && peer.NodeId != candidate);
     }
 
     /// <summary>
@@ -92,8 +77,9 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
     /// <summary>Creates a peer for a node that is not a member yet. The caller disposes it.</summary>
     internal RaftPeer CreatePeer(string nodeId) => _createPeer(nodeId);
 
-    internal Task<bool> AddAsync(RaftPeer peer, CancellationToken cancellation) =>
-        AddMemberAsync(peer, CatchUpRounds, _storage, static member => member.EndPoint, cancellation);
+    internal async Task<bool> AddAsync(RaftPeer peer, long term, CancellationToken cancellation) =>
+        await peer.TrySendMembersAsync(term, _storage.Latest, cancellation)
+        && await AddMemberAsync(peer, CatchUpRounds, _storage, static member => member.EndPoint, cancellation);
 
     internal Task<bool> RemoveAsync(string nodeId, CancellationToken cancellation) =>
         RemoveMemberAsync<EndPoint>(NodeEndPoint.MemberIdOf(nodeId), _storage, static member => member.EndPoint, cancellation);
@@ -112,22 +98,66 @@ internal sealed class GuardedCluster : RaftCluster<RaftPeer>
             CancellationToken.None
         );
 
-    internal ValueTask<Result<bool>> OnVoteAsync(string sender, long term, long lastIndex, long lastTerm, CancellationToken cancellation) =>
-        VoteAsync(NodeEndPoint.MemberIdOf(sender), term, lastIndex, lastTerm, 0, cancellation);
-
-    internal ValueTask<Result<PreVoteResult>> OnPreVoteAsync(
+    internal async ValueTask<Result<bool>> OnVoteAsync(
         string sender,
         long term,
         long lastIndex,
         long lastTerm,
         CancellationToken cancellation
-    ) => PreVoteAsync(NodeEndPoint.MemberIdOf(sender), term + 1, lastIndex, lastTerm, 0, cancellation);
+    )
+    {
+        await _voting.WaitAsync(cancellation);
+        try
+        {
+            _log.Candidate = NodeEndPoint.MemberIdOf(sender);
+            return await VoteAsync(await StandInForAsync(sender, cancellation), term, lastIndex, lastTerm, 0, cancellation);
+        }
+        finally
+        {
+            _voting.Release();
+        }
+    }
 
-    internal async ValueTask<Result<HeartbeatResult>> OnSnapshotAsync(string sender, SnapshotChunk last, IRaftLogEntry snapshot)
+    /// <summary>Ignores the candidate's term, because the core learns of a later one only from the response to a real vote (H16).</summary>
+    internal async ValueTask<Result<PreVoteResult>> OnPreVoteAsync(
+        string sender,
+        long lastIndex,
+        long lastTerm,
+        CancellationToken cancellation
+    ) => await PreVoteAsync(await StandInForAsync(sender, cancellation), nextTerm: long.MaxValue, lastIndex, lastTerm, 0, cancellation);
+
+    /// <param name="snapshot"><c>null</c> if this node has committed all that the snapshot covers.</param>
+    internal async ValueTask<Result<HeartbeatResult>> OnSnapshotAsync(string sender, SnapshotChunk last, IRaftLogEntry? snapshot)
     {
         // Install the membership first: its log entry is covered by the snapshot and will not be received again.
         await InstallConfigurationAsync(last.Term, MemberSet.Parse(last.Members.Span), last.MembersIndex, CancellationToken.None);
+        if (snapshot is null)
+        {
+            // The core would reject it, and the leader would send it again for ever (H14).
+            return new Result<HeartbeatResult> { Term = AuditTrail.Term, Value = HeartbeatResult.Replicated };
+        }
+
         return await InstallSnapshotAsync(NodeEndPoint.MemberIdOf(sender), last.Term, snapshot, last.Index, 0, CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Returns any member, under whose name the core decides on a candidate. It refuses those that it does not know, and Raft must not
+    /// (H13). A core without members is given the candidate, which is safe because it counts no majorities.
+    /// </summary>
+    private async ValueTask<ClusterMemberId> StandInForAsync(string candidate, CancellationToken cancellation)
+    {
+        if (Members.FirstOrDefault() is { } member)
+        {
+            return member.Id;
+        }
+
+        await using var scope = await ChangeConfigurationAsync(cancellation);
+        if (scope.Members.Count == 0)
+        {
+            scope.MarkAsAdded(_createPeer(candidate));
+        }
+
+        return NodeEndPoint.MemberIdOf(candidate);
     }
 
     private sealed class Configuration(RaftOptions options) : IClusterMemberConfiguration

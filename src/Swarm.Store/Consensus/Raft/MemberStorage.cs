@@ -9,16 +9,19 @@ namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>
 /// Stores the applied membership durably: the log index of its entry (little-endian 64-bit), an XxHash3 of the other
-/// fields, and the node IDs. Not thread-safe: called at startup, then only by the log's applier.
+/// fields, and the node IDs. The log's applier and a received snapshot may save one at the same time.
 /// </summary>
 internal sealed class MemberStorage(string path) : IClusterConfigurationStorage<EndPoint>
 {
     private const int HeaderSize = 16;
+    private readonly Lock _saving = new();
     private volatile Saved _saved = Load(path);
 
     public event Func<IClusterConfiguration<EndPoint>, CancellationToken, ValueTask>? ConfigurationChanged;
 
     internal MemberSet Members => _saved.Members;
+
+    internal Saved Latest => _saved;
 
     internal void Found(string nodeId) => Save(new Saved(new MemberSet([nodeId]), 0));
 
@@ -42,13 +45,17 @@ internal sealed class MemberStorage(string path) : IClusterConfigurationStorage<
     )
         where TConfiguration : IDataTransferObject
     {
-        if (configurationVersion <= _saved.Index && _saved.Members.NodeIds.Count > 0)
+        var members = MemberSet.Parse(await configuration.ToByteArrayAsync(token: token));
+        lock (_saving)
         {
-            return false;
+            if (configurationVersion <= _saved.Index && _saved.Members.NodeIds.Count > 0)
+            {
+                return false;
+            }
+
+            Save(new Saved(members, configurationVersion));
         }
 
-        var members = MemberSet.Parse(await configuration.ToByteArrayAsync(token: token));
-        Save(new Saved(members, configurationVersion));
         if (ConfigurationChanged is { } changed)
         {
             await changed(members, token);
@@ -98,5 +105,5 @@ internal sealed class MemberStorage(string path) : IClusterConfigurationStorage<
     /// <summary>Returns everything except the hash itself.</summary>
     private static byte[] Checked(ReadOnlySpan<byte> bytes) => [.. bytes[..8], .. bytes[HeaderSize..]];
 
-    private sealed record Saved(MemberSet Members, long Index);
+    internal sealed record Saved(MemberSet Members, long Index);
 }

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
@@ -6,31 +5,31 @@ using Swarm.Model;
 namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>
-/// Adds and removes members, one change at a time, and applies each committed membership to the running core. A change
-/// is complete once it is applied here.
+/// Adds and removes members, one change at a time, and keeps the running core at the log's membership. A change
+/// is complete once it is committed, and the core has it.
 /// </summary>
 /// <param name="settle">Completes when all entries of this leader are applied.</param>
+/// <param name="replicate">Starts a round of replication, if this node leads.</param>
 internal sealed partial class MembershipChanges(
     GuardedCluster cluster,
+    LoggedMembers members,
     string ownId,
     LeadershipTracker tracker,
     Func<CancellationToken, ValueTask> settle,
+    Action replicate,
     ILogger logger
 ) : IDisposable
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
-    private readonly Channel<MemberSet> _committed = Channel.CreateBounded<MemberSet>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
-    );
+    private readonly WakeUp _changed = new();
     private TaskCompletionSource _applied = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RaftPeer? _joining;
 
     /// <summary>The node being added, or <c>null</c>.</summary>
     internal RaftPeer? Joining => _joining;
 
-    /// <summary>Hands over a committed membership, which <see cref="RunAsync"/> applies.</summary>
-    internal ValueTask OnCommittedAsync(MemberSet members, CancellationToken cancellation) =>
-        _committed.Writer.WriteAsync(members, cancellation);
+    /// <summary>Lets <see cref="RunAsync"/> look at the log's membership again.</summary>
+    internal void Refresh() => _changed.Set();
 
     internal async Task<bool> AddAsync(string nodeId, CancellationToken cancellation)
     {
@@ -39,8 +38,10 @@ internal sealed partial class MembershipChanges(
         _joining = peer;
         try
         {
-            await SettleAsync(cancellation);
-            return await cluster.AddAsync(peer, cancellation) && await WaitAsync(members => members.Contains(nodeId), cancellation);
+            var term = await SettleAsync(cancellation);
+            var isAdded = await cluster.AddAsync(peer, term, cancellation);
+            await WaitForCoreAsync(cancellation);
+            return isAdded;
         }
         catch (Exception e) when (e is NotLeaderException or NoLeaderException)
         {
@@ -64,7 +65,9 @@ internal sealed partial class MembershipChanges(
             }
 
             await SettleAsync(cancellation);
-            return await cluster.RemoveAsync(nodeId, cancellation) && await WaitAsync(members => !members.Contains(nodeId), cancellation);
+            var isRemoved = await cluster.RemoveAsync(nodeId, cancellation);
+            await WaitForCoreAsync(cancellation);
+            return isRemoved;
         }
         catch (Exception e) when (e is NotLeaderException or NoLeaderException)
         {
@@ -76,13 +79,20 @@ internal sealed partial class MembershipChanges(
         }
     }
 
-    /// <summary>Applies committed memberships until cancelled.</summary>
+    /// <summary>Gives the log's memberships to the core until cancelled.</summary>
     internal async Task RunAsync(CancellationToken cancellation)
     {
-        await foreach (var members in _committed.Reader.ReadAllAsync(cancellation))
+        while (true)
         {
-            await cluster.ApplyMembersAsync(members, cancellation);
-            LogMembers(string.Join(", ", members.NodeIds));
+            await _changed.WaitAndResetAsync(cancellation);
+            var current = members.Current;
+            if (!cluster.Uses(current))
+            {
+                await cluster.ApplyMembersAsync(current, cancellation);
+                LogMembers(string.Join(", ", current.NodeIds));
+            }
+
+            replicate();
             Interlocked.Exchange(ref _applied, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
             tracker.Refresh();
         }
@@ -91,21 +101,27 @@ internal sealed partial class MembershipChanges(
     public void Dispose() => _gate.Dispose();
 
     /// <summary>The entry of a cancelled change may still commit, and the core would start the next from the set before it (H12).</summary>
-    private async Task SettleAsync(CancellationToken cancellation)
+    /// <returns>The term in which this node leads.</returns>
+    private async Task<long> SettleAsync(CancellationToken cancellation)
     {
         await settle(cancellation);
-        await WaitAsync(members => !tracker.Current.IsLeader || members.ToHashSet().SetEquals(cluster.Committed.NodeIds), cancellation);
+        await WaitForCoreAsync(cancellation);
+        if (tracker.Current is not { IsLeader: true } leadership)
+        {
+            throw new NotLeadingException();
+        }
+
+        return leadership.Term;
     }
 
-    /// <summary>Waits until the running membership matches the committed one, which the core applies asynchronously.</summary>
-    private async Task<bool> WaitAsync(Func<IReadOnlyCollection<string>, bool> condition, CancellationToken cancellation)
+    private async Task WaitForCoreAsync(CancellationToken cancellation)
     {
         while (true)
         {
             var applied = Volatile.Read(ref _applied);
-            if (condition([.. cluster.Members.Select(peer => peer.NodeId)]))
+            if (cluster.Uses(members.Current))
             {
-                return true;
+                return;
             }
 
             await applied.Task.WaitAsync(cancellation);

@@ -31,17 +31,28 @@ public sealed partial class RaftConsensus
         }
         catch (InvalidDataException e)
         {
-            LogRefused(e, callerNodeId);
+            LogRefused(callerNodeId, e.Message);
             throw;
+        }
+        catch (Exception e) when (e is ObjectDisposedException or OperationCanceledException && _lifetime.IsCancellationRequested)
+        {
+            throw new IOException($"manager {NodeId} has stopped", e);
         }
     }
 
     /// <summary>
     /// Returns whether the caller was removed or left out by a quorum recovery, although it may still consider itself
     /// the leader. The only member accepts no other leader, regardless of its term, because another node could lead only
-    /// with this node's vote, which it gives to members alone.
+    /// with this node's vote, which it gives to no other.
     /// </summary>
     private bool IsFormerMember(string caller) => Voters() is [var only] && only == NodeId && caller != NodeId;
+
+    /// <summary>
+    /// A node that lacks the entries up to the present membership has not been added yet. Only an outdated candidate asks it, and
+    /// takes it for the member that it was before it deleted its log (H17).
+    /// </summary>
+    private bool MayVoteFor(string candidate) =>
+        !IsFormerMember(candidate) && (Voters().Contains(NodeId) || _log.LastIndex >= Math.Max(1, _files.Members.Latest.Index));
 
     private async Task<ReadOnlyMemory<byte>> OnAppendAsync(string caller, ReadOnlyMemory<byte> message)
     {
@@ -58,6 +69,12 @@ public sealed partial class RaftConsensus
 
         var append = ReadAppend(message);
         StopAtConflict(append.Term, append.PreviousIndex + 1, append.Entries.Select(entry => entry.Term));
+        if (append.PreviousIndex > 0 && _log.IsCovered(append.PreviousIndex))
+        {
+            // That entry is committed, so it matches. The core compares it with the snapshot's last one (H14).
+            append = append with { PreviousTerm = _machine.Snapshot!.Term };
+        }
+
         var answer = await _cluster.OnAppendAsync(caller, append);
         if (_tracker.Current.Term != _log.Term)
         {
@@ -77,16 +94,24 @@ public sealed partial class RaftConsensus
     private async Task<ReadOnlyMemory<byte>> OnVoteAsync(string caller, ReadOnlyMemory<byte> message, CancellationToken cancellation)
     {
         var (term, lastIndex, lastTerm) = ReadVote(message);
-        await _cluster.AdmitCandidateAsync(caller, cancellation);
+        if (!MayVoteFor(caller))
+        {
+            return RaftPeer.ToMessage(_log.Term, 0);
+        }
+
         var result = await _cluster.OnVoteAsync(caller, term, lastIndex, lastTerm, cancellation);
         return RaftPeer.ToMessage(result.Term, result.Value ? (byte)1 : (byte)0);
     }
 
     private async Task<ReadOnlyMemory<byte>> OnPreVoteAsync(string caller, ReadOnlyMemory<byte> message, CancellationToken cancellation)
     {
-        var (term, lastIndex, lastTerm) = ReadVote(message);
-        await _cluster.AdmitCandidateAsync(caller, cancellation);
-        var result = await _cluster.OnPreVoteAsync(caller, term, lastIndex, lastTerm, cancellation);
+        var (_, lastIndex, lastTerm) = ReadVote(message);
+        var result = new Result<PreVoteResult> { Term = _log.Term, Value = PreVoteResult.RejectedByFollower };
+        if (MayVoteFor(caller))
+        {
+            result = await _cluster.OnPreVoteAsync(caller, lastIndex, lastTerm, cancellation);
+        }
+
         return new WireWriter().Number(result.Term).Byte((byte)result.Value).Number(_log.Syncs.Usual.Ticks).Written;
     }
 
@@ -97,7 +122,8 @@ public sealed partial class RaftConsensus
     )
     {
         var chunk = ReadChunk(message);
-        await _snapshotGate.WaitAsync(cancellation);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _lifetime.Token);
+        await _snapshotGate.WaitAsync(linked.Token);
         try
         {
             if (chunk.Term < _log.Term || IsFormerMember(caller))
@@ -106,7 +132,11 @@ public sealed partial class RaftConsensus
             }
 
             StopAtConflict(chunk.Term, chunk.Index, [chunk.SnapshotTerm]);
-            if (Receive(caller, chunk) is not { } snapshot)
+
+            // The leader sends no heartbeats during a snapshot, and each election would start the transfer again.
+            await _cluster.OnAppendAsync(caller, new AppendRequest(chunk.Term, PreviousIndex: 0, PreviousTerm: 0, CommitIndex: 0, []));
+            var snapshot = chunk.Index > _log.CommittedIndex ? Receive(caller, chunk) : null;
+            if (!chunk.IsLast)
             {
                 return RaftPeer.ToMessage(_log.Term, (byte)HeartbeatResult.Replicated);
             }

@@ -19,6 +19,7 @@ public sealed partial class RaftConsensus
         var isApplied = true;
         while (true)
         {
+            _cluster.ThrowIfFailed();
             foreach (var peer in Others)
             {
                 _ = peer.MeasureAsync(cancellation);

@@ -34,6 +34,6 @@ public sealed partial class RaftConsensus
     )]
     private partial void LogLimits(double roundTrip, double lower, double upper);
 
-    [LoggerMessage(2016, LogLevel.Warning, "rejected an invalid message from {Caller}")]
-    private partial void LogRefused(Exception e, string caller);
+    [LoggerMessage(2016, LogLevel.Warning, "rejected an invalid message from {Caller}: {Reason}")]
+    private partial void LogRefused(string caller, string reason);
 }

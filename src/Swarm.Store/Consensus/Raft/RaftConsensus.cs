@@ -69,7 +69,11 @@ public sealed partial class RaftConsensus : IConsensus
         {
             _files.VerifyMembers();
             _machine = new RaftStateMachine(state, disk, _files.Keys, _files.SnapshotDirectory, options.SnapshotEvery, _logger);
-            _log = new RaftLog(_files, _machine, options.NodeId, matches, Voters, _health) { Syncs = new SyncTimes(time) };
+            _log = new RaftLog(_files, _machine, options.NodeId, matches, Voters, _health)
+            {
+                Syncs = new SyncTimes(time),
+                NeededAfter = NeededAfter,
+            };
         }
         catch (Exception e)
         {
@@ -90,7 +94,8 @@ public sealed partial class RaftConsensus : IConsensus
             _machine.Open,
             IsLeader,
             new Ballot(() => _cluster!.Members.Count),
-            Abstains
+            Abstains,
+            _announcements.Set
         );
         _cluster = new GuardedCluster(
             options,
@@ -100,7 +105,7 @@ public sealed partial class RaftConsensus : IConsensus
             new CoreLogger(_logger, time)
         );
         _tracker = new LeadershipTracker(options.NodeId, _cluster, _log, _logger);
-        _changes = new MembershipChanges(_cluster, options.NodeId, _tracker, LeadBarrierAsync, _logger);
+        _changes = new MembershipChanges(_cluster, _log.Members, options.NodeId, _tracker, LeadBarrierAsync, _announcements.Set, _logger);
         _tracker.Changed += leadership => LeadershipChanged?.Invoke(leadership);
         _download = new SnapshotDownload(disk, _files.Keys, _files.SnapshotDirectory);
     }
@@ -138,8 +143,9 @@ public sealed partial class RaftConsensus : IConsensus
 
     public int MaxEntrySize => LargestEntry;
 
+    /// <summary>The committed membership. A node that is missing here may delete its log.</summary>
     public IReadOnlyList<ConsensusMember> Members =>
-        [.. _cluster.Members.Select(peer => new ConsensusMember(peer.NodeId, true, _tracker.Current.IsLeader ? peer.IsReachable : null))];
+        [.. _files.Members.Members.NodeIds.Select(id => new ConsensusMember(id, true, _tracker.Current.IsLeader ? IsReachable(id) : null))];
 
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -153,10 +159,15 @@ public sealed partial class RaftConsensus : IConsensus
             Recover();
         }
 
-        await _cluster.ApplyMembersAsync(_files.Members.Members, cancellation);
-        _files.Members.ConfigurationChanged += (members, token) => _changes.OnCommittedAsync((MemberSet)members, token);
+        await _cluster.ApplyMembersAsync(_log.Members.Current, cancellation);
+        _log.Members.Changed += _changes.Refresh;
+        _files.Members.ConfigurationChanged += (_, _) =>
+        {
+            _changes.Refresh();
+            return ValueTask.CompletedTask;
+        };
         _cluster.LeaderChanged += (_, _) => _tracker.Refresh();
-        var alone = _files.Members.Members.NodeIds is [var only] && only == NodeId;
+        var alone = Voters() is [var only] && only == NodeId;
         if (alone)
         {
             // DotNext lets a single member lead in its old term without an election, but another node may have led in
@@ -231,12 +242,12 @@ public sealed partial class RaftConsensus : IConsensus
     {
         await _lifetime.CancelAsync();
         await _loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _snapshotGate.WaitAsync();
         await _cluster.DisposeAsync();
         await _log.DisposeAsync();
         await _machine.DisposeAsync();
         _download.Dispose();
         _files.Dispose();
-        _snapshotGate.Dispose();
         _changes.Dispose();
         _lifetime.Dispose();
     }
@@ -249,7 +260,7 @@ public sealed partial class RaftConsensus : IConsensus
     /// <exception cref="InvalidOperationException">There is no log to recover from.</exception>
     private void Recover()
     {
-        if (_files.IsNew || (_log.LastIndex == 0 && _files.Members.Members.NodeIds.Count == 0))
+        if (_files.IsNew || (_log.LastIndex == 0 && !Voters().Contains(NodeId)))
         {
             throw new InvalidOperationException($"cannot recover the swarm: no Raft log in {_options.Directory}");
         }
@@ -258,7 +269,11 @@ public sealed partial class RaftConsensus : IConsensus
         LogRecovered(NodeId, _log.LastIndex);
     }
 
-    private List<string> Voters() => [.. _cluster.Members.Select(peer => peer.NodeId)];
+    private IReadOnlyList<string> Voters() => _log.Members.Current.NodeIds;
+
+    private bool IsReachable(string nodeId) => _cluster.Members.Any(peer => peer.NodeId == nodeId && peer.IsReachable);
+
+    private long NeededAfter() => Others.Where(_ => _tracker.Current.IsLeader).Select(peer => peer.NeededAfter).Append(long.MaxValue).Min();
 
     private bool IsLeader(RaftPeer peer) => ReferenceEquals(_cluster.Leader, peer);
 
@@ -279,11 +294,13 @@ public sealed partial class RaftConsensus : IConsensus
 
     /// <summary>
     /// Returns whether this node stays out of elections. It also does while its disk is full, because it could not
-    /// write the first entry of a leadership.
+    /// write the first entry of a leadership, and until the core has the log's membership and one is on disk.
     /// </summary>
     private bool Abstains() =>
         _health.Failure is not null
         || Diverged.IsCompleted
+        || !_cluster.Uses(_log.Members.Current)
+        || _files.Members.Members.NodeIds.Count == 0
         || (
             Volatile.Read(ref _resigned) is var resigned and not long.MinValue
             && _time.GetElapsedTime(resigned) < _limits.Current.Abstention

@@ -91,19 +91,6 @@ internal sealed partial class RaftLog
         }
     }
 
-    private long? FindTerm(long index)
-    {
-        try
-        {
-            return TermOf(index);
-        }
-        catch (ArgumentOutOfRangeException)
-        {
-            // Covered by a snapshot, or just truncated in favor of another leader's entries.
-            return null;
-        }
-    }
-
     /// <summary>Advances the commit index and returns by how much.</summary>
     private long AdvanceCommit(long endIndex)
     {

@@ -15,12 +15,6 @@ namespace Swarm.Store.Consensus.Raft;
 /// </summary>
 internal sealed partial class RaftLog : IAsyncDisposable
 {
-    /// <summary>
-    /// Maximum number of bytes and entries returned by one read. A member that needs more gets them in the next round.
-    /// </summary>
-    private const int MaxReadBytes = 4 << 20;
-    private const int MaxReadEntries = 2048;
-
     private readonly RaftFiles _files;
     private readonly RaftStateMachine _machine;
     private readonly string _nodeId;
@@ -55,12 +49,19 @@ internal sealed partial class RaftLog : IAsyncDisposable
         _segments = files.OpenLog(snapshot);
         _last = _segments.LastIndex;
         _committed = Math.Max(snapshot?.Index ?? 0, Math.Min(files.Mark.CommitIndex, _last));
+        Members = ReadMembers();
         _applier = new LogApplier(this, machine, files.Members, health, snapshot?.Index ?? 0);
         _syncing = new LogSync(Sync, () => _segments.DurableIndex, health);
-        machine.SnapshotTaken += file => _segments.RemoveCovered(file.Index, files.KeptBehindSnapshot);
+        machine.SnapshotTaken += file =>
+            _segments.RemoveCovered(file.Index, Math.Min(file.Index - files.KeptBehindSnapshot, NeededAfter()));
     }
 
     internal required SyncTimes Syncs { get; init; }
+
+    /// <summary>Returns the index after which some follower still needs the entries.</summary>
+    internal Func<long> NeededAfter { get; init; } = static () => long.MaxValue;
+
+    internal LoggedMembers Members { get; }
 
     internal long Term => _files.Votes.Term;
 
@@ -227,7 +228,8 @@ internal sealed partial class RaftLog : IAsyncDisposable
             using var pause = await _applier.PauseAsync(cancellation);
             if (received.Index <= CommittedIndex)
             {
-                throw new InvalidOperationException("the snapshot only covers entries that are already committed here");
+                // A forwarded write has reported a later commit meanwhile.
+                return;
             }
 
             _leadership = null;
@@ -244,11 +246,12 @@ internal sealed partial class RaftLog : IAsyncDisposable
             {
                 BreakOnFailure(() => _segments.Reset(file.Index, file.Term));
                 _window.Clear();
+                Members.TruncateAfter(0);
                 Volatile.Write(ref _last, file.Index);
             }
 
             BreakOnFailure(() => _machine.Restore(file));
-            Volatile.Write(ref _committed, file.Index);
+            AdvanceCommit(file.Index);
             _applier.Skip(file.Index);
             SaveCommitIndex();
         }
@@ -256,40 +259,6 @@ internal sealed partial class RaftLog : IAsyncDisposable
         {
             _writing.Release();
         }
-    }
-
-    internal LogItem? Find(long index) => _window.Find(index);
-
-    /// <exception cref="ArgumentOutOfRangeException">
-    /// The log does not contain the entry: a snapshot covers it, or it is not written yet.
-    /// </exception>
-    internal long TermOf(long index) => _window.Find(index)?.Term ?? _segments.TermOf(index);
-
-    /// <summary>
-    /// Returns whether the entry is older than the log, so that only a snapshot contains it. Index 0, before the first
-    /// entry, counts too.
-    /// </summary>
-    internal bool IsCovered(long index) => index < _segments.BaseIndex || (index == _segments.BaseIndex && index == 0);
-
-    /// <summary>
-    /// Reads at least one entry starting at <paramref name="from"/>, or none if a snapshot covers it.
-    /// </summary>
-    internal List<LogItem> Read(long from, long to)
-    {
-        var items = new List<LogItem>();
-        var bytes = 0;
-        for (var index = from; index <= to && items.Count < MaxReadEntries && bytes < MaxReadBytes; index++)
-        {
-            if (_window.Find(index) is not { } item)
-            {
-                return items.Count > 0 ? items : _segments.Read(from, Math.Min(to, from + MaxReadEntries - 1), MaxReadBytes);
-            }
-
-            items.Add(item);
-            bytes += item.Content.Length;
-        }
-
-        return items;
     }
 
     /// <summary>Re-encrypts the file key of every segment, see <see cref="SegmentedLog.Rewrap"/>.</summary>
@@ -333,6 +302,7 @@ internal sealed partial class RaftLog : IAsyncDisposable
         foreach (var item in items)
         {
             _window.Add(item);
+            Members.Add(item);
         }
 
         Volatile.Write(ref _last, items[^1].Index);
@@ -342,6 +312,7 @@ internal sealed partial class RaftLog : IAsyncDisposable
     {
         BreakOnFailure(() => _segments.TruncateAfter(index));
         _window.TruncateAfter(index);
+        Members.TruncateAfter(index);
         Volatile.Write(ref _last, index);
     }
 

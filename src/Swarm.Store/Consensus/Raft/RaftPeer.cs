@@ -1,5 +1,4 @@
 using System.Net;
-using DotNext.IO;
 using DotNext.Net;
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
@@ -12,15 +11,19 @@ namespace Swarm.Store.Consensus.Raft;
 /// time of each call (docs/architecture/store.md, H6 and H7) and records what the member has on disk (H2). The core
 /// sends a member one append at a time.
 /// </summary>
-internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClusterMember, IDisposable
+internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClusterMember, IDisposable
 {
     /// <summary>Long enough to connect to a manager at <see cref="RaftLimits.Farthest"/>.</summary>
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(3);
 
     private IRaftClusterMember.ReplicationState _state;
+
+    // Never disposed: it has no timer, and the core still makes the calls that it has queued for a removed member.
     private CancellationTokenSource _pending = new();
     private volatile ClusterMemberStatus _status;
-    private long _answeredAt = shared.Time.GetTimestamp();
+
+    /// <summary>When the member last had all committed entries, or else when this node began to lead it.</summary>
+    private long _currentAt = shared.Time.GetTimestamp();
     private readonly RoundTrips _roundTrips = shared.Limits.MeasurementsOf(nodeId);
     private volatile bool _skipNextAppend;
     private int _measuring;
@@ -35,7 +38,8 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
         Func<long, SealedReader?> OpenSnapshot,
         Func<RaftPeer, bool> IsLeader,
         Ballot Ballot,
-        Func<bool> Abstains
+        Func<bool> Abstains,
+        Action Replicate
     )
     {
         /// <summary>The current timeouts.</summary>
@@ -58,14 +62,12 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
 
     public ClusterMemberStatus Status => IsRemote ? _status : ClusterMemberStatus.Available;
 
-    /// <summary>
-    /// Whether the member responds. Since a pending call may take long to fail, the last reply must also be recent.
-    /// </summary>
+    /// <summary>Whether the member responds and follows the log, so that a quorum can count on it.</summary>
     internal bool IsReachable =>
         !IsRemote
         || (
             _status == ClusterMemberStatus.Available
-            && shared.Time.GetElapsedTime(Volatile.Read(ref _answeredAt)) < 2 * shared.Options.UpperElectionTimeout
+            && shared.Time.GetElapsedTime(Volatile.Read(ref _currentAt)) < 2 * shared.Options.UpperElectionTimeout
         );
 
     /// <summary>Median measured round trip, or zero before the first reply.</summary>
@@ -92,6 +94,7 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
             return new Result<bool> { Term = term, Value = true };
         }
 
+        Volatile.Write(ref _currentAt, shared.Time.GetTimestamp());
         var request = new WireWriter().Byte((byte)RaftKind.Vote).Number(term).Number(lastLogIndex).Number(lastLogTerm).Written;
         var result = ReadVote(await CallAsync(request, shared.Options.VoteTimeout, token, round.Decision.Token));
         if (result.Value)
@@ -124,115 +127,6 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
         }
 
         return result;
-    }
-
-    public async Task<Result<ReplicationStatus>> AppendEntriesAsync<TEntry, TList>(
-        long term,
-        TList entries,
-        long prevLogIndex,
-        long prevLogTerm,
-        long commitIndex,
-        CancellationToken token
-    )
-        where TEntry : IRaftLogEntry
-        where TList : IReadOnlyList<TEntry>
-    {
-        if (!IsRemote)
-        {
-            return Answer(term, HeartbeatResult.ReplicatedWithLeaderTerm, prevLogIndex + entries.Count);
-        }
-
-        if (_skipNextAppend)
-        {
-            // A majority voted before this member replied. A leader's first append round is always rejected, because
-            // the core starts after its own no-op entry, and after a rejection the core also waits for unresponsive
-            // members. So skip this member in the first round; the no-op entry commits in the next one.
-            _skipNextAppend = false;
-            _status = ClusterMemberStatus.Unavailable;
-            throw new MemberUnavailableException(this, $"manager {nodeId} did not respond in the election");
-        }
-
-        var next = 0;
-        var anyOfThisTerm = false;
-        while (true)
-        {
-            var message = AppendRequest.Begin(term, prevLogIndex, prevLogTerm, commitIndex);
-            var first = next;
-            for (; next < entries.Count && (next == first || message.Written.Length < shared.Options.MaxAppendBytes); next++)
-            {
-                var entry = entries[next];
-                var content = await entry.ToByteArrayAsync(token: token);
-                if (next > first && message.Written.Length + content.Length > shared.Options.MaxAppendBytes)
-                {
-                    break;
-                }
-
-                AppendRequest.Add(message, entry, content);
-            }
-
-            var timeout = AppendTimeout + shared.Limits.TransferTime(message.Written.Length);
-            var result = ReadAppend(await CallAsync(message.Written, timeout, token));
-            if (result.Value.Result is not (HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm) || result.Term > term)
-            {
-                shared.Matches.Lower(nodeId, term, result.Value.LastIndex);
-                return result;
-            }
-
-            // The member keeps the received entries even if a later part fails; the next attempt continues after them.
-            prevLogIndex += next - first;
-            prevLogTerm = next > 0 ? entries[next - 1].Term : prevLogTerm;
-            shared.Matches.Acknowledge(nodeId, term, prevLogIndex);
-            anyOfThisTerm |= result.Value.Result == HeartbeatResult.ReplicatedWithLeaderTerm;
-            if (next == entries.Count)
-            {
-                return anyOfThisTerm ? Answer(result.Term, HeartbeatResult.ReplicatedWithLeaderTerm, prevLogIndex) : result;
-            }
-
-            _state.NextIndex = prevLogIndex + 1;
-        }
-    }
-
-    public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(
-        long term,
-        IRaftLogEntry snapshot,
-        long snapshotIndex,
-        IDataTransferObject configuration,
-        long configurationVersion,
-        CancellationToken token
-    )
-    {
-        var members = await configuration.ToByteArrayAsync(token: token);
-        await using var stream = shared.OpenSnapshot(snapshotIndex)
-            ?? throw new MemberUnavailableException(this, "the snapshot to send was replaced by a newer one");
-        var buffer = new byte[shared.Options.MaxAppendBytes];
-        for (long offset = 0; ; )
-        {
-            var read = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, token);
-            var chunk = new SnapshotChunk(
-                term,
-                snapshotIndex,
-                stream.Term,
-                stream.Length,
-                offset,
-                buffer.AsMemory(0, read),
-                members,
-                configurationVersion
-            );
-            var timeout = chunk.IsLast ? shared.Options.SnapshotInstallTimeout : shared.Options.SnapshotChunkTimeout;
-            timeout += shared.Limits.TransferTime(read);
-            var result = ReadSnapshot(await CallAsync(chunk.ToMessage(), timeout, token));
-            if (result.Term > term || result.Value == HeartbeatResult.Rejected)
-            {
-                return result;
-            }
-
-            offset += read;
-            if (chunk.IsLast)
-            {
-                shared.Matches.Acknowledge(nodeId, term, snapshotIndex);
-                return result;
-            }
-        }
     }
 
     public Task<long?> SynchronizeAsync(long commitIndex, CancellationToken token) =>
@@ -275,44 +169,16 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
 
     public ValueTask CancelPendingRequestsAsync()
     {
-        using var old = Interlocked.Exchange(ref _pending, new CancellationTokenSource());
-        old.Cancel();
+        Interlocked.Exchange(ref _pending, new CancellationTokenSource()).Cancel();
         return ValueTask.CompletedTask;
     }
 
-    public void Dispose() => _pending.Dispose();
+    public void Dispose() => _pending.Cancel();
 
     internal static ReadOnlyMemory<byte> ToMessage(Result<ReplicationStatus> result) =>
         new WireWriter().Number(result.Term).Byte((byte)result.Value.Result).Number(result.Value.LastIndex).Written;
 
     internal static ReadOnlyMemory<byte> ToMessage(long term, byte value) => new WireWriter().Number(term).Byte(value).Written;
-
-    /// <summary>
-    /// Timeout of an append. The core may wait for the slowest member before its next round, and the others must not
-    /// miss heartbeats and start an election because of an unresponsive one. Entries that a slow member still writes
-    /// are kept, and the next attempt continues after them.
-    /// </summary>
-    private TimeSpan AppendTimeout =>
-        _status == ClusterMemberStatus.Unavailable ? shared.Options.ProbeTimeout : shared.Options.AppendTimeout;
-
-    private static Result<ReplicationStatus> Answer(long term, HeartbeatResult result, long lastIndex) =>
-        new()
-        {
-            Term = term,
-            Value = new ReplicationStatus { Result = result, LastIndex = lastIndex },
-        };
-
-    private static Result<ReplicationStatus> ReadAppend(ReadOnlyMemory<byte> answer)
-    {
-        var reader = new WireReader(answer);
-        return Answer(reader.Number(), (HeartbeatResult)reader.Byte(), reader.Number());
-    }
-
-    private static Result<HeartbeatResult> ReadSnapshot(ReadOnlyMemory<byte> answer)
-    {
-        var reader = new WireReader(answer);
-        return new Result<HeartbeatResult> { Term = reader.Number(), Value = (HeartbeatResult)reader.Byte() };
-    }
 
     private static Result<bool> ReadVote(ReadOnlyMemory<byte> answer)
     {
@@ -347,7 +213,6 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
         {
             var answer = await shared.Transport.CallAsync(nodeId, request, linked.Token);
             _status = ClusterMemberStatus.Available;
-            Volatile.Write(ref _answeredAt, shared.Time.GetTimestamp());
             _skipNextAppend = false;
             return answer;
         }
@@ -360,6 +225,7 @@ internal sealed class RaftPeer(string nodeId, RaftPeer.Shared shared) : IRaftClu
             else
             {
                 _status = ClusterMemberStatus.Unavailable;
+                NeededAfter = long.MaxValue;
             }
 
             throw new MemberUnavailableException(this, $"manager {nodeId} did not respond", e);

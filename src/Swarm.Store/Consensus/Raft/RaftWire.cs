@@ -101,7 +101,7 @@ internal sealed record AppendRequest(long Term, long PreviousIndex, long Previou
 
 /// <summary>A chunk of a snapshot file.</summary>
 /// <param name="FileLength">Length of the whole file. The chunk that reaches it is the last.</param>
-/// <param name="Members">The membership as of the snapshot; <paramref name="MembersIndex"/> is the index of its log entry.</param>
+/// <param name="Members">The leader's committed membership; <paramref name="MembersIndex"/> is the index of its log entry.</param>
 internal sealed record SnapshotChunk(
     long Term,
     long Index,

@@ -221,9 +221,9 @@ internal sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Removes whole segments covered by a snapshot, but keeps some entries for members that lag slightly.
+    /// Removes whole segments covered by a snapshot, but keeps the entries after <paramref name="keptAfter"/> for members that lag.
     /// </summary>
-    internal void RemoveCovered(long snapshotIndex, int keptEntries)
+    internal void RemoveCovered(long snapshotIndex, long keptAfter)
     {
         var removed = new List<LogSegment>();
         lock (_lock)
@@ -233,7 +233,7 @@ internal sealed class SegmentedLog : IDisposable
                 !_disposed
                 && _segments.Count > 1
                 && _segments[0].LastIndex <= snapshotIndex
-                && (_segments[0].LastIndex <= snapshotIndex - keptEntries || behind > MaxKeptBytes)
+                && (_segments[0].LastIndex <= keptAfter || behind > MaxKeptBytes)
             )
             {
                 behind -= _segments[0].Size;
