@@ -1,6 +1,6 @@
 name: all-at-once
 story: Clocks move, links are slow and lossy, disks fill up and nodes lose power, all at once.
-cluster: { managers: 3, workers: 2, disk: 512MiB }
+cluster: { managers: 3, workers: 2, disk: 512MiB, thresholds: tiny }
 duration: 60s                # 600s for a long run
 converge: 120s
 workloads:

@@ -1,6 +1,6 @@
 name: clock
 story: Clocks jump by an hour, two managers are a minute apart, and a node boots in 1970 and has its clock corrected while it runs.
-cluster: { managers: 3, workers: 1 }
+cluster: { managers: 3, workers: 1, thresholds: tiny }
 duration: 24s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

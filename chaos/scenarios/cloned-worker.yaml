@@ -1,6 +1,6 @@
 name: cloned-worker
 story: A worker starts with the identity of another; it is refused and named.
-cluster: { managers: 1, workers: 3 }
+cluster: { managers: 1, workers: 3, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

@@ -1,6 +1,6 @@
 name: control-path-partition
 story: The control path between a worker and the managers is cut in one or both directions while container traffic passes; later the same happens to a manager.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 duration: 14s
 workloads:
   - { kind: networks, clients: 10, objects: 4, replicas: 3 }

@@ -1,6 +1,6 @@
 name: data-path-partition
 story: Container traffic between some nodes is lost in one or both directions while the control path works and services are created and removed.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 duration: 12s
 workloads:
   - { kind: networks, clients: 10, objects: 4, replicas: 3 }

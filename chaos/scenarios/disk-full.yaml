@@ -1,6 +1,6 @@
 name: disk-full
 story: A manager's disk, mostly the leader's, fills up and is freed; another manager's disk fails and is replaced.
-cluster: { managers: 3, disk: 128MiB }
+cluster: { managers: 3, disk: 128MiB, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

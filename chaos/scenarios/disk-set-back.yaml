@@ -1,6 +1,6 @@
 name: disk-set-back
 story: A manager's disk returns to an earlier state; the manager that is contradicted stops, and joins again.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

@@ -1,6 +1,6 @@
 name: distance
 story: Packets between the managers are delayed as between continents while the leader loses power.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 12s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

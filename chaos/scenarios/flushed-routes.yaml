@@ -1,6 +1,6 @@
 name: flushed-routes
 story: Another program removes the routes of published ports; the node restores them.
-cluster: { managers: 1, workers: 2 }
+cluster: { managers: 1, workers: 2, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

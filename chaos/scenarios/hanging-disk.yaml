@@ -1,6 +1,6 @@
 name: hanging-disk
 story: A worker's disk hangs; an update goes to the other worker.
-cluster: { managers: 1, workers: 2, disk: 512MiB }
+cluster: { managers: 1, workers: 2, disk: 512MiB, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

@@ -1,6 +1,6 @@
 name: isolate-leader
 story: The leader is cut off from the others while clients still reach it; it must neither serve stale values nor acknowledge writes that the others do not receive.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 6, objects: 2 }

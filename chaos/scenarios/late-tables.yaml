@@ -1,6 +1,6 @@
 name: late-tables
 story: Workers learn of changes late, because their daemons freeze or their control path is cut briefly, and some learn of them from a new leader.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 duration: 14s
 workloads:
   - { kind: networks, clients: 10, objects: 4, replicas: 3 }

@@ -1,6 +1,6 @@
 name: leader-kill
 story: The leader loses power repeatedly, and each time another manager takes over without losing or inventing data.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 9s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

@@ -1,6 +1,6 @@
 name: lossy
 story: Each end loses a fifth of all packets for a while, and then the leader's daemon crashes as well.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

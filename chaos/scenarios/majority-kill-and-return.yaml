@@ -1,6 +1,6 @@
 name: majority-kill-and-return
 story: All managers, or a majority of them, lose power at the same moment and return; all acknowledged writes survive.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

@@ -1,6 +1,6 @@
 name: membership-storm
 story: Managers are demoted, promoted, removed and joined again, and the leadership is transferred, while clients write.
-cluster: { managers: 5 }
+cluster: { managers: 5, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

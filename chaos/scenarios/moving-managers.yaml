@@ -1,6 +1,6 @@
 name: moving-managers
 story: Managers are shut down and return at other addresses, one after the other, until all of them have moved.
-cluster: { managers: 3, workers: 1 }
+cluster: { managers: 3, workers: 1, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

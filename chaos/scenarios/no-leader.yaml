@@ -1,6 +1,6 @@
 name: no-leader
 story: Two of three managers and a worker lose power, and a container crashes; the service still answers.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

@@ -1,6 +1,6 @@
 name: one-way
 story: A manager, mostly the leader, can only send or only receive.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 5, objects: 3 }

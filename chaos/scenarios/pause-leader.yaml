@@ -1,6 +1,6 @@
 name: pause-leader
 story: The leader freezes, and resumes in the belief that it still leads.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 9s
 workloads:
   - { kind: register, clients: 5, objects: 3 }

@@ -1,6 +1,6 @@
 name: ring
 story: Five managers are connected in a ring, or through one node, and each reaches only some of the others; no two majorities may make conflicting decisions.
-cluster: { managers: 5 }
+cluster: { managers: 5, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

@@ -1,6 +1,6 @@
 name: rolling-restarts
 story: Every daemon is stopped cleanly and started again, one after the other, as during an upgrade; no data is lost and clients hardly notice.
-cluster: { managers: 3, workers: 1 }
+cluster: { managers: 3, workers: 1, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

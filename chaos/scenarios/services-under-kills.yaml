@@ -1,6 +1,6 @@
 name: services-under-kills
 story: Services are scaled, removed and recreated while managers and workers lose power; in the end exactly the requested tasks run.
-cluster: { managers: 3, workers: 2 }
+cluster: { managers: 3, workers: 2, thresholds: tiny }
 duration: 9s
 workloads:
   - { kind: services, clients: 2, objects: 3, replicas: 5 }

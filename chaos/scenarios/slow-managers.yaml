@@ -1,6 +1,6 @@
 name: slow-managers
 story: The disks of all managers are slow; they say so, and still elect a leader.
-cluster: { managers: 3, workers: 2, disk: 512MiB }
+cluster: { managers: 3, workers: 2, disk: 512MiB, thresholds: tiny }
 stack: ./half-broken/compose.yaml
 duration: 6s
 probes:

@@ -1,6 +1,6 @@
 name: wiped-manager-rejoins
 story: A manager loses power and its disk, is removed from the cluster, and joins again with an empty disk, while the leader is killed.
-cluster: { managers: 3 }
+cluster: { managers: 3, thresholds: tiny }
 duration: 10s
 workloads:
   - { kind: register, clients: 4, objects: 3 }

@@ -22,7 +22,7 @@ public sealed partial class FileJournal : IAgentJournal, IDisposable
     private const byte ForgottenKind = 2;
 
     /// <summary>Minimum size of the log in bytes before it is compacted.</summary>
-    private const long MinCompaction = 1 << 20;
+    private static readonly long MinCompaction = Thresholds.Current.JournalBytes;
 
     private readonly Lock _writing = new();
     private readonly string _path;

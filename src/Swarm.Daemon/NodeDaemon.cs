@@ -97,6 +97,7 @@ internal static partial class NodeDaemon
             await using var background = new BackgroundLoops(engine.Tasks.Conditions, time, logger);
             background.Run("supervisor's watchdog", supervisor.WatchAsync);
             background.Run("memory trim", cancellation => MemoryTrim.RunAsync(time, cancellation));
+            background.Run("rare events", new RareEventLog(time, logger).RunAsync);
             FreezeConditions.Follow(engine.Engine.VolumeMoments, engine.Tasks.Conditions);
             var unknownFiles = new UnknownFiles(options.DataRoot, options.ExecRoot, engine.Engine, engine.Tasks.Conditions, time);
             background.Run("unknown files", unknownFiles.WatchAsync);

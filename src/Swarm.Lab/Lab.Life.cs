@@ -248,6 +248,7 @@ public sealed partial class Lab
             Online = !options.Offline,
             Internet = options.Internet,
             SudoUser = options.SudoUser,
+            TinyThresholds = options.TinyThresholds,
             ClockLibrary = options.Clocks ? NodeClock.FindLibrary(Environment.GetEnvironmentVariable("PATH") ?? "") : null,
         };
         for (var i = 0; i < options.Managers + options.Workers; i++)

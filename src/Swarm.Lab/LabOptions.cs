@@ -60,6 +60,9 @@ public sealed record LabOptions
     /// <inheritdoc cref="State.LabRecord.SudoUser"/>
     internal uint? SudoUser { get; init; }
 
+    /// <inheritdoc cref="State.LabRecord.TinyThresholds"/>
+    internal long? TinyThresholds { get; init; } = Model.Thresholds.Current.Seed;
+
     /// <exception cref="LabException">An option is invalid.</exception>
     public LabOptions Checked()
     {

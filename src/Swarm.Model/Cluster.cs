@@ -114,6 +114,9 @@ public sealed record Cluster : VersionedRecord, IStoreObject
 [MessagePackObject]
 public sealed record ClusterSpec : VersionedRecord
 {
+    internal const ulong DefaultSnapshotInterval = 10_000,
+        DefaultEntriesForSlowFollowers = 500;
+
     [Key(0)]
     public Annotations Annotations { get; init; } = new() { Name = "default" };
 
@@ -134,7 +137,7 @@ public sealed record ClusterSpec : VersionedRecord
     public DriverConfig? LogDriver { get; init; }
 
     [Key(6)]
-    public ulong SnapshotInterval { get; init; } = 10000;
+    public ulong SnapshotInterval { get; init; } = DefaultSnapshotInterval;
 
     [Key(7)]
     public uint ElectionTick { get; init; } = 10;
@@ -149,11 +152,11 @@ public sealed record ClusterSpec : VersionedRecord
     [Key(10)]
     public ImmutableArray<ExternalCa> ExternalCas { get; init; } = [];
 
-    /// <summary>Stored but not applied: exactly one snapshot is kept.</summary>
+    /// <summary>Snapshots that a manager keeps besides its newest.</summary>
     [Key(11)]
     public ulong KeepOldSnapshots { get; init; }
 
-    /// <summary>Stored but not applied. 0 stands for Docker's default.</summary>
+    /// <summary>Entries that stay in the log behind a snapshot. 0 stands for Docker's default.</summary>
     [Key(12)]
     public ulong LogEntriesForSlowFollowers { get; init; }
 }

@@ -25,7 +25,7 @@ public sealed class StoreWatch : IDisposable
     public const int Capacity = 8192;
 
     private readonly Channel<StoreCommit> _commits = Channel.CreateBounded<StoreCommit>(
-        new BoundedChannelOptions(Capacity) { SingleReader = true }
+        new BoundedChannelOptions(Thresholds.Current.WatchQueue) { SingleReader = true }
     );
     private readonly Action<StoreWatch> _closed;
 
@@ -69,7 +69,13 @@ public sealed class StoreWatch : IDisposable
         }
     }
 
-    internal void Lag() => _commits.Writer.TryComplete(new WatchLaggedException());
+    internal void Lag()
+    {
+        if (_commits.Writer.TryComplete(new WatchLaggedException()))
+        {
+            RareEvent.WatchGap.Count();
+        }
+    }
 
     public void Dispose()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Swarm.Model;
 
 namespace Swarm.Store;
 
@@ -6,7 +7,7 @@ namespace Swarm.Store;
 internal sealed class TableHistory
 {
     /// <summary>The least number of writes that are remembered. At most twice as many are.</summary>
-    internal const int Length = 4096;
+    internal static readonly int Length = Thresholds.Current.TableWrites;
 
     private readonly string _id;
     private TableHistory? _before;

@@ -21,6 +21,11 @@ internal sealed class TableIndex<T>(Func<T, IEnumerable<string?>> keysOf)
     internal IndexState StateOf(Table<T> table, IndexState? known)
     {
         var changed = TableHistory.Between(known?.History, table.History);
+        if (changed is null && known is not null)
+        {
+            RareEvent.IndexRebuilt.Count();
+        }
+
         var before = changed is null ? IndexState.Empty : known!;
         var (keys, ids) = (before.Keys.ToBuilder(), new IdsByKey.Editor(before.Ids));
         foreach (var (id, record) in changed?.Select(id => (id, table.Find(id))) ?? table.Select(record => (record.Id, (T?)record)))

@@ -34,7 +34,7 @@ internal static class KilledChild
             LinuxDisk.Instance,
             files.Keys,
             files.SnapshotDirectory,
-            options.SnapshotEvery,
+            options,
             NullLogger.Instance
         );
         var health = new DiskHealth(TimeProvider.System, NullLogger.Instance);

@@ -31,7 +31,7 @@ internal sealed class LogFixture : IAsyncDisposable
         };
         options = configure?.Invoke(options) ?? options;
         _files = RaftFiles.Open(options, disk);
-        _machine = new RaftStateMachine(State, disk, _files.Keys, _files.SnapshotDirectory, options.SnapshotEvery, NullLogger.Instance);
+        _machine = new RaftStateMachine(State, disk, _files.Keys, _files.SnapshotDirectory, options, NullLogger.Instance);
         try
         {
             Log = new RaftLog(_files, _machine, "self", Matches, () => voters, Health) { Syncs = new(TimeProvider.System) };

@@ -164,8 +164,9 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
     /// <summary>The last worker of a lab with an application. It runs only the client that probes the application.</summary>
     private string? ClientNode => scenario.Stack is null ? null : $"w{scenario.Cluster.Workers + 1}";
 
-    private LabOptions LabOptions(ImageSupply? images) =>
-        new()
+    private LabOptions LabOptions(ImageSupply? images)
+    {
+        var lab = new LabOptions
         {
             Name = options.Lab,
             Managers = scenario.Cluster.Managers,
@@ -178,6 +179,8 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Offline = options.Offline || !(images?.HasWork == true || options.Internet || options.Keep),
             Internet = options.Internet,
         };
+        return scenario.Cluster.HasTinyThresholds ? lab with { TinyThresholds = seed } : lab;
+    }
 
     private bool Needs(Func<IFault, bool> what) => scenario.Faults.Any(fault => what(FaultCatalog.Of(fault)));
 

@@ -76,6 +76,14 @@ internal sealed class ClusterTest(Scenario scenario, long seed, ClusterAccess cl
             new ReplicasEqual(cluster.Managers.Count),
         ];
         _findings.AddRange(checkers.Select(checker => checker.Check(evidence)));
+        if (scenario.Cluster.HasTinyThresholds)
+        {
+            var lines =
+                from node in cluster.Lab.Record.Nodes
+                from line in LeaderLog.ReadLines(cluster.Lab.Paths(node.Name).Log)
+                select (node.Name, line);
+            _findings.Add(NoStackTraces.Check(lines));
+        }
 
         // Skip claims from logs of nodes whose clock was off.
         var timely = evidence.LeaderClaims.Where(claim => claim.At >= -QuietPeriod && claim.At <= history.Now);

@@ -84,7 +84,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
     private IEnumerable<Finding> OfCluster(ClusterTest test)
     {
         var findings = test.Findings.Select(finding => finding with { Summary = $"{finding.Summary} (this is about Swarm itself)" });
-        if (scenario.Workloads.Count > 0)
+        if (scenario.Workloads.Count > 0 || scenario.Cluster.HasTinyThresholds)
         {
             return findings;
         }

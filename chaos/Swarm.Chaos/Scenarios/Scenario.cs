@@ -51,6 +51,9 @@ public sealed record ClusterShape(int Managers, int Workers, long? DiskBytes)
     /// <summary>The labels of each node. <c>null</c> if there are none.</summary>
     internal IReadOnlyDictionary<string, Dictionary<string, string>>? Labels { get; init; }
 
+    /// <summary>Indicates a test of Swarm itself, whose daemons have tiny thresholds and may log no stack trace.</summary>
+    internal bool HasTinyThresholds { get; init; }
+
     internal IEnumerable<string> Nodes =>
         Enumerable.Range(1, Managers).Select(n => $"m{n}").Concat(Enumerable.Range(1, Workers).Select(n => $"w{n}"));
 }

@@ -200,7 +200,10 @@ public static class ScenarioReader
             isDefault ? map.Number("managers", 1, MaxManagers, DefaultCluster.Managers) : map.Number("managers", 1, MaxManagers),
             map.Number("workers", 0, MaxWorkers, isDefault ? DefaultCluster.Workers : 0),
             map.Read("disk", Units.Size, Units.ASize, -1) is >= 0 and var bytes ? bytes : null
-        );
+        )
+        {
+            HasTinyThresholds = map.Says("thresholds", "tiny"),
+        };
         if (hasStack && map.MapOrNull("labels") is { } labels)
         {
             shape = shape with { Labels = labels.Ended(shape.Nodes.ToDictionary(node => node, labels.Pairs)) };

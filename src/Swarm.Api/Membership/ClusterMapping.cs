@@ -13,7 +13,6 @@ namespace Swarm.Api.Membership;
 internal static class ClusterMapping
 {
     private const string Cfssl = "cfssl";
-    private const ulong DefaultLogEntries = 500;
 
     internal static ClusterSpec Read(Wire.Spec? spec)
     {
@@ -106,7 +105,8 @@ internal static class ClusterMapping
             {
                 SnapshotInterval = spec.SnapshotInterval,
                 KeepOldSnapshots = spec.KeepOldSnapshots,
-                LogEntriesForSlowFollowers = spec.LogEntriesForSlowFollowers == 0 ? DefaultLogEntries : spec.LogEntriesForSlowFollowers,
+                LogEntriesForSlowFollowers =
+                    spec.LogEntriesForSlowFollowers == 0 ? ClusterSpec.DefaultEntriesForSlowFollowers : spec.LogEntriesForSlowFollowers,
                 ElectionTick = (int)spec.ElectionTick,
                 HeartbeatTick = (int)spec.HeartbeatTick,
             },

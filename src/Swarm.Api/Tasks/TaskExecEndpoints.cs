@@ -12,6 +12,7 @@ using Swarm.Engine.Exec;
 using Swarm.Engine.Shim;
 using Swarm.Manager.Exec;
 using Swarm.Manager.Requests;
+using Swarm.Model;
 
 namespace Swarm.Api.Tasks;
 
@@ -21,17 +22,16 @@ namespace Swarm.Api.Tasks;
 /// </summary>
 public static class TaskExecEndpoints
 {
-    /// <summary>
-    /// Maximum number of execs. When it is reached, completed execs are removed first; after that, new ones are rejected.
-    /// </summary>
+    /// <summary>Maximum number of execs that have not ended.</summary>
     private const int MaxExecs = 1024;
 
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {
         var execs = new ConcurrentDictionary<string, TaskExec>(StringComparer.Ordinal);
+        var ended = new ConcurrentQueue<string>();
         routes.MapPost("/services/{id}/run", new ServiceRunEndpoint(access, execs).RunAsync);
         routes.MapPost("/tasks/{id}/exec", context => CreateAsync(context, access, execs));
-        routes.MapPost("/tasks/exec/{id}/start", context => StartAsync(context, Get(context, execs), access.Time));
+        routes.MapPost("/tasks/exec/{id}/start", context => StartAsync(context, Get(context, execs), Retire, access.Time));
         routes.MapPost("/tasks/exec/{id}/resize", async context =>
         {
             var (rows, columns) = (ContainerEndpoints.Size(context, "h"), ContainerEndpoints.Size(context, "w"));
@@ -41,18 +41,23 @@ public static class TaskExecEndpoints
         routes.MapGet("/tasks/exec/{id}/json", context =>
             context.WriteJsonAsync(Inspect(Get(context, execs)), EngineJson.Default.ExecInspect)
         );
+
+        // The newest stay, because their clients have yet to ask for the exit code.
+        void Retire(TaskExec exec)
+        {
+            ended.Enqueue(exec.Id);
+            if (ended.Count > Thresholds.Current.EndedExecs && ended.TryDequeue(out var oldest))
+            {
+                execs.TryRemove(oldest, out _);
+            }
+        }
     }
 
     private static async Task CreateAsync(HttpContext context, ManagerAccess access, ConcurrentDictionary<string, TaskExec> execs)
     {
         var request = await context.ReadJsonAsync(EngineJson.Default.ExecCreateRequest) ?? new ExecCreateRequest();
         var exec = await access.Tasks.Execs.CreateAsync(context.RouteString("id"), CommandOf(request), context.RequestAborted);
-        foreach (var ended in execs.Count < MaxExecs ? [] : execs.Values.Where(one => one.IsEnded))
-        {
-            execs.TryRemove(ended.Id, out _);
-        }
-
-        if (execs.Count >= MaxExecs)
+        if (execs.Count(one => !one.Value.IsEnded) >= MaxExecs)
         {
             throw new EngineException(
                 StatusCodes.Status429TooManyRequests,
@@ -64,7 +69,7 @@ public static class TaskExecEndpoints
         await context.WriteJsonAsync(new ExecCreated(exec.Id), EngineJson.Default.ExecCreated, StatusCodes.Status201Created);
     }
 
-    private static async Task StartAsync(HttpContext context, TaskExec exec, TimeProvider time)
+    private static async Task StartAsync(HttpContext context, TaskExec exec, Action<TaskExec> retire, TimeProvider time)
     {
         var request = await context.ReadJsonAsync(EngineJson.Default.ExecStartRequest) ?? new ExecStartRequest();
         if (request.Detach)
@@ -77,11 +82,18 @@ public static class TaskExecEndpoints
             throw ExecEngine.AlreadyStarted(exec.Id, exec.IsEnded);
         }
 
-        await context.HijackAsync(
-            exec.Command.Tty ? Hijack.RawStream : Hijack.MultiplexedStream,
-            (client, closed) => RunAsync(exec, client, closed),
-            separateHead: time
-        );
+        try
+        {
+            await context.HijackAsync(
+                exec.Command.Tty ? Hijack.RawStream : Hijack.MultiplexedStream,
+                (client, closed) => RunAsync(exec, client, closed),
+                separateHead: time
+            );
+        }
+        finally
+        {
+            retire(exec);
+        }
     }
 
     private static async Task RunAsync(TaskExec exec, Stream client, CancellationToken closed)

@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.BuildKit.Builds;
 
 /// <summary>
@@ -5,7 +7,7 @@ namespace Swarm.BuildKit.Builds;
 /// </summary>
 internal sealed class BuildJobs(TimeProvider time)
 {
-    private const int MaxEnded = 64;
+    private static readonly int MaxEnded = Thresholds.Current.EndedBuilds;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, BuildJob> _jobs = [];

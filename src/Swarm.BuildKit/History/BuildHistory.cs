@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
 using Swarm.Engine;
+using Swarm.Model;
 
 namespace Swarm.BuildKit.History;
 
@@ -51,7 +52,9 @@ internal sealed partial class BuildHistory
             _running.Remove(record.Ref);
             try
             {
-                foreach (var old in _completed.Values.OrderByDescending(one => one.CreatedAt).Skip(MaxRecords - 1).ToList())
+                foreach (
+                    var old in _completed.Values.OrderByDescending(one => one.CreatedAt).Skip(Thresholds.Current.BuildRecords - 1).ToList()
+                )
                 {
                     _files.Delete(old.Ref);
                     _completed.Remove(old.Ref);

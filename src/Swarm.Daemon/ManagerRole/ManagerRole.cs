@@ -310,6 +310,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             NodeId = nodeId,
             Bootstrap = bootstrap,
             DataKeys = parts.Keys.DataKeys.Use(),
+            Settings = () => replica?.View.Cluster?.Spec,
             Ticks = () =>
                 parts.Ticks.Or(
                     replica?.View.Cluster?.Spec is { } spec ? new RaftTicks(spec.ElectionTick, spec.HeartbeatTick) : RaftTicks.Default

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Model;
 
 namespace Swarm.Engine.Containers;
 
@@ -6,7 +7,7 @@ namespace Swarm.Engine.Containers;
 internal sealed class ExecTable(ContainerIndex containers)
 {
     /// <summary>Maximum number of ended execs that can still be inspected. The oldest are dropped first.</summary>
-    private const int MaximumEnded = 1024;
+    private static readonly int MaximumEnded = Thresholds.Current.EndedExecs;
 
     private readonly Lock _lock = new();
     private ImmutableDictionary<string, ExecProcess> _all = ImmutableDictionary<string, ExecProcess>.Empty;

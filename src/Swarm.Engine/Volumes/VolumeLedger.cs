@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Swarm.Linux;
+using Swarm.Model;
 
 namespace Swarm.Engine.Volumes;
 
@@ -10,7 +11,7 @@ namespace Swarm.Engine.Volumes;
 /// </summary>
 internal sealed class VolumeLedger
 {
-    private const int MaxRemoved = 1000;
+    private static readonly int MaxRemoved = Thresholds.Current.RemovedVolumeCopies;
 
     private readonly string _path;
     private readonly Lock _saving = new();

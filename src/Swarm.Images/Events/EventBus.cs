@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
+using Swarm.Model;
 
 namespace Swarm.Engine.Events;
 
@@ -55,7 +56,7 @@ public sealed class EventBus(TimeProvider time)
             _published++;
             _recent = _recent.Enqueue(message);
             _historyText += AttributeLength(message);
-            for (_count++; _count > HistorySize || _historyText > MaxHistoryText; _count--)
+            for (_count++; _count > Thresholds.Current.PastEvents || _historyText > MaxHistoryText; _count--)
             {
                 _recent = _recent.Dequeue(out var oldest);
                 _historyText -= AttributeLength(oldest);

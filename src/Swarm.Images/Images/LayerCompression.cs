@@ -1,5 +1,6 @@
 using Swarm.Engine.Archives;
 using Swarm.Engine.Layers;
+using Swarm.Model;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Images;
@@ -7,7 +8,7 @@ namespace Swarm.Engine.Images;
 /// <summary>Compresses layers that leave this node. The same layer always gives the same bytes.</summary>
 internal static class LayerCompression
 {
-    private const int MaxCompressedLayers = 10_000;
+    private static readonly int MaxCompressedLayers = Thresholds.Current.CachedCompressedLayers;
 
     /// <summary>Returns the compressed layer: gzip or zstd.</summary>
     /// <param name="lease">Leases a new blob before it becomes visible.</param>

@@ -20,4 +20,14 @@ public static class LogFile
         using var reader = new StreamReader(file, Encoding.UTF8);
         return [.. reader.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(lines)];
     }
+
+    /// <summary>Adds the log of a node that is being deleted to the directory in SWARM_LAB_LOGS, if there is one.</summary>
+    internal static void Keep(string path, string name)
+    {
+        var directory = Environment.GetEnvironmentVariable("SWARM_LAB_LOGS");
+        if (Directory.Exists(directory) && File.Exists(path))
+        {
+            File.AppendAllBytes(Path.Combine(directory, name + ".log"), File.ReadAllBytes(path));
+        }
+    }
 }

@@ -111,6 +111,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         string[] variables =
         [
             .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
+            $"{Model.Thresholds.Variable}={lab.TinyThresholds}",
             .. NodeRoots.Variables(lab.Online),
             .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
         ];
@@ -272,6 +273,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 
         // If a process outside the lab uses the disk for longer, the kernel deletes the file when that process ends.
         Disk?.Release(DestroyLimit);
+        LogFile.Keep(Paths.Log, $"{lab.Name}-{lab.Created:HHmmss}-{node.Name}");
         Tree.Delete(Paths.Home);
     }
 

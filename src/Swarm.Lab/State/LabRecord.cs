@@ -67,6 +67,10 @@ public sealed record LabRecord
     [JsonInclude]
     internal uint? SudoUser { get; init; }
 
+    /// <summary>The seed of the daemons' tiny thresholds, or null if they have the real ones.</summary>
+    [JsonInclude]
+    internal long? TinyThresholds { get; init; }
+
     /// <summary>Images that `lab load` put on the nodes: their names, and paths of archives.</summary>
     public ImmutableArray<string> Images { get; init; } = [];
 

@@ -7,7 +7,7 @@ namespace Swarm.Manager.Control;
 /// <summary>Keeps <see cref="Cluster.RemovedServices"/>.</summary>
 internal static class RemovedServices
 {
-    internal const int MaxCount = 200;
+    internal static readonly int MaxCount = Thresholds.Current.RemovedServices;
 
     private static readonly string[] Labels = [StackName.Label, ProjectLabels.Kinds, ProjectLabels.Node, VolumeLabel.Name];
 

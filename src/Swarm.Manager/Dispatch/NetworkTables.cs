@@ -16,7 +16,7 @@ internal sealed record NetworkSnapshot(StoreView View, ImmutableDictionary<strin
 internal sealed class NetworkTables(IObjectStore store) : IDisposable
 {
     /// <summary>Maximum number of cached changes.</summary>
-    private const int MaxChanges = 256;
+    private static readonly int MaxChanges = Thresholds.Current.CachedTableChanges;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(long From, long To, string NetworkId), NetworkChange> _changes = [];

@@ -5,7 +5,7 @@ namespace Swarm.Manager.Rollout;
 /// <summary>Keeps the specs of a service's revisions, for `service history` and `service rollback --to`.</summary>
 internal static class RevisionArchive
 {
-    internal const int MaxRevisions = 10;
+    internal static readonly int MaxRevisions = Thresholds.Current.Revisions;
 
     /// <summary>The specs are part of the service's record, which must fit into one entry of the log.</summary>
     internal const int MaxBytes = 256 << 10;

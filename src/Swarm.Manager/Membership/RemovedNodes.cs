@@ -54,7 +54,7 @@ public static class RemovedNodes
             [
                 .. kept.Append(new RemovedNode { NodeId = nodeId, Until = from + retention })
                     .OrderByDescending(removed => removed.Until)
-                    .Take(Max),
+                    .Take(Thresholds.Current.RemovedNodes),
             ],
         };
     }

@@ -14,7 +14,7 @@ internal sealed class NodeTable
     private readonly Dictionary<string, NodeBranches> _branches = new(StringComparer.Ordinal);
 
     /// <summary>Maximum number of placement preferences whose branches are cached.</summary>
-    private const int MaxBranches = 64;
+    private static readonly int MaxBranches = Thresholds.Current.CachedBranches;
 
     /// <summary>Cached list of <see cref="_nodes"/>, cleared when a node is added or removed.</summary>
     private List<NodeInfo>? _all;

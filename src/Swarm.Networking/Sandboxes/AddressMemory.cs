@@ -1,4 +1,5 @@
 using System.Net;
+using Swarm.Model;
 
 namespace Swarm.Networking.Sandboxes;
 
@@ -8,7 +9,7 @@ namespace Swarm.Networking.Sandboxes;
 internal sealed class AddressMemory
 {
     /// <summary>Maximum number of entries. Beyond it, all are dropped.</summary>
-    private const int MaxEntries = 8192;
+    private static readonly int MaxEntries = Thresholds.Current.CachedAddresses;
 
     private readonly Dictionary<(string ContainerId, string NetworkId), (IPAddress? Address, IPAddress? Address6)> _last = [];
 

@@ -10,7 +10,7 @@ namespace Swarm.Security.Audit;
 /// </summary>
 internal sealed partial class AuditFile(string path)
 {
-    internal const long MaxSize = 4 << 20;
+    internal static readonly long MaxSize = Thresholds.Current.AuditFileBytes;
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 

@@ -13,6 +13,8 @@ internal sealed class ScriptedLab : IAsyncDisposable
     /// <summary>Collections run side by side, so each needs another name.</summary>
     public string Name { get; init; } = "e2e-data";
 
+    public bool HasRealThresholds { get; init; }
+
     public string Folder { get; } = Directory.CreateTempSubdirectory("swarm-data-").FullName;
 
     public LabApi Lab { get; private set; } = null!;
@@ -34,7 +36,7 @@ internal sealed class ScriptedLab : IAsyncDisposable
             SeparateDisks = true,
             DiskBytes = diskBytes,
         };
-        Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
+        Lab = await LabApi.UpAsync(_host, HasRealThresholds ? options with { TinyThresholds = null } : options, _ => { }, default);
     }
 
     public Task<ShellResult> TryAsync(string script)

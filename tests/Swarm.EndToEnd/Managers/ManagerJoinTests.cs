@@ -9,7 +9,7 @@ public sealed class ManagerJoinTests
     [Fact]
     public async Task Managers_join_a_cluster_that_has_dropped_the_start_of_its_log()
     {
-        await using var nodes = new ScriptedLab();
+        await using var nodes = new ScriptedLab { HasRealThresholds = true };
         await nodes.UpAsync(managers: 1, workers: 0);
         await nodes.RunAsync("head -c 1000000 /dev/urandom >mb; for i in $(seq 70); do swarm config create c mb; swarm config rm c; done");
 
@@ -17,6 +17,51 @@ public sealed class ManagerJoinTests
 
         await nodes.ExpectAsync("on m3 config ls", "kept");
         Assert.Contains("installed the leader's snapshot", await nodes.RunAsync("lab logs m3"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Settings_for_snapshots_take_effect_at_once_and_survive_a_restart()
+    {
+        await using var nodes = new ScriptedLab { HasRealThresholds = true };
+        await nodes.UpAsync(managers: 1, workers: 0);
+        var count = $"echo $(ls {nodes.Lab.Paths("m1").Data}/swarm/raft/snapshots/*.snapshot | wc -l) files";
+
+        await nodes.RunAsync("swarm swarm update --snapshot-interval 3 --max-snapshots 2");
+        await nodes.RunAsync("for i in $(seq 20); do echo x | swarm config create c$i -; done");
+        await nodes.ExpectAsync(count, "3 files");
+
+        await nodes.RunAsync("lab restart m1");
+        await nodes.ExpectAsync(count, "3 files");
+    }
+
+    [Fact]
+    public async Task Majority_elects_a_manager_that_was_promoted_while_the_other_was_off()
+    {
+        await using var nodes = new ScriptedLab();
+        await nodes.UpAsync(managers: 3, workers: 1);
+        await nodes.RunAsync("lab kill m3");
+        await nodes.ExpectAsync($"swarm node promote w1; {Managers}", "w1 Reachable");
+        await nodes.ExpectAsync("swarm node demote m2; on m2 info", "Is Manager: false");
+
+        await nodes.RunAsync("lab kill m1; lab restart m3");
+
+        await nodes.ExpectAsync("on m3 node ls", "Leader");
+    }
+
+    [Fact]
+    public async Task Manager_that_runs_but_cannot_follow_the_log_is_unreachable_and_a_condition()
+    {
+        await using var nodes = new ScriptedLab();
+        await nodes.UpAsync(managers: 3, workers: 0);
+        await nodes.RunAsync("swarm leader transfer m1");
+        var nft = $"nsenter --net=/run/netns/{nodes.Lab.Paths("m3").Namespace} nft";
+
+        // Its agent's session remains, because m3 opens that connection.
+        await nodes.RunAsync($"{nft} 'table ip cut {{ chain input {{ type filter hook input priority 0; tcp dport 2377 drop; }}; }}'");
+        await nodes.ExpectAsync($"swarm node ls; {Managers}", "m3 Unreachable", "manager m3 does not follow the leader's log");
+
+        await nodes.RunAsync($"{nft} delete table ip cut");
+        await nodes.ExpectAsync($"swarm node ls 2>&1 | grep 'does not follow' || {Managers}", "m3 Reachable");
     }
 
     [Fact]

@@ -9,11 +9,11 @@ namespace Swarm.Manager.Rollout;
 /// </summary>
 internal static class ImageHistory
 {
-    internal const int MaxEntries = 10;
+    internal static readonly int MaxEntries = Thresholds.Current.ImageUpdates;
     internal const string Author = "automatic update";
 
     /// <summary>Maximum number of rolled back images that are remembered.</summary>
-    private const int MaxRejected = 20;
+    private static readonly int MaxRejected = Thresholds.Current.RejectedImages;
 
     /// <summary>Returns the automatic update in progress, if any.</summary>
     internal static ImageUpdate? Current(Service service) =>

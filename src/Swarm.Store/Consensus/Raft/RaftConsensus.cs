@@ -68,7 +68,7 @@ public sealed partial class RaftConsensus : IConsensus
         try
         {
             _files.VerifyMembers();
-            _machine = new RaftStateMachine(state, disk, _files.Keys, _files.SnapshotDirectory, options.SnapshotEvery, _logger);
+            _machine = new RaftStateMachine(state, disk, _files.Keys, _files.SnapshotDirectory, options, _logger);
             _log = new RaftLog(_files, _machine, options.NodeId, matches, Voters, _health)
             {
                 Syncs = new SyncTimes(time),

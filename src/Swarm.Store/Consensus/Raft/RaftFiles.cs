@@ -38,7 +38,7 @@ internal sealed class RaftFiles : IDisposable
     /// <summary>Whether this node has neither acknowledged nor received anything yet.</summary>
     internal bool IsNew { get; }
 
-    internal int KeptBehindSnapshot => _options.KeptBehindSnapshot;
+    internal int KeptBehindSnapshot => _options.Compaction.KeptEntries;
 
     internal string SnapshotDirectory => Path.Combine(_directory, "snapshots");
 
@@ -91,13 +91,11 @@ internal sealed class RaftFiles : IDisposable
     /// <exception cref="InvalidDataException">The log is damaged or incomplete.</exception>
     internal SegmentedLog OpenLog(SnapshotFile? snapshot)
     {
-        const int fewest = 16,
-            most = 4096;
         var log = SegmentedLog.Open(
             Disk,
             Keys,
             LogDirectory(_directory),
-            Math.Clamp(_options.SnapshotEvery, fewest, most),
+            () => _options.Compaction.SegmentEntries,
             (snapshot?.Index ?? 0, snapshot?.Term ?? 0),
             Mark
         );

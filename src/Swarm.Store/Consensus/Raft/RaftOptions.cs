@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>
@@ -95,6 +97,11 @@ public sealed record RaftOptions
 
     /// <summary>Time for which a leader that stepped down abstains from elections: two election rounds.</summary>
     public TimeSpan Abstention => 2 * UpperElectionTimeout;
+
+    /// <summary>Returns the cluster's settings, which replace <see cref="SnapshotEvery"/> and <see cref="KeptBehindSnapshot"/>.</summary>
+    internal Func<ClusterSpec?>? Settings { get; init; }
+
+    internal Compaction Compaction => Settings is null ? new(SnapshotEvery, KeptBehindSnapshot, 0) : Compaction.Of(Settings());
 
     /// <summary>The heartbeat as DotNext takes it. It multiplies this by the lower election timeout.</summary>
     internal double HeartbeatShare => Heartbeat / LowerElectionTimeout;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Model;
 using Swarm.Store.Consensus.Raft.Disk;
 
 namespace Swarm.Store.Consensus.Raft;
@@ -11,14 +12,11 @@ namespace Swarm.Store.Consensus.Raft;
 /// </summary>
 internal sealed partial class RaftStateMachine : IAsyncDisposable
 {
-    /// <summary>Bytes of log entries that trigger a snapshot, regardless of their number.</summary>
-    internal const long SnapshotBytes = 64 << 20;
-
     private readonly IReplicatedState _state;
     private readonly IRaftDisk _disk;
     private readonly DataKeys _keys;
     private readonly string _directory;
-    private readonly int _snapshotEvery;
+    private readonly RaftOptions _options;
     private readonly ILogger _logger;
     private volatile SnapshotFile? _snapshot;
     private volatile IOException? _failure;
@@ -28,13 +26,13 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
 
     /// <summary>Restores the newest snapshot in the directory.</summary>
     /// <exception cref="InvalidDataException">The newest snapshot is damaged.</exception>
-    internal RaftStateMachine(IReplicatedState state, IRaftDisk disk, DataKeys keys, string directory, int snapshotEvery, ILogger logger)
+    internal RaftStateMachine(IReplicatedState state, IRaftDisk disk, DataKeys keys, string directory, RaftOptions options, ILogger logger)
     {
         _state = state;
         _disk = disk;
         _keys = keys;
         _directory = directory;
-        _snapshotEvery = snapshotEvery;
+        _options = options;
         _logger = logger;
         Directory.CreateDirectory(directory);
         foreach (var temporary in Directory.GetFiles(directory, "*.tmp").Where(OwnNames.IsSnapshot))
@@ -45,7 +43,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
         if (SnapshotFile.List(directory).FirstOrDefault() is { } newest)
         {
             newest.Restore(disk, keys, state.Restore);
-            Adopt(newest);
+            _snapshot = newest;
         }
     }
 
@@ -66,7 +64,10 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
 
         item.Proposal?.OnApplied(item.Index, item.Term);
         _bytesSinceSnapshot += item.Content.Length;
-        if ((++_sinceSnapshot >= _snapshotEvery || _bytesSinceSnapshot >= SnapshotBytes) && _writing.IsCompleted)
+        if (
+            (++_sinceSnapshot >= _options.Compaction.Interval || _bytesSinceSnapshot >= Thresholds.Current.SnapshotBytes)
+            && _writing.IsCompleted
+        )
         {
             _sinceSnapshot = 0;
             _bytesSinceSnapshot = 0;
@@ -94,6 +95,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
         _sinceSnapshot = 0;
         _bytesSinceSnapshot = 0;
         Adopt(file);
+        RareEvent.SnapshotInstalled.Count();
         LogSnapshotInstalled(file.Index, new FileInfo(file.Path).Length);
     }
 
@@ -142,12 +144,13 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
             var file = SnapshotFile.Write(_disk, _keys, _directory, index, term, write);
             LogSnapshotWritten(index, new FileInfo(file.Path).Length);
             Adopt(file);
+            RareEvent.SnapshotTaken.Count();
             SnapshotTaken?.Invoke(file);
         }
         catch (IOException e)
         {
             // Keep the log; the next snapshot tries again.
-            LogSnapshotFailed(e, index);
+            LogSnapshotFailed(index, e.Message);
             _failure = e;
         }
     }
@@ -161,7 +164,7 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
 
         _snapshot = file;
         _failure = null;
-        foreach (var old in SnapshotFile.List(_directory).Where(other => other.Index < file.Index))
+        foreach (var old in SnapshotFile.List(_directory).Where(other => other.Index < file.Index).Skip(_options.Compaction.OldSnapshots))
         {
             _disk.Delete(old.Path);
         }

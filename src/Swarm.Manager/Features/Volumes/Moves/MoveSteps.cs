@@ -8,7 +8,7 @@ namespace Swarm.Manager.Volumes.Moves;
 internal static class MoveSteps
 {
     private const int RememberedFailures = 8;
-    private const int RememberedCopies = 16;
+    private static readonly int RememberedCopies = Thresholds.Current.ReplacedVolumeCopies;
 
     /// <summary>Returns the volumes that are not on the target yet, with a common move.</summary>
     internal static List<ServiceVolume> Begin(VolumeGroup group, string targetId, VolumeMoveCause cause)

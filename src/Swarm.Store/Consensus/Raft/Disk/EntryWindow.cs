@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Store.Consensus.Raft.Disk;
 
 /// <summary>
@@ -5,8 +7,8 @@ namespace Swarm.Store.Consensus.Raft.Disk;
 /// </summary>
 internal sealed class EntryWindow
 {
-    internal const int MaxEntries = 4096;
-    internal const int MaxBytes = 16 << 20;
+    internal static readonly int MaxEntries = Thresholds.Current.WindowEntries;
+    internal static readonly int MaxBytes = Thresholds.Current.WindowBytes;
     private readonly Lock _lock = new();
     private readonly LogItem?[] _ring = new LogItem?[MaxEntries];
     private long _first = 1;

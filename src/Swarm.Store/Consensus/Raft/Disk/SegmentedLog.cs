@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Store.Consensus.Raft.Disk;
 
 /// <summary>
@@ -6,15 +8,10 @@ namespace Swarm.Store.Consensus.Raft.Disk;
 /// </summary>
 internal sealed class SegmentedLog : IDisposable
 {
-    /// <summary>Size at which a new segment is started. Old entries are removed in whole segments.</summary>
-    internal const int SegmentBytes = 8 << 20;
-
-    /// <summary>Maximum size in bytes of the entries kept behind a snapshot, regardless of their number.</summary>
-    internal const long MaxKeptBytes = 32 << 20;
     private readonly IRaftDisk _disk;
     private readonly DataKeys _keys;
     private readonly string _directory;
-    private readonly int _segmentEntries;
+    private readonly Func<int> _segmentEntries;
     private readonly LogMark _mark;
 
     // Lock order: _syncGate, then _lock. The first guards syncs and everything else that changes the durable index or
@@ -27,7 +24,7 @@ internal sealed class SegmentedLog : IDisposable
     private BrokenDiskException? _broken;
     private bool _disposed;
 
-    private SegmentedLog(IRaftDisk disk, DataKeys keys, string directory, int segmentEntries, LogMark mark, List<LogSegment> segments)
+    private SegmentedLog(IRaftDisk disk, DataKeys keys, string directory, Func<int> segmentEntries, LogMark mark, List<LogSegment> segments)
     {
         (_disk, _keys, _directory) = (disk, keys, directory);
         (_segmentEntries, _mark, _segments) = (segmentEntries, mark, segments);
@@ -66,7 +63,7 @@ internal sealed class SegmentedLog : IDisposable
         IRaftDisk disk,
         DataKeys keys,
         string directory,
-        int segmentEntries,
+        Func<int> segmentEntries,
         (long Index, long Term) snapshot,
         LogMark mark
     )
@@ -108,7 +105,7 @@ internal sealed class SegmentedLog : IDisposable
     /// <exception cref="BrokenDiskException">The disk's contents are unknown.</exception>
     internal void Append(IReadOnlyList<LogItem> items)
     {
-        if (_segments.Count == 0 || _segments[^1].Size >= SegmentBytes || _segments[^1].Count >= _segmentEntries)
+        if (_segments.Count == 0 || _segments[^1].Size >= Thresholds.Current.SegmentBytes || _segments[^1].Count >= _segmentEntries())
         {
             Roll();
         }
@@ -233,7 +230,7 @@ internal sealed class SegmentedLog : IDisposable
                 !_disposed
                 && _segments.Count > 1
                 && _segments[0].LastIndex <= snapshotIndex
-                && (_segments[0].LastIndex <= keptAfter || behind > MaxKeptBytes)
+                && (_segments[0].LastIndex <= keptAfter || behind > Thresholds.Current.KeptBytes)
             )
             {
                 behind -= _segments[0].Size;
