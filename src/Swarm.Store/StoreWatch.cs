@@ -16,8 +16,8 @@ public sealed record StoreChange(ChangeKind Kind, TableKind Table, IStoreObject?
 public sealed record StoreCommit(StoreView View, ImmutableArray<StoreChange> Changes);
 
 /// <summary>
-/// A bounded queue of commits. A reader that falls behind gets a <see cref="WatchLaggedException"/> and must start over
-/// with a new watch. The same happens when a snapshot replaces the store.
+/// A bounded queue of commits. It ends at a gap: when its reader falls behind, or a snapshot replaces the store. That suffices to wait
+/// for one change. <see cref="StoreFeed"/> reads commits, and continues after gaps.
 /// </summary>
 public sealed class StoreWatch : IDisposable
 {
@@ -42,19 +42,44 @@ public sealed class StoreWatch : IDisposable
     /// <summary>The view before the first commit.</summary>
     public StoreView Start { get; }
 
+    /// <summary>Remains for programs that were compiled against older packages.</summary>
     /// <exception cref="WatchLaggedException">Thrown by reads after commits were dropped.</exception>
     public ChannelReader<StoreCommit> Commits => _commits.Reader;
+
+    /// <summary>Whether commits were dropped, and all earlier ones have been read.</summary>
+    internal bool IsAtGap => _commits.Reader.Completion.IsFaulted;
 
     /// <summary>Waits for a relevant commit. Also returns if commits were dropped, because one of them may have been relevant.</summary>
     public async Task WaitForAsync(Func<StoreCommit, bool> isRelevant, CancellationToken cancellation)
     {
+        while (!IsAtGap)
+        {
+            await WaitAsync(cancellation);
+            if (TryRead() is { } commit && isRelevant(commit))
+            {
+                return;
+            }
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    internal StoreCommit? TryRead() => _commits.Reader.TryRead(out var commit) ? commit : null;
+
+    /// <summary>Waits for a commit or the gap.</summary>
+    /// <exception cref="ChannelClosedException">The watch was disposed.</exception>
+    internal async ValueTask WaitAsync(CancellationToken cancellation)
+    {
         try
         {
-            while (!isRelevant(await Commits.ReadAsync(cancellation))) { }
+            if (!await _commits.Reader.WaitToReadAsync(cancellation))
+            {
+                throw new ChannelClosedException();
+            }
         }
-        catch (ChannelClosedException e) when (e.InnerException is WatchLaggedException)
+        catch (WatchLaggedException)
         {
-            // The caller starts over with a new view.
+            // The reader finds it in IsAtGap.
         }
     }
 

@@ -63,6 +63,13 @@ public static class EventEndpoints
         {
             await foreach (var live in subscription.Live.ReadAllAsync(end.Token))
             {
+                if (EventGap.Is(live) && MayMatchMissedEvents(filters))
+                {
+                    // Only a broken connection tells the client that the stream is incomplete.
+                    context.Abort();
+                    return;
+                }
+
                 if (Matches(filters, live))
                 {
                     await lines.WriteAsync(live, EngineJson.Default.EngineEvent);
@@ -84,6 +91,11 @@ public static class EventEndpoints
             : PruneUntil.Moment(text, time.GetUtcNow())
                 ?? throw EngineException.BadRequest($"invalid value for \"{name}\": failed to parse value as time or duration: \"{text}\"");
     }
+
+    private static bool MayMatchMissedEvents(Filters filters) =>
+        filters.Exact("scope", EventGap.Scope)
+        && EventGap.Actions.Any(action => filters.Exact("event", action) && filters.Exact("action", action))
+        && EventGap.Types.Any(type => filters.Exact("type", type) && Objects.Where(filters.Has).All(named => named == type));
 
     private static bool Matches(Filters filters, EngineEvent message) =>
         filters.Exact("type", message.Type)

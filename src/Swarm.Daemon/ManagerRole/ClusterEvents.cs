@@ -8,7 +8,7 @@ namespace Swarm.Daemon;
 /// <summary>
 /// Publishes cluster changes as events on a manager, like Docker: services, nodes, networks, secrets and configs that
 /// are created, updated and removed. In addition, tasks whose state or desired state changes. Changes missed while this
-/// manager lagged behind are not published.
+/// manager lagged behind become one <see cref="EventGap"/>.
 /// </summary>
 internal sealed class ClusterEvents(IObjectStore store, EventBus events)
 {
@@ -16,26 +16,15 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        using var feed = new StoreFeed(store);
+        await feed.FollowAsync(Publish, onGap: _ => EventGap.Publish(events), cancellation);
+    }
+
+    private void Publish(StoreCommit commit)
+    {
+        foreach (var change in commit.Changes)
         {
-            using var watch = store.Watch();
-            try
-            {
-                while (await watch.Commits.WaitToReadAsync(cancellation))
-                {
-                    while (watch.Commits.TryRead(out var commit))
-                    {
-                        foreach (var change in commit.Changes)
-                        {
-                            Publish(change);
-                        }
-                    }
-                }
-            }
-            catch (WatchLaggedException)
-            {
-                // Missed changes cannot be recovered.
-            }
+            Publish(change);
         }
     }
 

@@ -17,23 +17,12 @@ internal static class LockLoop
         CancellationToken cancellation
     )
     {
+        using var feed = new StoreFeed(store);
         while (true)
         {
-            using var watch = store.Watch();
-            var view = watch.Start;
-            try
-            {
-                while (true)
-                {
-                    Follow(view, keys);
-                    await RewrapAsync(keys.DataKeys, rewrap, cancellation);
-                    view = (await watch.Commits.ReadAsync(cancellation)).View;
-                }
-            }
-            catch (WatchLaggedException)
-            {
-                // Start over with a new view.
-            }
+            Follow(feed.View, keys);
+            await RewrapAsync(keys.DataKeys, rewrap, cancellation);
+            await feed.AdvanceAsync(cancellation);
         }
     }
 

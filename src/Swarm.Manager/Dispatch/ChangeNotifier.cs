@@ -28,52 +28,51 @@ internal sealed class ChangeNotifier(
     internal async Task RunAsync(CancellationToken cancellation)
     {
         using var joins = time.CreateTimer(_ => NotifyOfJoins(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        while (!cancellation.IsCancellationRequested)
+        using var feed = new StoreFeed(store);
+        bool affectsProxy,
+            affectsImages,
+            affectsVolumes;
+        Begin(feed.View);
+        while (true)
         {
-            using var watch = store.Watch();
-            _networks = tables.Take().ByNetwork;
-            proxy.Update(watch.Start);
-            images.Update(watch.Start);
-            volumes.Update(watch.Start);
-            NotifyAll();
-            try
+            await feed.WaitAsync(cancellation);
+            (affectsProxy, affectsImages, affectsVolumes) = (false, false, false);
+            feed.Read(Observe, gap => Begin(gap.View));
+            if (affectsProxy && proxy.Update(feed.View))
             {
-                while (await watch.Commits.WaitToReadAsync(cancellation))
-                {
-                    StoreView? forProxy = null;
-                    StoreView? forImages = null;
-                    StoreView? forVolumes = null;
-                    while (watch.Commits.TryRead(out var commit))
-                    {
-                        Notify(commit);
-                        forProxy = forProxy is not null || proxy.IsAffectedBy(commit) ? commit.View : null;
-                        forImages = commit.Changes.Any(change => change.Table == TableKind.Service) ? commit.View : forImages;
-                        forVolumes = commit.Changes.Any(change => change.Table != TableKind.Task) ? commit.View : forVolumes;
-                    }
-
-                    if (forProxy is not null && proxy.Update(forProxy))
-                    {
-                        NotifyAll();
-                    }
-
-                    if (forImages is not null && images.Update(forImages))
-                    {
-                        NotifyAll();
-                    }
-
-                    if (forVolumes is not null && volumes.Update(forVolumes))
-                    {
-                        NotifyAll();
-                    }
-
-                    NotifyNetworks(joins);
-                }
+                NotifyAll();
             }
-            catch (WatchLaggedException)
+
+            if (affectsImages && images.Update(feed.View))
             {
-                // Nothing is lost: all sessions are woken, and each compares its state with the newest view.
+                NotifyAll();
             }
+
+            if (affectsVolumes && volumes.Update(feed.View))
+            {
+                NotifyAll();
+            }
+
+            NotifyNetworks(joins);
         }
+
+        void Observe(StoreCommit commit)
+        {
+            Notify(commit);
+            affectsProxy = affectsProxy || proxy.IsAffectedBy(commit);
+            affectsImages |= commit.Changes.Any(change => change.Table == TableKind.Service);
+            affectsVolumes |= commit.Changes.Any(change => change.Table != TableKind.Task);
+        }
+    }
+
+    /// <summary>Wakes all sessions, and each compares its state with the newest view.</summary>
+    private void Begin(StoreView view)
+    {
+        _networks = tables.Take().ByNetwork;
+        proxy.Update(view);
+        images.Update(view);
+        volumes.Update(view);
+        NotifyAll();
     }
 
     private void Notify(StoreCommit commit)

@@ -70,10 +70,10 @@ internal sealed partial class ContainerAttachments(IObjectStore store, Random ra
             );
         }
 
-        using var watch = store.Watch();
+        using var feed = new StoreFeed(store);
 
         // A previous request may have ended before the allocator decided.
-        var task = Find(watch.Start, nodeId, request.ContainerId, network.Id);
+        var task = Find(feed.View, nodeId, request.ContainerId, network.Id);
         if (task is not { Status.State: TaskState.New })
         {
             task = New(nodeId, request.ContainerId, network.Id, request.Addresses, request.Names) with { Id = NewId() };
@@ -84,7 +84,7 @@ internal sealed partial class ContainerAttachments(IObjectStore store, Random ra
             }
         }
 
-        var decided = await WaitForAllocatorAsync(watch, task.Id, cancellation);
+        var decided = await WaitForAllocatorAsync(feed, task.Id, cancellation);
         return decided.Status.State == TaskState.Running
             ? Answer(network, decided)
             : throw new RpcFault(RpcStatus.InvalidArgument, $"Could not attach to network {request.Network}: {decided.Status.Error}");
@@ -190,39 +190,34 @@ internal sealed partial class ContainerAttachments(IObjectStore store, Random ra
         throw NotSaved();
     }
 
-    private async Task<SwarmTask> WaitForAllocatorAsync(StoreWatch watch, string taskId, CancellationToken cancellation)
+    private async Task<SwarmTask> WaitForAllocatorAsync(StoreFeed feed, string taskId, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        SwarmTask? decided = null;
         try
         {
-            while (await watch.Commits.WaitToReadAsync(linked.Token))
-            {
-                while (watch.Commits.TryRead(out var commit))
-                {
-                    if (
-                        commit
-                            .Changes.Select(change => change.New)
-                            .OfType<SwarmTask>()
-                            .FirstOrDefault(task => task.Id == taskId && task.Status.State != TaskState.New) is
-                        { } decided
-                    )
-                    {
-                        return decided;
-                    }
-                }
-            }
-        }
-        catch (WatchLaggedException)
-        {
-            // The caller retries and then gets the attachment that exists by then.
+            await feed.FollowUntilAsync(
+                () => decided is not null,
+                commit => Observe(commit.View.Tasks.Find(taskId)),
+                // A rejected attachment is deleted at once, so a gap can hide the reason. The caller's next attempt gets it.
+                gap => Observe(decided ?? gap.View.Tasks.Find(taskId) ?? throw NotSaved()),
+                linked.Token
+            );
+            return decided!;
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            // The allocator has not decided in time.
+            throw NotSaved();
         }
 
-        throw NotSaved();
+        void Observe(SwarmTask? task)
+        {
+            if (task is { Status.State: not TaskState.New })
+            {
+                decided ??= task;
+            }
+        }
     }
 
     private SwarmTask New(

@@ -20,7 +20,7 @@ internal sealed class NetworkTables(IObjectStore store) : IDisposable
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(long From, long To, string NetworkId), NetworkChange> _changes = [];
-    private StoreWatch? _watch;
+    private StoreFeed? _feed;
     private bool _ended;
     private NetworkTablesBuilder? _builder;
     private NetworkSnapshot _snapshot = new(StoreView.Empty, ImmutableDictionary<string, NetworkTable>.Empty);
@@ -72,41 +72,19 @@ internal sealed class NetworkTables(IObjectStore store) : IDisposable
         lock (_lock)
         {
             _ended = true;
-            _watch?.Dispose();
+            _feed?.Dispose();
         }
     }
 
     private void CatchUp()
     {
-        if (_watch is null || _builder is null)
+        _feed ??= new StoreFeed(store);
+        _feed.AwaitDeliveries();
+        _feed.Read(commit => _builder?.Observe(commit), onGap: _ => _builder = null);
+        if (_builder is null || !ReferenceEquals(_feed.View, _snapshot.View))
         {
-            Begin();
+            _builder ??= new NetworkTablesBuilder(_feed.View);
+            _snapshot = _builder.Take(_feed.View, _snapshot);
         }
-
-        StoreView? view = null;
-        _watch!.AwaitDeliveries();
-        while (_watch.Commits.TryRead(out var commit))
-        {
-            _builder!.Observe(commit);
-            view = commit.View;
-        }
-
-        if (_watch.Commits.Completion.IsCompleted)
-        {
-            // The watch fell behind, or a snapshot replaced the store.
-            _watch.Dispose();
-            Begin();
-        }
-        else if (view is not null)
-        {
-            _snapshot = _builder!.Take(view, _snapshot);
-        }
-    }
-
-    private void Begin()
-    {
-        _watch = store.Watch();
-        _builder = new NetworkTablesBuilder(_watch.Start);
-        _snapshot = _builder.Take(_watch.Start, _snapshot);
     }
 }

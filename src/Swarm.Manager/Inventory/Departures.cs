@@ -47,11 +47,7 @@ internal static class Departures
     /// <summary>Waits for the moves away from a node that is about to be removed.</summary>
     internal static async Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation)
     {
-        using var watch = store.Watch();
-        if (!IsFree(watch.Start))
-        {
-            await watch.WaitForAsync(commit => IsFree(commit.View), RemovalPatience, time, cancellation);
-        }
+        await store.WaitUntilAsync(IsFree, RemovalPatience, time, cancellation);
 
         bool IsFree(StoreView view) =>
             UsedVolumes(new DataInventory(view), time.GetUtcNow()).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);

@@ -36,6 +36,20 @@ internal abstract class ControlLoop
         Begin(view);
     }
 
+    /// <summary>
+    /// Starts over after a gap. Each key keeps its next deadline, which frequent gaps would otherwise postpone for ever. Later ones are
+    /// dropped, because they would pile up.
+    /// </summary>
+    internal void Resume(StoreView view, TimeSpan elapsed)
+    {
+        var deadlines = _deadlines.UnorderedItems.OrderBy(deadline => deadline.Priority).ToList();
+        Reset(view, elapsed);
+        foreach (var (key, at) in deadlines)
+        {
+            MarkWithin(key, at - elapsed);
+        }
+    }
+
     internal void Decide(StoreView view, ChangeBatch batch, DateTimeOffset now, TimeSpan elapsed)
     {
         _elapsed = elapsed;

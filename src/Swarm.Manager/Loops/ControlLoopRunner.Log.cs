@@ -5,7 +5,7 @@ namespace Swarm.Manager.Loops;
 
 internal sealed partial class ControlLoopRunner
 {
-    [LoggerMessage(4001, LogLevel.Information, "The {Loop} fell behind the store; restarting it from a new view")]
+    [LoggerMessage(4001, LogLevel.Debug, "The {Loop} fell behind the store; it continues from a new view")]
     private partial void LogLagged(string loop);
 
     [LoggerMessage(4003, LogLevel.Debug, "A decision of the {Loop} was not committed: {Status} {ObjectId}")]

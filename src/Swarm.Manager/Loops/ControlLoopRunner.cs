@@ -23,42 +23,22 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     internal Task RunAsync(ControlLoop loop, CancellationToken cancellation) =>
-        supervisor.RunAsync(new(loop.Name, token => WatchAsync(loop, token)), Pause, cancellation);
+        supervisor.RunAsync(new(loop.Name, token => FollowAsync(loop, token)), Pause, cancellation);
 
-    private async Task WatchAsync(ControlLoop loop, CancellationToken cancellation)
+    private async Task FollowAsync(ControlLoop loop, CancellationToken cancellation)
     {
-        while (true)
-        {
-            try
-            {
-                using var watch = store.Watch();
-                await FollowAsync(loop, watch, cancellation);
-            }
-            catch (WatchLaggedException)
-            {
-                LogLagged(loop.Name);
-            }
-        }
-    }
-
-    private async Task FollowAsync(ControlLoop loop, StoreWatch watch, CancellationToken cancellation)
-    {
-        var (view, term) = (watch.Start, store.Leadership.Term);
-        var start = time.GetTimestamp();
-        loop.Reset(view, TimeSpan.Zero);
+        using var feed = new StoreFeed(store);
+        var (start, term) = (time.GetTimestamp(), store.Leadership.Term);
+        loop.Reset(feed.View, TimeSpan.Zero);
         var limit = StoreTransaction.MaxChanges;
         var rejections = 0;
-        Task<bool>? arrival = null;
+        Task? arrival = null;
         Task? signal = null;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            while (watch.Commits.TryRead(out var commit))
-            {
-                loop.Observe(commit);
-                view = commit.View;
-            }
-
+            feed.Read(loop.Observe, Resume);
+            var view = feed.View;
             if (loop.WakeUp?.TryReset() == true)
             {
                 loop.WokenUp(view);
@@ -99,18 +79,20 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
                 await Delay(rest < Pause ? rest : Pause, cancellation);
             }
 
-            arrival ??= ReadableAsync(watch, cancellation);
+            arrival ??= ReadableAsync(feed, cancellation);
             signal = signal is { IsCompleted: false } ? signal : loop.WakeUp?.WaitAsync(cancellation);
             await WaitAsync(signal is null ? arrival : Task.WhenAny(arrival, signal), loop.NextDeadline - time.GetElapsedTime(start));
             if (arrival.IsCompleted)
             {
-                if (!await arrival)
-                {
-                    return;
-                }
-
+                await arrival;
                 arrival = null;
             }
+        }
+
+        void Resume(StoreGap gap)
+        {
+            LogLagged(loop.Name);
+            loop.Resume(gap.View, time.GetElapsedTime(start));
         }
     }
 
@@ -140,8 +122,7 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
     /// <summary>
     /// Waits for commits. Avoids AsTask, whose continuations leave the scheduler that the simulator relies on.
     /// </summary>
-    private static async Task<bool> ReadableAsync(StoreWatch watch, CancellationToken cancellation) =>
-        await watch.Commits.WaitToReadAsync(cancellation);
+    private static async Task ReadableAsync(StoreFeed feed, CancellationToken cancellation) => await feed.WaitAsync(cancellation);
 
     private Task Delay(TimeSpan wait, CancellationToken cancellation) => Task.Delay(wait, time, cancellation);
 }

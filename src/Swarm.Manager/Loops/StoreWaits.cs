@@ -8,7 +8,34 @@ internal static class StoreWaits
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Waits for a relevant commit. Returns false if the time has passed without one.</summary>
+    /// <summary>Waits until a condition holds. Returns false if the time has passed before that.</summary>
+    internal static async Task<bool> WaitUntilAsync(
+        this IObjectStore store,
+        Func<StoreView, bool> holds,
+        TimeSpan limit,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        using var feed = new StoreFeed(store);
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            while (!holds(feed.View))
+            {
+                await feed.AdvanceAsync(either.Token);
+            }
+
+            return true;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Waits for a relevant commit or a gap. Returns false if the time has passed without one.</summary>
     internal static async Task<bool> WaitForAsync(
         this StoreWatch watch,
         Func<StoreCommit, bool> isRelevant,

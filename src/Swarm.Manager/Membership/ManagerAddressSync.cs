@@ -13,33 +13,34 @@ public sealed class ManagerAddressSync(IObjectStore store, PeerAddressBook book)
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
-        {
-            using var watch = store.Watch();
-            // Only add missing addresses: the store may lag behind the address of a peer that has called in the
-            // meantime.
-            foreach (var node in watch.Start.Nodes)
-            {
-                if (node.Manager is { } manager && !book.Addresses.ContainsKey(node.Id))
-                {
-                    book.Set(node.Id, book.Find(node.Id) ?? manager.Address);
-                }
-            }
+        using var feed = new StoreFeed(store);
+        AddMissing(feed.View);
+        await feed.FollowAsync(commit => Update(commit.Changes), Resume, cancellation);
+    }
 
-            try
+    private void Resume(StoreGap gap)
+    {
+        Update(gap.ChangesOf(view => view.Nodes).Where(change => change.Old is not null));
+        AddMissing(gap.View);
+    }
+
+    /// <summary>Keeps known addresses: the store may lag behind the address of a peer that has called in the meantime.</summary>
+    private void AddMissing(StoreView view)
+    {
+        foreach (var node in view.Nodes)
+        {
+            if (node.Manager is { } manager && !book.Addresses.ContainsKey(node.Id))
             {
-                await foreach (var commit in watch.Commits.ReadAllAsync(cancellation))
-                {
-                    foreach (var change in commit.Changes.Where(change => change.Table == TableKind.Node))
-                    {
-                        Update((Node?)change.Old, (Node?)change.New);
-                    }
-                }
+                book.Set(node.Id, book.Find(node.Id) ?? manager.Address);
             }
-            catch (WatchLaggedException)
-            {
-                // Start again from a new view.
-            }
+        }
+    }
+
+    private void Update(IEnumerable<StoreChange> changes)
+    {
+        foreach (var change in changes.Where(change => change.Table == TableKind.Node))
+        {
+            Update((Node?)change.Old, (Node?)change.New);
         }
     }
 

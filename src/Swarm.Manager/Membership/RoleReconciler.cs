@@ -33,22 +33,7 @@ public sealed class RoleReconciler(
     /// <summary>Runs while this node is the leader, until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
-        {
-            using var watch = store.Watch();
-            try
-            {
-                await WatchAsync(watch, cancellation);
-            }
-            catch (WatchLaggedException)
-            {
-                // Start again from a new view.
-            }
-        }
-    }
-
-    private async Task WatchAsync(StoreWatch watch, CancellationToken cancellation)
-    {
+        using var feed = new StoreFeed(store);
         var removed = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
@@ -57,7 +42,7 @@ public sealed class RoleReconciler(
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, retry.Token);
             try
             {
-                await UntilNodesChangeAsync(watch, removed, linked.Token);
+                await UntilNodesChangeAsync(feed, removed, linked.Token);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -66,13 +51,21 @@ public sealed class RoleReconciler(
         }
     }
 
-    private static async Task UntilNodesChangeAsync(StoreWatch watch, HashSet<string> removed, CancellationToken cancellation)
+    private static Task UntilNodesChangeAsync(StoreFeed feed, HashSet<string> removed, CancellationToken cancellation)
     {
-        while (true)
+        var changed = false;
+        return feed.FollowUntilAsync(() => changed, commit => Observe(commit.Changes), Resume, cancellation);
+
+        // The last pass may have acted on a role that changed and changed back within the gap.
+        void Resume(StoreGap gap)
         {
-            var commit = await watch.Commits.ReadAsync(cancellation);
-            var changed = false;
-            foreach (var change in commit.Changes)
+            changed = true;
+            Observe(gap.ChangesOf(view => view.Nodes));
+        }
+
+        void Observe(IEnumerable<StoreChange> changes)
+        {
+            foreach (var change in changes)
             {
                 if (change.Table == TableKind.Node)
                 {
@@ -82,11 +75,6 @@ public sealed class RoleReconciler(
                         removed.Add(change.Object.Id);
                     }
                 }
-            }
-
-            if (changed)
-            {
-                return;
             }
         }
     }

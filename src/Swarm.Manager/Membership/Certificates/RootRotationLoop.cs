@@ -17,31 +17,15 @@ public sealed class RootRotationLoop(IObjectStore store, TimeProvider time, ILog
     /// <summary>Runs while this node is the leader, until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        using var feed = new StoreFeed(store);
         while (true)
         {
-            using var watch = store.Watch();
-            var view = watch.Start;
-            try
+            while (!await TryFinishAsync(store.View, cancellation))
             {
-                while (true)
-                {
-                    while (!await TryFinishAsync(view, cancellation))
-                    {
-                        await Task.Delay(Pause, time, cancellation);
-                        view = store.View;
-                    }
+                await Task.Delay(Pause, time, cancellation);
+            }
 
-                    view = (await watch.Commits.ReadAsync(cancellation)).View;
-                    while (watch.Commits.TryRead(out var commit))
-                    {
-                        view = commit.View;
-                    }
-                }
-            }
-            catch (WatchLaggedException)
-            {
-                // Start again from a new view.
-            }
+            await feed.AdvanceAsync(cancellation);
         }
     }
 

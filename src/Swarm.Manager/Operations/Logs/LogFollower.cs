@@ -9,7 +9,7 @@ namespace Swarm.Manager.Logs;
 /// <summary>
 /// Merges the lines that log pumps deliver after the existing ones, and starts a pump for each new task.
 /// </summary>
-internal sealed class LogFollower(LogSelection selection, IObjectStore store, StoreWatch watch, Func<SwarmTask, LogPump> start)
+internal sealed class LogFollower(LogSelection selection, IObjectStore store, Func<SwarmTask, LogPump> start)
 {
     /// <summary>Maximum number of batches, across all tasks, that wait for the reader.</summary>
     private const int MaxWaiting = 4;
@@ -40,54 +40,22 @@ internal sealed class LogFollower(LogSelection selection, IObjectStore store, St
 
     private async Task WatchAsync(CancellationToken cancellation)
     {
-        var current = watch;
         try
         {
-            StartNew(selection.All(watch.Start), cancellation);
-            var view = watch.Start;
-            while (!selection.IsOver(view))
-            {
-                try
-                {
-                    if (!await current.Commits.WaitToReadAsync(cancellation))
-                    {
-                        break;
-                    }
-
-                    while (current.Commits.TryRead(out var commit))
-                    {
-                        view = commit.View;
-                        StartNew(commit.Changes.Select(change => change.New).OfType<SwarmTask>().Where(selection.Has), cancellation);
-                    }
-                }
-                catch (WatchLaggedException)
-                {
-                    DisposeNew(current);
-                    current = store.Watch();
-                    view = current.Start;
-                    StartNew(selection.All(view), cancellation);
-                }
-            }
-
+            using var feed = new StoreFeed(store);
+            StartNew(selection.All(feed.View), cancellation);
+            await feed.FollowUntilAsync(
+                () => selection.IsOver(feed.View),
+                commit => StartNew(commit.Changes.Select(change => change.New).OfType<SwarmTask>().Where(selection.Has), cancellation),
+                gap => StartNew(selection.All(gap.View), cancellation),
+                cancellation
+            );
             await Task.WhenAll(_forwards);
             _batches.Writer.TryComplete();
         }
         catch (Exception failure)
         {
             _batches.Writer.TryComplete(failure);
-        }
-        finally
-        {
-            DisposeNew(current);
-        }
-    }
-
-    /// <summary>Disposes a watch that this object has opened. The initial one is disposed by its owner.</summary>
-    private void DisposeNew(StoreWatch current)
-    {
-        if (current != watch)
-        {
-            current.Dispose();
         }
     }
 

@@ -56,13 +56,13 @@ public sealed class TaskLogs(IObjectStore store, INodeWorkClient client, TimePro
     )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var watch = options.Follow ? store.Watch() : null;
+        var local = options.Follow ? store.View : null;
         var pumps = new List<LogPump>();
         var runs = new List<Task>();
         LogFollower? follower = null;
         try
         {
-            foreach (var task in selection.All(watch?.Start ?? await store.ReadAsync(cancellation)).Where(LogSelection.HasLog))
+            foreach (var task in selection.All(local ?? await store.ReadAsync(cancellation)).Where(LogSelection.HasLog))
             {
                 pumps.Add(Start(task));
             }
@@ -85,9 +85,9 @@ public sealed class TaskLogs(IObjectStore store, INodeWorkClient client, TimePro
                 }
             }
 
-            if (watch is not null)
+            if (options.Follow)
             {
-                follower = new LogFollower(selection, store, watch, Start);
+                follower = new LogFollower(selection, store, Start);
                 await foreach (var (pump, batch) in follower.ReadAsync(pumps, stop.Token))
                 {
                     ReadOnlyMemory<byte> lines = batch.Lines;

@@ -22,25 +22,23 @@ public sealed class TaskStatistics
 
     public async Task RunAsync(IObjectStore store, CancellationToken cancellation)
     {
-        while (true)
-        {
-            using var watch = store.Watch();
-            foreach (var id in _restarts.Keys.Where(id => watch.Start.Services.Find(id) is null))
-            {
-                _restarts.TryRemove(id, out _);
-            }
+        using var feed = new StoreFeed(store);
+        ForgetRemoved(feed.View);
+        await feed.FollowAsync(Count, Resume, cancellation);
+    }
 
-            try
-            {
-                await foreach (var commit in watch.Commits.ReadAllAsync(cancellation))
-                {
-                    Count(commit);
-                }
-            }
-            catch (WatchLaggedException)
-            {
-                // Missed commits stay uncounted.
-            }
+    /// <summary>Counts what the tasks still show. The states that they passed within the gap stay uncounted.</summary>
+    private void Resume(StoreGap gap)
+    {
+        Count(new StoreCommit(gap.View, [.. gap.ChangesOf(view => view.Tasks)]));
+        ForgetRemoved(gap.View);
+    }
+
+    private void ForgetRemoved(StoreView view)
+    {
+        foreach (var id in _restarts.Keys.Where(id => view.Services.Find(id) is null))
+        {
+            _restarts.TryRemove(id, out _);
         }
     }
 

@@ -56,6 +56,10 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
         }
     }
 
+    /// <summary>Continues the traces after a gap. The states that tasks passed within it get no spans.</summary>
+    internal void Resume(StoreGap gap) =>
+        Observe(new StoreCommit(gap.View, [.. gap.ChangesOf(view => view.Services), .. gap.ChangesOf(view => view.Tasks)]));
+
     /// <summary>Ends the spans that are older than <see cref="MaxDuration"/>.</summary>
     internal void Expire(StoreView view, DateTimeOffset now)
     {
@@ -139,10 +143,14 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
         if (old is null && _tasks.Count < MaxTasks)
         {
             var parent = _changes.GetValueOrDefault(task.ServiceId)?.Key;
-            var span = new TraceSpan(parent ?? task.Id, task.Id, parent, task.Restarts > 0 ? "task restart" : "task start", now, now);
-            _tasks[task.Id] = new StartingTask(span, task.Status.State, now);
+            var created = task.Meta.CreatedAt;
+            var span = new TraceSpan(parent ?? task.Id, task.Id, parent, task.Restarts > 0 ? "task restart" : "task start", created, now);
+
+            // After a gap, a task can be past its start when it is first seen.
+            _tasks[task.Id] = new StartingTask(span, task.Status.State < TaskState.Running ? task.Status.State : TaskState.New, created);
         }
-        else if (_tasks.TryGetValue(task.Id, out var starting) && task.Status.State != starting.State)
+
+        if (_tasks.TryGetValue(task.Id, out var starting) && task.Status.State != starting.State)
         {
             if (task.Status.State >= TaskState.Running)
             {

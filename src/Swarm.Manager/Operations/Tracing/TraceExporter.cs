@@ -34,31 +34,22 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
     /// <summary>Derives spans from commits until cancelled.</summary>
     public async Task CollectAsync(CancellationToken cancellation)
     {
+        using var feed = new StoreFeed(store);
+        var traces = new ServiceTraces(span =>
+        {
+            if (store.Leadership.IsLeader)
+            {
+                _queue.Writer.TryWrite(span);
+            }
+        });
         while (true)
         {
-            using var watch = store.Watch();
-            var traces = new ServiceTraces(span =>
+            await feed.WaitAsync(cancellation);
+            do
             {
-                if (store.Leadership.IsLeader)
-                {
-                    _queue.Writer.TryWrite(span);
-                }
-            });
-            try
-            {
-                while (await watch.Commits.WaitToReadAsync(cancellation))
-                {
-                    do
-                    {
-                        await ObserveAsync(watch, traces, cancellation);
-                        traces.Expire(store.View, time.GetUtcNow());
-                    } while (!traces.IsIdle);
-                }
-            }
-            catch (WatchLaggedException)
-            {
-                // The open spans have missed commits, and are dropped.
-            }
+                await ObserveAsync(feed, traces, cancellation);
+                traces.Expire(store.View, time.GetUtcNow());
+            } while (!traces.IsIdle);
         }
     }
 
@@ -117,16 +108,13 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
     }
 
     /// <summary>Passes commits on for one <see cref="ExpiryInterval"/>.</summary>
-    private async Task ObserveAsync(StoreWatch watch, ServiceTraces traces, CancellationToken cancellation)
+    private async Task ObserveAsync(StoreFeed feed, ServiceTraces traces, CancellationToken cancellation)
     {
         using var interval = new CancellationTokenSource(ExpiryInterval, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(interval.Token, cancellation);
         try
         {
-            await foreach (var commit in watch.Commits.ReadAllAsync(either.Token))
-            {
-                traces.Observe(commit);
-            }
+            await feed.FollowAsync(traces.Observe, traces.Resume, either.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -66,6 +66,18 @@ public sealed class ServiceTracesTests : IDisposable
         Assert.Equal(["service create", "task restart"], Spans().Where(span => span.Parent is null).Select(span => span.Name));
     }
 
+    [Fact]
+    public void Creation_within_a_gap_still_gets_its_trace()
+    {
+        _cluster.Create(new ServiceSpec { Replicas = 2 });
+
+        _traces.Resume(new StoreGap(_watch.Start, _cluster.Loops.View));
+
+        var root = Assert.Single(_spans, span => span.Parent is null);
+        Assert.Equal(2, _spans.Count(span => span.Parent == root.Key));
+        Assert.True(_traces.IsIdle);
+    }
+
     private List<TraceSpan> Spans()
     {
         while (_watch.Commits.TryRead(out var commit))

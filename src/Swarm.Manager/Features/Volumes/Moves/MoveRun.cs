@@ -291,17 +291,6 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         };
     }
 
-    private async Task<bool> WaitUntilAsync(Func<StoreView, bool> holds, TimeSpan limit, CancellationToken cancellation)
-    {
-        do
-        {
-            using var watch = store.Watch();
-            if (!holds(watch.Start) && !await watch.WaitForAsync(commit => holds(commit.View), limit, time, cancellation))
-            {
-                return false;
-            }
-        } while (!holds(store.View));
-
-        return true;
-    }
+    private Task<bool> WaitUntilAsync(Func<StoreView, bool> holds, TimeSpan limit, CancellationToken cancellation) =>
+        store.WaitUntilAsync(holds, limit, time, cancellation);
 }
