@@ -35,6 +35,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["stack"] = OnEach(StackBenchmark.MeasureAsync),
     ["orchestration"] = OnEach(OrchestrationBenchmark.MeasureAsync),
     ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
+    ["join"] = InTurns(contenders.Take(1), JoinBenchmark.MeasureAsync),
     ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),
     ["large"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureLargeAsync),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
