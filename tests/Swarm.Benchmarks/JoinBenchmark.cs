@@ -20,7 +20,12 @@ internal static class JoinBenchmark
             foreach (var manager in new[] { "second", "third" })
             {
                 var (watch, longest) = (Stopwatch.StartNew(), 0.0);
-                var joining = lab.AddAsync(LabRole.Manager, new LabOptions { Binary = contender.Binary, Busybox = null }, _ => { }, default);
+                var joining = lab.AddAsync(
+                    LabRole.Manager,
+                    new LabOptions { Binary = contender.Binary, Busybox = null },
+                    _ => { },
+                    default
+                );
                 while (!joining.IsCompleted)
                 {
                     longest = Math.Max(longest, await WriteAsync());

@@ -34,6 +34,19 @@ public sealed class CompactionRuleTests
     }
 
     [Fact]
+    public async Task A_follower_stops_when_the_leader_contradicts_an_entry_within_its_snapshot()
+    {
+        await using var cluster = await WithStoppedFollowerAsync();
+        await cluster.RestartAsync("c");
+        await cluster.Until(() => cluster["c"].View.Nodes.Count == _written);
+        var recovered = new ScriptedManager("b", term: 2);
+
+        await Assert.ThrowsAsync<IOException>(() => recovered.AppendAsync(cluster["c"], after: (1, 1), commit: 2, recovered.NoOp));
+
+        Assert.True(cluster.Raft("c").Diverged.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_snapshot_brings_the_membership_whose_entry_it_replaces()
     {
         await using var cluster = await WithStoppedFollowerAsync();

@@ -189,6 +189,21 @@ public sealed class PeerGuardTests
     }
 
     [Fact]
+    public async Task A_member_that_returns_on_a_link_of_five_megabits_catches_up()
+    {
+        var follower = new Follower { FailAfter = 0, Travel = bytes => _time.Advance(TimeSpan.FromSeconds(bytes * 8 / 5e6)) };
+        using var peer = Peer(follower);
+        await Assert.ThrowsAsync<MemberUnavailableException>(AppendAsync);
+
+        follower.FailAfter = int.MaxValue;
+        await AppendAsync();
+
+        Assert.Equal(3, follower.Last);
+
+        Task AppendAsync() => peer.AppendEntriesAsync<CoreEntry, CoreEntry[]>(1, Entries(3, 1_000_000), 0, 0, 3, CancellationToken.None);
+    }
+
+    [Fact]
     public async Task A_call_that_was_queued_for_a_removed_member_ends_normally()
     {
         var peer = Peer(new Follower { FailAfter = 0 });
@@ -228,7 +243,8 @@ public sealed class PeerGuardTests
     {
         internal List<int> Sizes { get; } = [];
         internal long Last { get; private set; }
-        internal int FailAfter { get; init; } = int.MaxValue;
+        internal int FailAfter { get; set; } = int.MaxValue;
+        internal Action<int> Travel { get; init; } = _ => { };
         internal bool Wiped { get; set; }
 
         public Task<ReadOnlyMemory<byte>> CallAsync(string nodeId, ReadOnlyMemory<byte> request, CancellationToken cancellation)
@@ -238,6 +254,8 @@ public sealed class PeerGuardTests
                 throw new IOException("lost");
             }
 
+            Travel(request.Length);
+            cancellation.ThrowIfCancellationRequested();
             Sizes.Add(request.Length);
             var reader = new WireReader(request[1..]);
             var append = AppendRequest.Read(ref reader);

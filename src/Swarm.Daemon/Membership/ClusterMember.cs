@@ -62,7 +62,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _tls = new AgentTls(NodeTls.Of(parts.Credentials.Current));
         _renewal = new CertificateRenewal(
             parts.Credentials,
-            NodeRenewal.Create(() => _role.Manager?.Authority, channels, book, parts),
+            NodeRenewal.Create(OwnAuthority, channels, book, parts),
             parts.Random,
             parts.Time,
             parts.Loggers.CreateLogger<CertificateRenewal>()
@@ -327,6 +327,10 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _role.Dispose();
         _writes.Conditions.Close();
     }
+
+    /// <summary>A manager whose replica lacks its own promotion must ask the others, even if its certificate has expired.</summary>
+    private NodeCertificateAuthority? OwnAuthority() =>
+        Manager is { } manager && manager.Store.View.Nodes.Find(Identity.NodeId)?.Role == NodeRole.Manager ? manager.Authority : null;
 
     private NodeProxy StartProxy(ProxyHost host)
     {

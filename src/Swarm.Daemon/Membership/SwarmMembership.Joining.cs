@@ -1,4 +1,5 @@
 using Swarm.Api;
+using Swarm.Api.Membership;
 using Swarm.Engine;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -24,14 +25,18 @@ internal sealed partial class SwarmMembership
         }
 
         using var changeLock = await BeginChangeAsync(cancellation);
-        if (_member is { Identity.Role: NodeRole.Manager } unfinished && JoinIntent.Matches(directory, request))
+        if (JoinIntent.Matches(directory, request))
         {
-            if (!await TryFinishJoinAsync(unfinished, cancellation))
+            if (_locked is not null)
             {
-                throw StillJoining("it has no vote yet");
+                throw new EngineException(503, SwarmLocked.Text);
             }
 
-            return;
+            if (_member is { } unfinished)
+            {
+                await ResumeJoinAsync(unfinished, request, cancellation);
+                return;
+            }
         }
 
         EnsureNotInSwarm();
@@ -40,7 +45,7 @@ internal sealed partial class SwarmMembership
         try
         {
             member = await BeginJoinAsync(request, cancellation);
-            if (await TryFinishJoinAsync(member, cancellation))
+            if (await TryFinishJoinAsync(member, request, cancellation))
             {
                 return;
             }
@@ -98,10 +103,28 @@ internal sealed partial class SwarmMembership
         return await EnterAsync(PartsOf(record, keys), RaftBootstrap.Join, static _ => Task.CompletedTask, cancellation);
     }
 
-    /// <summary>Returns false if a manager has not got its vote in time.</summary>
-    private async Task<bool> TryFinishJoinAsync(ClusterMember member, CancellationToken cancellation)
+    private async Task ResumeJoinAsync(ClusterMember member, SwarmJoin request, CancellationToken cancellation)
     {
-        if (member.Identity.Role == NodeRole.Manager)
+        var isFinished = await TryFinishJoinAsync(member, request, cancellation);
+        if (member.Identity is { Role: NodeRole.Worker, NodeId: var id })
+        {
+            throw new EngineException(
+                503,
+                $"This node is already part of the swarm as a worker. Run on a manager: swarm node promote {id}"
+            );
+        }
+
+        if (!isFinished)
+        {
+            throw StillJoining("it has no vote yet");
+        }
+    }
+
+    /// <summary>Returns false if a manager has not got its vote in time.</summary>
+    private async Task<bool> TryFinishJoinAsync(ClusterMember member, SwarmJoin request, CancellationToken cancellation)
+    {
+        // The role does not tell: a new leader demotes a manager that was being added, and promotes it again.
+        if (JoinIntent.Matches(directory, request))
         {
             await member.Admitted.WaitAsync(JoinTimeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
@@ -120,6 +143,11 @@ internal sealed partial class SwarmMembership
     /// <summary>Returns once the leader has made this node a worker. Only that proves that no quorum will need its log.</summary>
     private async Task WithdrawAsync(ClusterMember member, CancellationToken cancellation)
     {
+        if (member.Manager?.Store.Consensus.Members.Count > 0)
+        {
+            throw StillJoining("a leader has begun to send it the state");
+        }
+
         try
         {
             if (!await member.WithdrawAsync(cancellation))

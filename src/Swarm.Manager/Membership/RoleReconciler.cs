@@ -146,6 +146,8 @@ public sealed class RoleReconciler(
 
     private async Task<bool> DemoteAsync(Node node, string self, CancellationToken cancellation)
     {
+        // A worker deletes its log, so no addition of it may still be in flight.
+        await StoreFaults.ReadAsync(store, cancellation);
         if (!await RemoveAsync(node.Id, self, cancellation))
         {
             return false;

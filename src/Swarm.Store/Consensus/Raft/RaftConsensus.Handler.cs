@@ -69,7 +69,7 @@ public sealed partial class RaftConsensus
 
         var append = ReadAppend(message);
         StopAtConflict(append.Term, append.PreviousIndex + 1, append.Entries.Select(entry => entry.Term));
-        if (append.PreviousIndex > 0 && _log.IsCovered(append.PreviousIndex))
+        if (append.PreviousIndex > 0 && _log.IsCovered(append.PreviousIndex) && append.PreviousTerm < _machine.Snapshot?.Term)
         {
             // That entry is committed, so it matches. The core compares it with the snapshot's last one (H14).
             append = append with { PreviousTerm = _machine.Snapshot!.Term };

@@ -32,6 +32,9 @@ internal sealed class RaftLimits(RaftOptions options)
     /// <summary>Bytes that TCP sends in the first round trip (RFC 6928). Later ones carry more.</summary>
     private const double BytesPerRoundTrip = 14_600;
 
+    /// <summary>A message must get through a link this slow. One that times out is only sent again.</summary>
+    private const double LeastBytesPerSecond = 500_000;
+
     private readonly ConcurrentDictionary<string, RoundTrips> _roundTrips = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private readonly RaftOptions _near = options;
@@ -50,7 +53,8 @@ internal sealed class RaftLimits(RaftOptions options)
     internal TimeSpan Delay => new(Volatile.Read(ref _delay));
 
     /// <summary>Returns the extra time for a message of this size, in addition to the timeout for small ones.</summary>
-    internal TimeSpan TransferTime(int bytes) => RoundTrip * (bytes / BytesPerRoundTrip);
+    internal TimeSpan TransferTime(int bytes) =>
+        (RoundTrip * (bytes / BytesPerRoundTrip)) + TimeSpan.FromSeconds(bytes / LeastBytesPerSecond);
 
     /// <summary>
     /// Returns the measurements of a node. They are kept while this process runs, so a member that is added again is

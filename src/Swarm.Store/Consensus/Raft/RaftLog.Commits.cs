@@ -70,6 +70,11 @@ internal sealed partial class RaftLog
                 return $"this manager has committed entry {index} of term {own}, but the leader has one of term {term} there";
             }
 
+            if (_machine.Snapshot is { } snapshot && index <= snapshot.Index && term > snapshot.Term)
+            {
+                return $"this manager has committed entry {index} by term {snapshot.Term}, but the leader has one of term {term} there";
+            }
+
             index++;
         }
 

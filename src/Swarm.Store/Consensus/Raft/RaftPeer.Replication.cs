@@ -51,7 +51,10 @@ internal sealed partial class RaftPeer
         {
             var message = AppendRequest.Begin(term, prevLogIndex, prevLogTerm, commitIndex);
             var first = next;
-            for (; next < entries.Count && (next == first || message.Written.Length < shared.Options.MaxAppendBytes); next++)
+
+            // A member that did not respond gets little time, so its first message has no entries.
+            var end = _status == ClusterMemberStatus.Unavailable ? next : entries.Count;
+            for (; next < end && (next == first || message.Written.Length < shared.Options.MaxAppendBytes); next++)
             {
                 var entry = entries[next];
                 var content = await entry.ToByteArrayAsync(token: token);
