@@ -192,6 +192,11 @@ public sealed partial class NodeAgent(
                 LogSessionEnded(error.Message);
                 NoteFailure(error);
                 SessionFailed?.Invoke();
+                if (error is RpcFault { IsCallerRemoved: true })
+                {
+                    tasks.StopAfterRemoval();
+                }
+
                 isRemoved = error is RpcFault { Status: RpcStatus.NotFound or RpcStatus.PermissionDenied };
                 if (isRemoved)
                 {
@@ -313,7 +318,8 @@ public sealed partial class NodeAgent(
             await ErrorOfAsync(restarts),
             cause,
         ];
-        if (causes.FirstOrDefault(one => one is not null and not OperationCanceledException) is { } first)
+        var removal = causes.FirstOrDefault(one => one is RpcFault { IsCallerRemoved: true });
+        if ((removal ?? causes.FirstOrDefault(one => one is not null and not OperationCanceledException)) is { } first)
         {
             throw first;
         }

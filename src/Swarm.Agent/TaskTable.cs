@@ -115,6 +115,26 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         );
     }
 
+    /// <summary>
+    /// Stops all tasks, because the cluster has removed this node. The containers stay, and with them their anonymous volumes. Later
+    /// assignments still apply, since a recovery can undo the removal.
+    /// </summary>
+    internal void StopAfterRemoval()
+    {
+        lock (_applying)
+        {
+            foreach (var id in Known().Where(_found.ContainsKey))
+            {
+                Begin(Leftover(id), _daemonStopping);
+            }
+
+            // Store the order first, so that the next daemon follows it without a manager.
+            List<TaskWorker> workers = [.. Known().Select(Find).OfType<TaskWorker>().Where(worker => !worker.IsToldToStop)];
+            context.Journal.Update([.. workers.Select(worker => worker.Task with { DesiredState = TaskState.Shutdown })], durable: true);
+            workers.ForEach(worker => worker.SetDesiredState(TaskState.Shutdown));
+        }
+    }
+
     private void ApplyLocked(Assignments assignments, long recoveries, CancellationToken daemonStopping)
     {
         context.Secrets.Apply(assignments);
@@ -255,19 +275,20 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
 
             // Create a worker for the unknown task, so that it removes what is left of it.
             LogUnknown(id);
-            Begin(
-                new SwarmTask
-                {
-                    Id = id,
-                    DesiredState = TaskState.Remove,
-                    Status = new() { State = TaskState.Shutdown },
-                },
-                daemonStopping
-            );
+            Begin(Leftover(id), daemonStopping);
         }
 
         Find(id)?.Forget();
     }
+
+    /// <summary>Stands for the task of a container that the journal lacks. Its worker stops the container.</summary>
+    private static SwarmTask Leftover(string id) =>
+        new()
+        {
+            Id = id,
+            DesiredState = TaskState.Remove,
+            Status = new() { State = TaskState.Shutdown },
+        };
 
     private TaskWorker? Find(string id)
     {

@@ -43,8 +43,10 @@ internal sealed partial class TaskWorker
     /// <summary>The task with this agent's status.</summary>
     internal SwarmTask Task => _task;
 
+    internal bool IsToldToStop => _stop.IsCancellationRequested;
+
     /// <summary>Whether the task has been told to stop, or has ended.</summary>
-    internal bool IsEnding => _stop.IsCancellationRequested || _task.Status.State.IsTerminal();
+    internal bool IsEnding => IsToldToStop || _task.Status.State.IsTerminal();
 
     /// <summary>Completes when the task has its final state and its container has stopped.</summary>
     internal Task EndedAsync(CancellationToken cancellation) => _ended.WaitAsync(cancellation);

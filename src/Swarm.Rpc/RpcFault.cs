@@ -34,4 +34,10 @@ public sealed class RpcFault(RpcStatus status, string message, string? leaderAdd
 
     /// <summary>Whether the other node runs an older version that lacks the call, so that a retry cannot help.</summary>
     public bool IsUnknownCall { get; init; }
+
+    /// <summary>
+    /// Whether the cluster has recorded the removal of the calling node. It is no status, because older nodes must still recognize the
+    /// refusal. Older managers never set it.
+    /// </summary>
+    public bool IsCallerRemoved { get; init; }
 }

@@ -177,7 +177,7 @@ public sealed class AgentSessionTests : IAsyncLifetime
     [Theory]
     [InlineData(RpcStatus.NotFound)]
     [InlineData(RpcStatus.PermissionDenied)] // its certificate is no longer accepted
-    public async Task Node_removed_from_the_cluster_is_notified_and_its_tasks_keep_running(RpcStatus refusal)
+    public async Task Node_that_is_refused_without_a_recorded_removal_is_notified_and_keeps_its_tasks(RpcStatus refusal)
     {
         _node.Manager.Assign(AgentNode.Assigned("t"));
         _node.Start();
@@ -187,6 +187,7 @@ public sealed class AgentSessionTests : IAsyncLifetime
         await _node.UntilAsync("the agent reports that its node was removed", () =>
             _node.ClusterUpdates.ToList().Exists(update => update.Removed)
         );
+        await _node.PassAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(["t"], _node.Containers.Running);
     }
 

@@ -23,6 +23,9 @@ internal sealed class ScriptedManager : IDispatcherClient
     /// <summary>How the managers refuse the node, if it is no longer a member of the cluster.</summary>
     public RpcStatus? Refusal { get; set; }
 
+    /// <summary>Whether the refusal says that the node was removed.</summary>
+    public bool KnowsRemoval { get; set; }
+
     /// <summary>Whether heartbeats are answered.</summary>
     public bool AnswersHeartbeats { get; set; } = true;
 
@@ -179,7 +182,7 @@ internal sealed class ScriptedManager : IDispatcherClient
     {
         if (Refusal is { } refusal)
         {
-            throw new RpcFault(refusal, "node n1 is not part of the swarm");
+            throw new RpcFault(refusal, "node n1 is not part of the swarm") { IsCallerRemoved = KnowsRemoval };
         }
 
         if (!IsReachable)

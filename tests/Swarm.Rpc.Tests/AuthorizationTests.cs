@@ -166,12 +166,13 @@ public sealed class AuthorizationTests : IAsyncLifetime
         var fault = await Assert.ThrowsAsync<RpcFault>(() =>
             channels.CallAsync(_address, RpcMethods.LeaveManager, new(), RpcLimits.CallTimeout, _cluster.Token)
         );
-        Assert.Equal(RpcStatus.PermissionDenied, fault.Status);
+        Assert.Equal((RpcStatus.PermissionDenied, false), (fault.Status, fault.IsCallerRemoved));
         await channels.CallAsync(_address, RpcMethods.Heartbeat, new(), RpcLimits.CallTimeout, _cluster.Token);
         _removed.Add("m2");
         fault = await Assert.ThrowsAsync<RpcFault>(() =>
             channels.CallAsync(_address, RpcMethods.Heartbeat, new(), RpcLimits.CallTimeout, _cluster.Token)
         );
+        Assert.Equal((RpcStatus.PermissionDenied, true), (fault.Status, fault.IsCallerRemoved));
         Assert.Contains("m2 was removed", fault.Message, StringComparison.Ordinal);
     }
 

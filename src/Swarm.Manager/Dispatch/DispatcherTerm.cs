@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
@@ -330,8 +331,11 @@ internal sealed class DispatcherTerm
         }
     }
 
-    private static RpcFault NotAMember(NodeIdentity caller) =>
-        new(RpcStatus.NotFound, $"node {caller.NodeId} is not part of the swarm: it was removed, or never joined");
+    private RpcFault NotAMember(NodeIdentity caller) =>
+        new(RpcStatus.NotFound, $"node {caller.NodeId} is not part of the swarm: it was removed, or never joined")
+        {
+            IsCallerRemoved = RemovedNodes.Contains(_store.View, caller.NodeId),
+        };
 
     private static string HostOf(string address)
     {

@@ -37,15 +37,19 @@ internal sealed class CallGate(TimeProvider time, Func<NodeIdentity, long, NodeS
             throw new RpcFault(RpcStatus.Unauthenticated, $"{method}: a node certificate of this cluster is required");
         }
 
-        if (policy != CallPolicy.Renewing && HasExpired(caller))
-        {
-            throw new RpcFault(RpcStatus.Unauthenticated, $"{method}: the certificate of node {identity.NodeId} has expired");
-        }
-
+        // A node that returns after its certificate has expired must learn of its removal too.
         var nodeStanding = standing(identity, caller.StoreIndex);
         if (nodeStanding == NodeStanding.Removed)
         {
-            throw new RpcFault(RpcStatus.PermissionDenied, $"{method}: node {identity.NodeId} was removed from this cluster");
+            throw new RpcFault(RpcStatus.PermissionDenied, $"{method}: node {identity.NodeId} was removed from this cluster")
+            {
+                IsCallerRemoved = true,
+            };
+        }
+
+        if (policy != CallPolicy.Renewing && HasExpired(caller))
+        {
+            throw new RpcFault(RpcStatus.Unauthenticated, $"{method}: the certificate of node {identity.NodeId} has expired");
         }
 
         return

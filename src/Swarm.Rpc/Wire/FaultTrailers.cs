@@ -12,6 +12,7 @@ internal static class FaultTrailers
 {
     private const string StatusKey = "swarm-status";
     private const string LeaderKey = "swarm-leader";
+    private const string RemovedKey = "swarm-removed";
 
     internal static RpcException ToException(RpcFault fault)
     {
@@ -19,6 +20,11 @@ internal static class FaultTrailers
         if (fault.LeaderAddress is { } leader)
         {
             trailers.Add(LeaderKey, leader);
+        }
+
+        if (fault.IsCallerRemoved)
+        {
+            trailers.Add(RemovedKey, "1");
         }
 
         return new RpcException(new Status(CodeOf(fault.Status), fault.Message), trailers);
@@ -31,7 +37,10 @@ internal static class FaultTrailers
             && Enum.IsDefined((RpcStatus)number)
         )
         {
-            return new RpcFault((RpcStatus)number, exception.Status.Detail, exception.Trailers.GetValue(LeaderKey));
+            return new RpcFault((RpcStatus)number, exception.Status.Detail, exception.Trailers.GetValue(LeaderKey))
+            {
+                IsCallerRemoved = exception.Trailers.GetValue(RemovedKey) == "1",
+            };
         }
 
         if (exception.StatusCode == StatusCode.Unimplemented)
