@@ -138,6 +138,22 @@ public sealed class MembershipRuleTests
         Assert.Contains("a fault of the transport", (await cluster.Run(cluster.Raft("b").Failed)).ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Requests_that_outlive_a_manager_are_refused_normally()
+    {
+        await using var cluster = await RaftTestCluster.FoundAsync("a", RaftTestCluster.WithoutElections);
+        await cluster.GrowAsync("b", "c");
+        var stopped = cluster.Raft("c");
+        cluster.Network.Detach("c");
+        await ConsensusContractTests.CommitAsync(cluster, "a", "missed");
+        var read = stopped.ReadBarrierAsync(CancellationToken.None).AsTask();
+
+        await cluster.StopAsync("c");
+
+        await Assert.ThrowsAsync<NoLeaderException>(() => read);
+        await Assert.ThrowsAsync<IOException>(() => Leader.AppendAsync(stopped, after: default, commit: 0));
+    }
+
     private static async Task RestartAsync(RaftTestCluster cluster, string id)
     {
         await cluster.StopAsync(id);

@@ -78,6 +78,18 @@ public sealed class UserFileTests : IDisposable
         Assert.Equal(4, _error.ToString().AsSpan().Count("https://bob:xxxxx@host/"));
     }
 
+    [Theory]
+    [InlineData("/no/such/file", LogLevel.Warning, false)]
+    [InlineData("/no/such/file", LogLevel.Error, true)]
+    [InlineData(null, LogLevel.Warning, true)]
+    public void Log_of_the_daemon_has_a_stack_trace_only_for_what_it_does_not_expect(string? path, LogLevel level, bool hasTrace)
+    {
+        var failure = Assert.ThrowsAny<Exception>(() => File.ReadAllText(path!));
+        new TextLogLines(TimeProvider.System).Write(new LogEntry<string>(level, "Agent", 7, "", failure, (text, _) => text), null, _error);
+        Assert.Contains(failure.Message, _error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(hasTrace, _error.ToString().Contains("   at System.", StringComparison.Ordinal));
+    }
+
     private Task<int> RunAsync(params string[] words) =>
         SwarmCommandLine.InvokeAsync(words, (_, _) => Task.FromResult(0), TextWriter.Null, _error);
 }

@@ -28,7 +28,7 @@ internal sealed class JsonLogLines(TimeProvider time) : ConsoleFormatter(Formatt
             writer.WriteString("module", entry.Category);
             if (entry.Exception is { } failure)
             {
-                writer.WriteString("error", UrlPasswords.Mask(failure.ToString()));
+                writer.WriteString("error", UrlPasswords.Mask(FailureText.Of(failure, entry.LogLevel)));
             }
 
             writer.WriteEndObject();

@@ -17,7 +17,12 @@ internal sealed class TextLogLines(TimeProvider time) : ConsoleFormatter(Formatt
     public override void Write<TState>(in LogEntry<TState> entry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
     {
         var now = time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        var message = entry.Formatter(entry.State, entry.Exception) + (entry.Exception is null ? "" : $" {entry.Exception}");
+        var message = entry.Formatter(entry.State, entry.Exception);
+        if (entry.Exception is { } failure)
+        {
+            message += $": {FailureText.Of(failure, entry.LogLevel)}";
+        }
+
         message = TerminalText.Printable(UrlPasswords.Mask(message));
         textWriter.WriteLine($"{now} {NameOf(entry.LogLevel)}: {entry.Category}[{entry.EventId.Id}] {message}");
     }

@@ -28,8 +28,7 @@ internal sealed partial class SwarmMembership
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
-            LogNotResumed(failure);
-            _error = WithWayBack(failure);
+            ReportNotResumed(failure);
             throw new EngineException(500, "swarm component could not be started: " + _error, failure);
         }
         finally
@@ -67,6 +66,14 @@ internal sealed partial class SwarmMembership
         member.StartWorking();
         member.SearchManagers(hints.Peers);
         _member = member;
+    }
+
+    private void ReportNotResumed(Exception failure)
+    {
+        var isExpected =
+            failure is UntrustedLogException or InvalidDataException or CryptographicException or IOException or EngineException;
+        LogNotResumed(failure.Message, isExpected ? null : failure);
+        _error = WithWayBack(failure);
     }
 
     /// <summary>A damaged log has its own advice, because putting back a copy of it could lose acknowledged writes.</summary>

@@ -127,8 +127,7 @@ internal sealed partial class SwarmMembership(
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             // The engine must keep running, and `swarm leave --force` must work. `info` shows the error.
-            LogNotResumed(failure);
-            _error = WithWayBack(failure);
+            ReportNotResumed(failure);
         }
     }
 
@@ -277,8 +276,8 @@ internal sealed partial class SwarmMembership(
         public void Dispose() => change.Release();
     }
 
-    [LoggerMessage(120, LogLevel.Error, "Could not resume membership in the swarm")]
-    private partial void LogNotResumed(Exception failure);
+    [LoggerMessage(120, LogLevel.Error, "Could not resume membership in the swarm: {Reason}")]
+    private partial void LogNotResumed(string reason, Exception? unexpected);
 
     [LoggerMessage(123, LogLevel.Warning, "This node's address changed from {Old} to {New}")]
     private partial void LogMoved(string old, string @new);

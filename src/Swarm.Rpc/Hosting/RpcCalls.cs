@@ -156,9 +156,9 @@ internal sealed partial class RpcCalls(
         {
             throw FaultTrailers.ToException(fault);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            throw FaultTrailers.ToException(Stopping());
+            throw FaultTrailers.ToException(Interrupted());
         }
     }
 
@@ -223,9 +223,9 @@ internal sealed partial class RpcCalls(
             {
                 throw FaultTrailers.ToException(fault);
             }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
             {
-                throw FaultTrailers.ToException(Stopping());
+                throw FaultTrailers.ToException(Interrupted());
             }
         });
 
@@ -276,13 +276,15 @@ internal sealed partial class RpcCalls(
         {
             throw FaultTrailers.ToException(fault);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            throw FaultTrailers.ToException(Stopping());
+            throw FaultTrailers.ToException(Interrupted());
         }
     }
 
-    private static RpcFault Stopping() => new(RpcStatus.Unavailable, "this node is stopping");
+    /// <summary>The end of the daemon, of its leadership or of the caller's session cancels a call.</summary>
+    private RpcFault Interrupted() =>
+        new(RpcStatus.Unavailable, stopping.IsCancellationRequested ? "this node is stopping" : "the call was interrupted, try again");
 
     private static T Available<T>(T? service)
         where T : class => service ?? throw new RpcFault(RpcStatus.Unavailable, "this node is not a swarm manager, or is still starting");

@@ -203,7 +203,7 @@ internal sealed class Forwarder : IAsyncDisposable
         {
             await _consensus.WaitForApplyAsync(index, linked.Token);
         }
-        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
             // The transaction is committed even if this replica is late or shutting down.
         }

@@ -23,6 +23,9 @@ internal sealed partial class LeadershipTracker(string nodeId, GuardedCluster cl
     /// <summary>Schedules another check of who the leader is.</summary>
     internal void Refresh() => _wakeUp.Set();
 
+    /// <summary>Lets requests that outlive the store find no leader. Call it when the loop has ended.</summary>
+    internal void End() => Publish(_current with { LeaderId = null, IsLeader = false });
+
     internal async Task RunAsync(CancellationToken cancellation)
     {
         while (true)

@@ -50,7 +50,7 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
     {
         await _lifetime.CancelAsync();
         await _loop;
-        _waiters.Fail(new ObjectDisposedException(nameof(RaftLog)));
+        _waiters.Fail(new OperationCanceledException("this manager has stopped"));
         _applying.Dispose();
         _lifetime.Dispose();
     }

@@ -32,6 +32,8 @@ public sealed partial class RaftConsensus : IConsensus
     private readonly MembershipChanges _changes;
     private readonly SnapshotDownload _download;
     private readonly SemaphoreSlim _snapshotGate = new(1, 1);
+
+    // Never disposed: it has no timer, and requests may outlive the manager's role.
     private readonly CancellationTokenSource _lifetime = new();
     private readonly WakeUp _announcements = new();
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -242,6 +244,7 @@ public sealed partial class RaftConsensus : IConsensus
     {
         await _lifetime.CancelAsync();
         await _loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _tracker.End();
         await _snapshotGate.WaitAsync();
         await _cluster.DisposeAsync();
         await _log.DisposeAsync();
@@ -249,7 +252,6 @@ public sealed partial class RaftConsensus : IConsensus
         _download.Dispose();
         _files.Dispose();
         _changes.Dispose();
-        _lifetime.Dispose();
     }
 
     /// <summary>
