@@ -10,6 +10,9 @@ internal sealed partial class TaskWorker
 
     private long _recoveries;
     private volatile bool _isUnknown;
+
+    /// <summary>Whether the task had ended before the recovery that lost it. No manager has then given up its anonymous volumes.</summary>
+    private volatile bool _keepsVolumes;
     private Task _isolation = System.Threading.Tasks.Task.CompletedTask;
 
     internal bool IsUnknown => _isUnknown;
@@ -37,6 +40,7 @@ internal sealed partial class TaskWorker
     {
         if (recoveries <= _recoveries || IsEnding || _task.Status.State < TaskState.Starting)
         {
+            _keepsVolumes = recoveries > _recoveries;
             return false;
         }
 

@@ -276,6 +276,11 @@ internal sealed partial class TaskWorker
             async () =>
             {
                 using var slot = await _context.Removes.EnterAsync(daemonStopping);
+                if (_keepsVolumes)
+                {
+                    await _context.Executor.DiscardAsync(_task.Id, daemonStopping);
+                }
+
                 await _context.Executor.RemoveAsync(_task.Id, daemonStopping);
             },
             daemonStopping

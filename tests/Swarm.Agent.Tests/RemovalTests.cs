@@ -52,6 +52,20 @@ public sealed class RemovalTests
         await node.ReachesAsync("t", TaskState.Shutdown);
     }
 
+    [Fact]
+    public async Task Stopped_task_keeps_its_volumes_if_the_recovered_managers_do_not_know_it()
+    {
+        await using var node = await StartAsync();
+        Remove(node);
+        await node.UntilAsync("nothing runs", () => node.Containers.Running.Count == 0);
+
+        node.Manager.Drop("t");
+        (node.Manager.Recoveries, node.Manager.Refusal) = (1, null);
+
+        await node.UntilAsync("the container is gone", () => node.Containers.All.Count == 0);
+        Assert.Equal(["t"], node.Containers.Discarded);
+    }
+
     private static void Remove(AgentNode node)
     {
         (node.Manager.KnowsRemoval, node.Manager.Refusal) = (true, RpcStatus.PermissionDenied);

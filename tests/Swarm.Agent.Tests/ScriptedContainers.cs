@@ -187,6 +187,15 @@ internal sealed class ScriptedContainers : ITaskExecutor
         return Task.FromResult<ContainerStatus?>(container.Ended.Task.Result.Container);
     }
 
+    /// <summary>The tasks whose containers were removed without their volumes.</summary>
+    public System.Collections.Concurrent.ConcurrentQueue<string> Discarded { get; } = [];
+
+    public Task DiscardAsync(string taskId, CancellationToken cancellation)
+    {
+        Discarded.Enqueue(taskId);
+        return RemoveAsync(taskId, cancellation);
+    }
+
     public Task RemoveAsync(string taskId, CancellationToken cancellation)
     {
         Record("remove", taskId);

@@ -35,6 +35,8 @@ internal sealed class ScriptedManager : IDispatcherClient
     /// <summary>Number of reports that are saved without a response to the node.</summary>
     public int LostResponses { get; set; }
 
+    public long? Recoveries { get; set; }
+
     public int Sessions { get; private set; }
 
     private string CurrentSessionId => $"session-{Sessions}";
@@ -120,6 +122,7 @@ internal sealed class ScriptedManager : IDispatcherClient
             _session = session = Channel.CreateUnbounded<Assignments>();
             first = new SessionMessage
             {
+                Recoveries = Recoveries,
                 SessionId = CurrentSessionId,
                 Assignments = new Assignments
                 {

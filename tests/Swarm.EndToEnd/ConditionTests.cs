@@ -8,7 +8,7 @@ public sealed class ConditionTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _environment = await DaemonEnvironment.OpenAsync();
+        _environment = await DaemonEnvironment.OpenAsync(hasRealThresholds: true);
         _daemon = await DaemonProcess.RunAsync(_environment, "node", "--metrics-addr", "127.0.0.1:9323");
         await _daemon.DockerOkAsync("import", _environment.Image, "busybox");
         await _daemon.DockerOkAsync("swarm", "init", "--advertise-addr", "127.0.0.1");

@@ -59,6 +59,11 @@ internal sealed class DaemonProcess : IAsyncDisposable
         ];
         var info = new ProcessStartInfo("nsenter", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         info.Environment["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "1";
+        if (environment.HasRealThresholds)
+        {
+            info.Environment.Remove("SWARM_TINY_THRESHOLDS");
+        }
+
         var daemon = new DaemonProcess(Process.Start(info) ?? throw new InvalidOperationException("nsenter did not start"), folder);
         daemon._process.OutputDataReceived += (_, line) => daemon._log.Enqueue(line.Data ?? "");
         daemon._process.ErrorDataReceived += (_, line) => daemon._log.Enqueue(line.Data ?? "");
@@ -155,11 +160,14 @@ internal sealed class DaemonEnvironment : IAsyncDisposable
     /// <summary>Command that starts the daemons, with its arguments.</summary>
     public IReadOnlyList<string> Prefix { get; set; } = [];
 
+    /// <summary>For tests that need every event of the cluster, which a tiny watch may skip.</summary>
+    public bool HasRealThresholds { get; private init; }
+
     public string Image => Path.Combine(Folder, "image.tar");
 
-    public static async Task<DaemonEnvironment> OpenAsync()
+    public static async Task<DaemonEnvironment> OpenAsync(bool hasRealThresholds = false)
     {
-        var environment = new DaemonEnvironment();
+        var environment = new DaemonEnvironment { HasRealThresholds = hasRealThresholds };
         await environment.IpAsync("netns", "add", environment._namespace);
         await environment.IpAsync("-n", environment._namespace, "link", "set", "lo", "up");
         File.CreateSymbolicLink(environment.Dockerd, LabFixture.Binary);

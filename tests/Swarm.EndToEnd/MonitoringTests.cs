@@ -8,7 +8,7 @@ public sealed partial class MonitoringTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync(hasRealThresholds: true);
 
     public async Task DisposeAsync() => await _environment.DisposeAsync();
 

@@ -35,6 +35,21 @@ public sealed class DispatcherClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Removal_counts_only_if_no_manager_accepts_the_session()
+    {
+        var (former, formerAddress) = await ManagerAsync("m2");
+        former.Refusal = new RpcFault(RpcStatus.PermissionDenied, "removed") { IsCallerRemoved = true };
+        var (survivor, address) = await ManagerAsync("m1");
+        survivor.FirstMessage = new SessionMessage { SessionId = "recovered" };
+        var book = _cluster.Book(("m2", formerAddress));
+        Assert.True((await Assert.ThrowsAsync<RpcFault>(() => OpenSessionAsync(Client(book)))).IsCallerRemoved);
+
+        book.SetReported("m1", address);
+
+        Assert.Equal("recovered", await OpenSessionAsync(Client(book)));
+    }
+
+    [Fact]
     public async Task Managers_listed_by_a_session_are_remembered_after_a_restart()
     {
         var (leader, address) = await ManagerAsync("leader");

@@ -114,6 +114,11 @@ internal sealed partial class SwarmMembership
             );
         }
 
+        if (member.Manager is null)
+        {
+            throw new EngineException(503, $"This node is part of the swarm, but no manager: {member.Problem}");
+        }
+
         if (!isFinished)
         {
             throw StillJoining("it has no vote yet");

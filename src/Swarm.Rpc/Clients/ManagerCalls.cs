@@ -64,6 +64,7 @@ internal sealed class ManagerCalls(PeerAddressBook managers, Random random, Time
         var next = new LinkedList<string>(Candidates());
         var asked = new HashSet<string>(StringComparer.Ordinal);
         var hints = 0;
+        RpcFault? removal = null;
         while (next.First is { } candidate)
         {
             next.RemoveFirst();
@@ -78,6 +79,11 @@ internal sealed class ManagerCalls(PeerAddressBook managers, Random random, Time
                 _lastAnswered = candidate.Value;
                 return (true, answer, null);
             }
+            catch (RpcFault fault) when (fault.IsCallerRemoved)
+            {
+                // A recovery that has left this manager behind may have undone the removal. Another one then accepts the call.
+                removal = fault;
+            }
             catch (RpcFault fault) when (fault.Status is RpcStatus.NotLeader or RpcStatus.Unavailable)
             {
                 failure = fault;
@@ -86,6 +92,11 @@ internal sealed class ManagerCalls(PeerAddressBook managers, Random random, Time
                     next.AddFirst(leader);
                 }
             }
+        }
+
+        if (removal is not null)
+        {
+            throw removal;
         }
 
         return (false, default, failure);

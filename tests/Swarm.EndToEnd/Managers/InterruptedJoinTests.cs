@@ -41,7 +41,11 @@ public sealed class InterruptedJoinTests(ITestOutputHelper output)
         await cluster.LeaderAsync("m1");
         if (failure is not null)
         {
-            await command();
+            // A daemon that is killed between its success and its response has nothing left to do.
+            var isUnfinished = File.Exists($"{cluster.Lab.Paths(Newcomer).Data}/swarm/joining");
+            var again = await Record.ExceptionAsync(command);
+            output.WriteLine($"repeated: {again?.Message ?? "no error"}");
+            Assert.True(again is null || (!isUnfinished && again.Message.Contains("already part", StringComparison.Ordinal)), $"{again}");
         }
 
         await cluster.WaitForManagersAsync(Newcomer, all);

@@ -110,10 +110,10 @@ internal sealed partial class RaftPeer
         CancellationToken token
     )
     {
+        NeededAfter = snapshotIndex;
         var members = await configuration.ToByteArrayAsync(token: token);
         await using var stream = shared.OpenSnapshot(snapshotIndex)
             ?? throw new MemberUnavailableException(this, "the snapshot to send was replaced by a newer one");
-        NeededAfter = snapshotIndex;
         var buffer = new byte[Math.Min(stream.Length, shared.Options.MaxAppendBytes)];
         for (long offset = 0; ; )
         {

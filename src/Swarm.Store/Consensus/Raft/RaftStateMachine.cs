@@ -141,6 +141,8 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
     {
         try
         {
+            // After the setting was lowered, this may be what makes room.
+            DeleteSurplus();
             var file = SnapshotFile.Write(_disk, _keys, _directory, index, term, write);
             LogSnapshotWritten(index, new FileInfo(file.Path).Length);
             Adopt(file);
@@ -164,7 +166,13 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
 
         _snapshot = file;
         _failure = null;
-        foreach (var old in SnapshotFile.List(_directory).Where(other => other.Index < file.Index).Skip(_options.Compaction.OldSnapshots))
+        DeleteSurplus();
+    }
+
+    private void DeleteSurplus()
+    {
+        var older = SnapshotFile.List(_directory).Where(other => other.Index < _snapshot?.Index);
+        foreach (var old in older.Skip(_options.Compaction.OldSnapshots))
         {
             _disk.Delete(old.Path);
         }
