@@ -127,7 +127,7 @@ internal static partial class NodeDaemon
         {
             var kernel = Checkups.Machine.ReadKernel();
             var cause = Checkups.MachineChecks.MissingModules(kernel, Checkups.Machine.ModulesOf(kernel));
-            LogFailed(logger, new IOException($"{cause} ({refusal.Message})"));
+            LogCannotRun(logger, $"{cause} ({refusal.Message})");
             return 1;
         }
         catch (Exception failure)
@@ -140,7 +140,7 @@ internal static partial class NodeDaemon
                         or Swarm.Networking.NetworkFault
             )
         {
-            LogFailed(logger, failure);
+            LogCannotRun(logger, FailureText.Of(failure, LogLevel.Warning));
             return 1;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -294,6 +294,9 @@ internal static partial class NodeDaemon
 
     [LoggerMessage(3, LogLevel.Critical, "The daemon failed")]
     private static partial void LogFailed(ILogger logger, Exception failure);
+
+    [LoggerMessage(11, LogLevel.Critical, "The daemon failed: {Reason}")]
+    private static partial void LogCannotRun(ILogger logger, string reason);
 
     [LoggerMessage(5, LogLevel.Warning, "{Limitation}")]
     private static partial void LogLimitation(ILogger logger, string limitation);

@@ -1,15 +1,21 @@
 using System.Net.Sockets;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Swarm.Linux;
 
 namespace Swarm.Daemon;
 
 /// <summary>Decides how much of an exception the log shows. A stack trace there always means a fault of Swarm.</summary>
 internal static class FailureText
 {
-    /// <summary>Returns only the messages if the code has handled the failure, and its type names a cause outside the program.</summary>
+    /// <summary>EROFS. After an error, ext4 mounts itself read-only.</summary>
+    private const int ReadOnlyFileSystem = 30;
+
+    /// <summary>Returns only the messages for a failing disk, and for a handled failure whose type names an outside cause.</summary>
     internal static string Of(Exception failure, LogLevel level)
     {
-        if (level is not (LogLevel.Information or LogLevel.Warning) || !IsOrdinary(failure))
+        var isHandled = level is LogLevel.Information or LogLevel.Warning;
+        if (!(isHandled && IsOrdinary(failure)) && !IsOfDisk(failure.GetBaseException()))
         {
             return failure.ToString();
         }
@@ -17,6 +23,9 @@ internal static class FailureText
         var cause = failure.GetBaseException().Message;
         return failure.Message.Contains(cause, StringComparison.Ordinal) ? failure.Message : $"{failure.Message}: {cause}";
     }
+
+    private static bool IsOfDisk(Exception cause) =>
+        LinuxError.IsNoSpace(cause) || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem };
 
     private static bool IsOrdinary(Exception failure) =>
         failure
@@ -26,5 +35,7 @@ internal static class FailureText
                 or SocketException
                 or HttpRequestException
                 or TimeoutException
+                or OperationCanceledException
+                or JsonException
         || failure.GetType().Namespace?.StartsWith("Swarm.", StringComparison.Ordinal) == true;
 }

@@ -4,7 +4,7 @@ namespace Swarm.Engine.Images;
 
 public sealed partial class ImageStore
 {
-    [LoggerMessage(1, LogLevel.Error, "Ignoring unreadable image {Id}; pull or load it again")]
+    [LoggerMessage(1, LogLevel.Warning, "Ignoring unreadable image {Id}; pull or load it again")]
     private partial void Unreadable(Exception e, string id);
 
     [LoggerMessage(2, LogLevel.Warning, "Extracting missing layers of image {Id}")]
