@@ -41,7 +41,7 @@ public sealed class ArrowsTests
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security"],
         ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Security", "Swarm.Manager", .. Engine],
         ["Swarm.Ui"] = [.. Client, "Swarm.Model", "Swarm.Store", "Swarm.Security", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
-        ["Swarm.BuildKit"] = [.. Client, "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Api"],
+        ["Swarm.BuildKit"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Api"],
         ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", .. Engine],
         ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.BuildKit", "Swarm.Compose"],
         ["Swarm.Daemon"] =
@@ -64,7 +64,7 @@ public sealed class ArrowsTests
             "Swarm.BuildKit",
             "Swarm.Compose",
         ],
-        ["Swarm.Lab"] = [.. Client, "Swarm.Linux", "Swarm.Networking", .. Engine],
+        ["Swarm.Lab"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Networking", .. Engine],
         ["Swarm.Chaos"] = [.. Client, "Swarm.Linux", .. Engine, "Swarm.Compose", "Swarm.Networking", "Swarm.Lab"],
     };
 

@@ -2,7 +2,7 @@ using Swarm.EndToEnd.Inventory;
 
 namespace Swarm.EndToEnd.Managers;
 
-public sealed class ManagerJoinTests
+public sealed class OldClusterTests
 {
     private const string Managers = "swarm node ls --filter role=manager --format '{{.Hostname}} {{.ManagerStatus}}'";
 
@@ -62,6 +62,24 @@ public sealed class ManagerJoinTests
 
         await nodes.RunAsync($"{nft} delete table ip cut");
         await nodes.ExpectAsync($"swarm node ls 2>&1 | grep 'does not follow' || {Managers}", "m3 Reachable");
+    }
+
+    [Fact]
+    public async Task Stream_of_events_ends_when_its_manager_catches_up_by_a_snapshot()
+    {
+        await using var nodes = new ScriptedLab { HasRealThresholds = true };
+        await nodes.UpAsync(managers: 3, workers: 0);
+        await nodes.RunAsync("swarm swarm update --snapshot-interval 20; echo x | swarm config create first -");
+        var stream = nodes.TryAsync("on m3 events --since 1 --filter type=config >events");
+        await nodes.ExpectAsync("cat events", "first");
+
+        await nodes.RunAsync("lab partition m3 / m1,m2; head -c 1000000 /dev/urandom >mb");
+        await nodes.ExpectAsync(Managers, "m3 Unreachable");
+        await nodes.RunAsync("for i in $(seq 60); do swarm config create c mb; swarm config rm c; done");
+        Assert.False(stream.IsCompleted);
+        await nodes.RunAsync("lab heal");
+
+        Assert.NotEqual(0, (await stream).ExitCode);
     }
 
     [Fact]
