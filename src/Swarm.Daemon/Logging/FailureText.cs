@@ -11,11 +11,11 @@ internal static class FailureText
     /// <summary>EROFS. After an error, ext4 mounts itself read-only.</summary>
     private const int ReadOnlyFileSystem = 30;
 
-    /// <summary>Returns only the messages for a failing disk, and for a handled failure whose type names an outside cause.</summary>
+    /// <summary>Returns only the messages for a failing disk, a port in use, and a handled failure with an outside cause.</summary>
     internal static string Of(Exception failure, LogLevel level)
     {
         var isHandled = level is LogLevel.Information or LogLevel.Warning;
-        if (!(isHandled && IsOrdinary(failure)) && !IsOfDisk(failure.GetBaseException()))
+        if (!(isHandled && IsOrdinary(failure)) && !IsOfMachine(failure.GetBaseException()))
         {
             return failure.ToString();
         }
@@ -24,8 +24,10 @@ internal static class FailureText
         return failure.Message.Contains(cause, StringComparison.Ordinal) ? failure.Message : $"{failure.Message}: {cause}";
     }
 
-    private static bool IsOfDisk(Exception cause) =>
-        LinuxError.IsNoSpace(cause) || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem };
+    private static bool IsOfMachine(Exception cause) =>
+        LinuxError.IsNoSpace(cause)
+        || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem }
+        || cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
 
     private static bool IsOrdinary(Exception failure) =>
         failure
