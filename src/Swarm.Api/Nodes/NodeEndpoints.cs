@@ -86,6 +86,7 @@ public static class NodeEndpoints
     private static async Task RemoveAsync(HttpContext context, ManagerAccess access)
     {
         var (node, force) = ((await access.ReadAsync(context.RequestAborted)).Node(context.RouteString("id")), context.QueryBool("force"));
+        await Departures.WaitForDemotionAsync(access.Store, node.Id, access.Time, context.RequestAborted);
         if (force)
         {
             await Departures.WaitAsync(access.Store, node.Id, access.Time, context.RequestAborted);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Membership;
 using Swarm.Manager.Volumes;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -52,6 +53,15 @@ internal static class Departures
         bool IsFree(StoreView view) =>
             UsedVolumes(new DataInventory(view), time.GetUtcNow()).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);
     }
+
+    /// <summary>Waits until a node that was just demoted has left the Raft group. If it was the leader, that takes an election.</summary>
+    internal static Task WaitForDemotionAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation) =>
+        store.WaitUntilAsync(
+            view => view.Nodes.Find(nodeId) is not { Spec.Role: NodeRole.Worker, Manager: not null },
+            RoleReconciler.ChangeTimeout,
+            time,
+            cancellation
+        );
 
     internal static DepartureResponse Of(StoreView view, string nodeId)
     {

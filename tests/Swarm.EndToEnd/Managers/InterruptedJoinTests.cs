@@ -18,7 +18,7 @@ public sealed class InterruptedJoinTests(ITestOutputHelper output)
     {
         var random = new Random(seed);
         var (isJoin, hitsLeader) = (seed % 2 == 0, seed % 4 < 2);
-        await using var cluster = await MembersLab.UpAsync("e2e-join", managers: random.Next(1, 4), workers: 1);
+        await using var cluster = await MembersLab.UpAsync($"e2e-join{seed}", managers: random.Next(1, 4), workers: 1);
         string[] all = [.. cluster.Lab.Running()];
         await using var load = new WriteLoad(cluster, writers: 2);
         await cluster.UntilAsync("the log is compacted", () => Task.FromResult(load.Acknowledged.Count > 80 ? load : null));

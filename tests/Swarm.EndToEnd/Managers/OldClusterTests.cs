@@ -20,6 +20,19 @@ public sealed class OldClusterTests
     }
 
     [Fact]
+    public async Task Leader_is_replaced_by_the_steps_of_the_guide_without_a_pause_between_them()
+    {
+        await using var nodes = new ScriptedLab { Manager = "m2" };
+        await nodes.UpAsync(managers: 3, workers: 0);
+        var token = await nodes.RunAsync("swarm swarm join-token -q manager");
+
+        await nodes.RunAsync("swarm node demote m1; swarm node rm --force m1; on m1 leave --force");
+        await nodes.RunAsync($"on m1 join --token {token} {nodes.Lab.Address("m2")}");
+
+        Assert.Matches("m1 (Reachable|Leader)", await nodes.RunAsync(Managers));
+    }
+
+    [Fact]
     public async Task Settings_for_snapshots_take_effect_at_once_and_survive_a_restart()
     {
         await using var nodes = new ScriptedLab { HasRealThresholds = true };
