@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Swarm.Rpc.Hosting;
 
 /// <summary>
-/// Lets a request that its caller has broken off count as cancelled. Kestrel fails the next read at once, but cancels the request's
+/// Lets a request that its caller has broken off count as cancelled. Kestrel fails the body's reader at once, but cancels the request's
 /// token on another thread. gRPC logs a failure that overtakes that token as an error of the server, with a stack trace.
 /// </summary>
 internal sealed class BrokenRequests(PipeReader body) : PipeReader, IRequestBodyPipeFeature
@@ -21,15 +21,25 @@ internal sealed class BrokenRequests(PipeReader body) : PipeReader, IRequestBody
         }
         catch (IOException e) when (e is not BadHttpRequestException)
         {
-            throw new RpcException(new Status(StatusCode.Cancelled, e.Message, e));
+            throw Cancelled(e);
         }
     }
 
     public override bool TryRead(out ReadResult result) => body.TryRead(out result);
 
-    public override void AdvanceTo(SequencePosition consumed) => body.AdvanceTo(consumed);
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
-    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => body.AdvanceTo(consumed, examined);
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        try
+        {
+            body.AdvanceTo(consumed, examined);
+        }
+        catch (IOException e) when (e is not BadHttpRequestException)
+        {
+            throw Cancelled(e);
+        }
+    }
 
     public override void CancelPendingRead() => body.CancelPendingRead();
 
@@ -40,4 +50,6 @@ internal sealed class BrokenRequests(PipeReader body) : PipeReader, IRequestBody
         context.Features.Set<IRequestBodyPipeFeature>(new BrokenRequests(context.Request.BodyReader));
         return next(context);
     }
+
+    private static RpcException Cancelled(IOException reset) => new(new Status(StatusCode.Cancelled, reset.Message, reset));
 }
