@@ -71,11 +71,11 @@ internal static class MemoryBenchmark
     }
 
     /// <summary>Creates services with a thousand tasks each that never run.</summary>
-    public static async Task FillAsync(EngineClient client, int services)
+    public static async Task FillAsync(EngineClient client, int services, Dictionary<string, string?>? labels = null)
     {
         for (var i = 0; i < services; i++)
         {
-            await client.CreateServiceAsync(Waiting($"waiting-{i}"), CancellationToken.None);
+            await client.CreateServiceAsync(Waiting($"waiting-{i}") with { Labels = labels ?? [] }, CancellationToken.None);
         }
 
         await WaitForTasksAsync(client, services);
