@@ -89,8 +89,8 @@ public sealed partial class EngineClient : IDisposable
         using var response = await SendAsync(method, path, body, cancellation, registryAuth);
         try
         {
-            await using var stream = await response.Content.ReadAsStreamAsync(cancellation);
-            return await JsonSerializer.DeserializeAsync(stream, answer, cancellation)
+            await response.Content.LoadIntoBufferAsync(cancellation);
+            return JsonSerializer.Deserialize(response.Content.ReadAsStream(cancellation), answer)
                 ?? OfNull(answer, response.StatusCode, $"{method} {path}");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)

@@ -28,20 +28,21 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         if (Element("ImmutableArray") is { } element)
         {
             return $"{pad}{{\n{pad}var a{depth} = {value}.IsDefault ? [] : {value};\n"
-                + $"{pad}writer.WriteArrayHeader(a{depth}.Length);\n{pad}foreach (var x{depth} in a{depth})\n{pad}{{\n"
+                + $"{pad}WriteArrayHeader(ref writer, a{depth}.Length);\n{pad}foreach (var x{depth} in a{depth})\n{pad}{{\n"
                 + $"{Of(element).Write("x" + depth, depth + 1)}{pad}}}\n{pad}}}\n";
         }
 
         if (Element("ImmutableSortedDictionary") is { } entry)
         {
             return $"{pad}writer.WriteMapHeader({value}.Count);\n{pad}foreach (var e{depth} in {value})\n{pad}{{\n"
-                + $"{pad}    writer.Write(e{depth}.Key);\n{Of(entry).Write($"e{depth}.Value", depth + 1)}{pad}}}\n";
+                + $"{pad}    WriteString(ref writer, e{depth}.Key);\n{Of(entry).Write($"e{depth}.Value", depth + 1)}{pad}}}\n";
         }
 
         return _name switch
         {
             "global::System.DateTimeOffset" => $"{pad}writer.Write({value}.UtcTicks);\n",
             "global::System.TimeSpan" => $"{pad}writer.Write({value}.Ticks);\n",
+            "string" => $"{pad}WriteString(ref writer, {value});\n",
             _ when Primitive() is not null || _name == "byte[]" => $"{pad}writer.Write({value});\n",
             _ when shared && IsRecord() => $"{pad}global::Swarm.Model.Codec.WriteShared(ref writer, {value}, options);\n",
             _ when IsRecord() => $"{pad}global::Swarm.Model.Codec.FormatterOf<{_name}>().Serialize(ref writer, "
@@ -55,7 +56,7 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         var pad = Pad(depth);
         if (Nullable() is { } inner)
         {
-            return $"{pad}if (reader.TryReadNil())\n{pad}{{\n{pad}    {target} = null;\n{pad}}}\n{pad}else\n{pad}{{\n"
+            return $"{pad}if (TryReadNil(ref reader))\n{pad}{{\n{pad}    {target} = null;\n{pad}}}\n{pad}else\n{pad}{{\n"
                 + $"{pad}    {inner.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat)} n{depth} = default;\n"
                 + $"{Of(inner).Read("n" + depth, depth + 1)}{pad}    {target} = n{depth};\n{pad}}}\n";
         }
@@ -77,7 +78,7 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         if (Element("ImmutableArray") is { } element)
         {
             var name = element.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
-            return $"{pad}{{\n{pad}var c{depth} = reader.ReadArrayHeader();\n{pad}if (c{depth} == 0)\n{pad}{{\n"
+            return $"{pad}{{\n{pad}var c{depth} = ReadArrayHeader(ref reader);\n{pad}if (c{depth} == 0)\n{pad}{{\n"
                 + $"{pad}    {target} = [];\n{pad}}}\n{pad}else\n{pad}{{\n"
                 + $"{pad}    var b{depth} = {Collections}ImmutableArray.CreateBuilder<{name}>(c{depth});\n"
                 + $"{pad}    for (var i{depth} = 0; i{depth} < c{depth}; i{depth}++)\n{pad}    {{\n"
@@ -93,7 +94,7 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
             return $"{pad}{{\n{pad}var c{depth} = reader.ReadMapHeader();\n"
                 + $"{pad}if (c{depth} > 0 || {target} is not {{ IsEmpty: true }})\n{pad}{{\n"
                 + $"{pad}    var b{depth} = {builder};\n{pad}    for (var i{depth} = 0; i{depth} < c{depth}; i{depth}++)\n{pad}    {{\n"
-                + $"{pad}        var k{depth} = reader.ReadString()!;\n{pad}        {name} x{depth} = default!;\n"
+                + $"{pad}        var k{depth} = ReadString(ref reader)!;\n{pad}        {name} x{depth} = default!;\n"
                 + $"{Of(entry).Read("x" + depth, depth + 2)}{pad}        b{depth}[k{depth}] = x{depth};\n{pad}    }}\n\n"
                 + $"{pad}    {target} = b{depth}.ToImmutable();\n{pad}}}\n{pad}}}\n";
         }
@@ -105,7 +106,7 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
             "global::System.TimeSpan" => $"{pad}{target} = new global::System.TimeSpan(reader.ReadInt64());\n",
             "byte[]" => $"{pad}{target} = reader.ReadBytes() is {{ }} r{depth} ? "
                 + $"global::System.Buffers.BuffersExtensions.ToArray(r{depth}) : {(fallback.Length == 0 ? "null" : target)};\n",
-            "string" => $"{pad}{target} = reader.ReadString(){fallback};\n",
+            "string" => $"{pad}{target} = ReadString(ref reader){fallback};\n",
             _ when Primitive() is { } read => $"{pad}{target} = reader.{read}();\n",
             _ when IsRecord() && type.IsValueType =>
                 $"{pad}{target} = global::Swarm.Model.Codec.FormatterOf<{_name}>().Deserialize(ref reader, options);\n",
@@ -136,7 +137,6 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
     private string? Primitive() =>
         type.SpecialType switch
         {
-            SpecialType.System_String => "ReadString",
             SpecialType.System_Boolean
             or SpecialType.System_Byte
             or SpecialType.System_SByte

@@ -10,27 +10,49 @@ namespace Swarm.Model;
 /// integers, missing keys keep the record's default, and unknown keys are preserved by a <see cref="VersionedRecord"/>
 /// and skipped by other types, so that different versions can coexist (docs/decisions/0011-format-compatibility.md).
 /// </summary>
+/// <remarks>
+/// It calls the formatters itself. MessagePackSerializer would link the library's resolvers and System.Linq.Expressions into the program.
+/// </remarks>
 public static class Codec
 {
-    private static readonly MessagePackSerializerOptions Options = MessagePackSerializerOptions
-        .Standard.WithResolver(GeneratedResolver.Instance)
-        .WithSecurity(MessagePackSecurity.UntrustedData);
+    private static readonly MessagePackSerializerOptions Options = new MessagePackSerializerOptions(
+        GeneratedResolver.Instance
+    ).WithSecurity(MessagePackSecurity.UntrustedData);
 
-    /// <summary>Maximum size in bytes of the buffer that each thread keeps for comparisons.</summary>
+    /// <summary>Maximum size in bytes of the buffer that each thread keeps.</summary>
     private const int MaxScratch = 16 << 10;
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
-    public static byte[] Serialize<T>(T value) => MessagePackSerializer.Serialize(value, Options);
+    public static byte[] Serialize<T>(T value)
+    {
+        var output = SerializeToScratch(value);
+        var bytes = output.WrittenSpan.ToArray();
+        ReturnScratch(output);
+        return bytes;
+    }
 
-    public static void Serialize<T>(IBufferWriter<byte> output, T value) => MessagePackSerializer.Serialize(output, value, Options);
+    public static void Serialize<T>(IBufferWriter<byte> output, T value)
+    {
+        var writer = new MessagePackWriter(output);
+        try
+        {
+            FormatterOf<T>().Serialize(ref writer, value, Options);
+        }
+        catch (Exception e)
+        {
+            throw new MessagePackSerializationException($"Failed to serialize {typeof(T).FullName} value.", e);
+        }
+
+        writer.Flush();
+    }
 
     /// <exception cref="MessagePackSerializationException">The data is not a valid <typeparamref name="T"/>.</exception>
-    public static T Deserialize<T>(ReadOnlyMemory<byte> bytes) => MessagePackSerializer.Deserialize<T>(bytes, Options);
+    public static T Deserialize<T>(ReadOnlyMemory<byte> bytes) => Read<T>(new MessagePackReader(bytes));
 
     /// <inheritdoc cref="Deserialize{T}(ReadOnlyMemory{byte})"/>
-    public static T Deserialize<T>(in ReadOnlySequence<byte> bytes) => MessagePackSerializer.Deserialize<T>(bytes, Options);
+    public static T Deserialize<T>(in ReadOnlySequence<byte> bytes) => Read<T>(new MessagePackReader(bytes));
 
     /// <summary>
     /// Compares two records by value, including their collections, which record equality compares by reference.
@@ -40,16 +62,9 @@ public static class Codec
     /// <summary>Returns whether <see cref="Serialize{T}(T)"/> yields exactly <paramref name="bytes"/>.</summary>
     public static bool SerializesTo<T>(T value, ReadOnlySpan<byte> bytes)
     {
-        var output = _scratch ?? new ArrayBufferWriter<byte>(MaxScratch);
-        _scratch = null; // calls may be nested
-        Serialize(output, value);
+        var output = SerializeToScratch(value);
         var same = bytes.SequenceEqual(output.WrittenSpan);
-        if (output.Capacity <= MaxScratch)
-        {
-            output.ResetWrittenCount();
-            _scratch = output;
-        }
-
+        ReturnScratch(output);
         return same;
     }
 
@@ -73,6 +88,35 @@ public static class Codec
     /// <summary>Used by generated formatters: writes a [Shared] property.</summary>
     public static void WriteShared<T>(ref MessagePackWriter writer, T? value, MessagePackSerializerOptions options)
         where T : class => SharedValues<T>.Write(ref writer, value, FormatterOf<T?>(), options);
+
+    private static T Read<T>(MessagePackReader reader)
+    {
+        try
+        {
+            return FormatterOf<T>().Deserialize(ref reader, Options);
+        }
+        catch (Exception e)
+        {
+            throw new MessagePackSerializationException($"Failed to deserialize {typeof(T).FullName} value.", e);
+        }
+    }
+
+    private static ArrayBufferWriter<byte> SerializeToScratch<T>(T value)
+    {
+        var output = _scratch ?? new ArrayBufferWriter<byte>(MaxScratch);
+        _scratch = null; // calls may be nested
+        Serialize(output, value);
+        return output;
+    }
+
+    private static void ReturnScratch(ArrayBufferWriter<byte> output)
+    {
+        if (output.Capacity <= MaxScratch)
+        {
+            output.ResetWrittenCount();
+            _scratch = output;
+        }
+    }
 
     private static IMessagePackFormatter<T>? Find<T>()
     {

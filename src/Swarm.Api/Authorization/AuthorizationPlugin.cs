@@ -34,7 +34,7 @@ public sealed class AuthorizationPlugin : IDisposable
         {
             using var response = await plugin._http.PostAsync("Plugin.Activate", null, cancellation);
             response.EnsureSuccessStatusCode();
-            var manifest = await response.Content.ReadFromJsonAsync(PluginJson.Default.PluginManifest, cancellation);
+            var manifest = JsonSerializer.Deserialize(response.Content.ReadAsStream(cancellation), PluginJson.Default.PluginManifest);
             return manifest?.Implements?.Contains("authz") == true
                 ? plugin
                 : throw new IOException(
@@ -102,7 +102,7 @@ public sealed class AuthorizationPlugin : IDisposable
                 );
             }
 
-            return await response.Content.ReadFromJsonAsync(PluginJson.Default.AuthorizationVerdict, cancellation)
+            return JsonSerializer.Deserialize(response.Content.ReadAsStream(cancellation), PluginJson.Default.AuthorizationVerdict)
                 ?? new AuthorizationVerdict { Err = "empty response" };
         }
         catch (Exception e)
