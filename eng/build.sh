@@ -2,28 +2,54 @@
 # Builds the binary, once for each state of the sources. Sourced by eng/machine.sh.
 # The native binary takes minutes, and is the one that is installed and measured. The quick one runs on the SDK's runtime.
 
+# shellcheck source=eng/cache.sh
+. "$root/eng/cache.sh"
+
 builds=$root/artifacts/builds
 
 # One compiler for all projects is twice as fast as one for each. What it would keep for the next build ends with end_compiler.
 build_flags=(--nologo -p:UseSharedCompilation=true)
 
-# After a build without the analyzers, the next one with them compiles everything again. A script that makes both sets this.
-analyze_quick_build=false
+# After a build without the analyzers, the next one with them compiles everything again. So all builds of a script agree on this.
+run_analyzers=false
 
 # compile ARGUMENT...: runs dotnet for a build. On two cores, the compiler loses much time by profiling itself and collecting garbage.
-compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000 dotnet "$@"; }
+compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=${gen0_size:-4000000} dotnet "$@"; }
 
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
+
+# find_sources ACTION...: runs find's actions for each file that goes into a binary, in the root of the checkout.
+find_sources() (
+    cd "$root" &&
+        find src chaos/Swarm.Chaos eng/{BannedSymbols.txt,build.sh,packaging/node} Directory.*.{props,targets} global.json \
+            -name obj -prune -o -name bin -prune -o -type f ! -name README.md "$@"
+)
 
 # A name for the exact sources. A script that asks several times in a row keeps it in $known_stamp.
 source_stamp() {
     [ -z "${known_stamp-}" ] || { echo "$known_stamp" && return; }
-    (
-        cd "$root" &&
-            find src chaos/Swarm.Chaos eng/BannedSymbols.txt eng/packaging/node Directory.*.props Directory.*.targets global.json \
-                -name obj -prune -o -name bin -prune -o -type f -print0 |
-            LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum | cut -c1-16
-    )
+    find_sources -print0 | LC_ALL=C sort -z | (cd "$root" && xargs -0 sha256sum) | sha256sum | cut -c1-16
+}
+
+# MSBuild compiles only what is newer than its output, and would miss a file that was put back with its old time.
+touch_restored_sources() {
+    local changed modified file
+    find_sources -printf '%Cs %Ts %p\n' | while read -r changed modified file; do
+        [ "$changed" -le $((modified + 1)) ] || touch "$root/$file"
+    done
+}
+
+# A name for what else shapes a binary. The shim and the init of containers contain the C library.
+tool_stamp() {
+    local library
+    {
+        (cd "$root" && dotnet --version)
+        clang --version
+        ld --version
+        for library in "$(clang -print-file-name=libc.a)" /usr/*-linux-gnu/lib/libc.a; do
+            [ ! -e "$library" ] || cat "$library"
+        done
+    } | sha256sum | cut -c1-16
 }
 
 # Prints the kind of binary that a command should run: the native one if it exists, unless SWARM_JIT=1.
@@ -64,7 +90,7 @@ build_as_caller() {
 caller_home() { getent passwd "${SUDO_UID:-$UID}" | cut -d: -f6; }
 
 build_exclusively() {
-    local kind=$1 folder=$2 stage=$builds/.stage started=$SECONDS
+    local kind=$1 folder=$2 stage=$builds/.stage tools
     require_sdk
     install_missing "${build_needs[@]}" "${node_needs[@]}"
     mkdir -p "$builds"
@@ -75,20 +101,42 @@ build_exclusively() {
     fi
     if [ ! -x "$folder/swarm" ]; then
         rm -rf "$stage"
-        case $kind in
-        quick | native) "publish_$kind" "$stage" ;;
-        *) publish_cross "$stage" "$kind" ;;
-        esac
-        # A build that is told to stop says that it succeeded.
-        [ -x "$stage/swarm" ] || die "the build was broken off"
+        tools=$(tool_stamp)
+        if fetch_from_cache "${folder##*/}-$tools" "$stage"; then
+            say "took the $kind binary from $cache"
+        else
+            compile_binary "$kind" "$stage" "$tools"
+            if are_sources_unchanged "${folder##*-}"; then keep_in_cache "${folder##*/}-$tools" "$stage"; fi
+        fi
+        [ "$kind" != quick ] || ln -s "$(dotnet_root)" "$stage/runtime"
         stamp_version "$stage/swarm"
         mv "$stage" "$folder"
         drop_old_builds "$kind"
-        say "built in $((SECONDS - started)) s"
         # shellcheck disable=SC2034 # read by ./swarm
         built_now=yes
     fi
     exec 9>&-
+}
+
+# are_sources_unchanged STAMP: if one has changed during the build, it is unknown which of its versions was compiled.
+are_sources_unchanged() {
+    [ -z "$(find_sources -cnewer "$builds/.started" -print -exec touch {} +)" ] && [ "$(known_stamp='' source_stamp)" = "$1" ]
+}
+
+# compile_binary KIND FOLDER TOOLS. The file .started keeps the time and the tools of the last compilation.
+compile_binary() {
+    local started=$SECONDS
+    touch_restored_sources
+    # MSBuild does not know the C tools. Everything that they make depends on the init of containers.
+    if [ -s "$builds/.started" ] && [ "$(<"$builds/.started")" != "$3" ]; then find_sources -name '*.c' -exec touch {} +; fi
+    echo "$3" >"$builds/.started"
+    case $1 in
+    quick | native) "publish_$1" "$2" ;;
+    *) publish_cross "$2" "$1" ;;
+    esac
+    # A build that is told to stop says that it succeeded.
+    [ -x "$2/swarm" ] || die "the build was broken off"
+    say "built in $((SECONDS - started)) s"
 }
 
 # Passes on the output of a build, with a short line for each project.
@@ -98,22 +146,21 @@ show_progress() { sed -u -E '/^  (Restored |.*up-to-date for restore)/d; / -> .*
 publish() {
     {
         compile publish "$root/src/$1" -c Release "${build_flags[@]}" -o "$2" -v minimal -p:CopyOutputSymbolsToPublishDirectory=false \
-            "${@:3}" | show_progress
+            "-p:RunAnalyzers=$run_analyzers" "${@:3}" | show_progress
         [ "${PIPESTATUS[0]}" -eq 0 ]
     } >&2 9>&- || die "the build of $1 failed (its output is above)"
 }
 
 publish_quick() {
     say "building (a minute or two on two cores, less after a change)"
-    publish Swarm "$1" -p:QuickBuild=true "-p:RunAnalyzers=$analyze_quick_build"
-    ln -s "$(dotnet_root)" "$1/runtime"
+    publish Swarm "$1" -p:QuickBuild=true
 }
 
 # publish_native FOLDER [FLAG...]
 publish_native() {
-    say "building the native binary (five to ten minutes on two cores)"
-    # The value is hexadecimal, and matches the compiler's --parallelism in Swarm.csproj.
-    DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@" -p:StripSymbols=false
+    say "building the native binary (about eight minutes on two cores)"
+    # The values are hexadecimal. The compiler's heap reaches gigabytes, and the threads match its --parallelism in Swarm.csproj.
+    gen0_size=10000000 DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@" -p:StripSymbols=false
     [ ! -e "$1/swarm" ] || split_symbols "$1/swarm"
     # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
     publish Swarm.Shim "$@"
