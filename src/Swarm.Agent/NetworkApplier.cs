@@ -275,8 +275,9 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         {
             await networks.ApplyAsync(nodeId, wanted, daemonStopping);
         }
-        catch (Exception error) when (!daemonStopping.IsCancellationRequested)
+        catch (Exception error)
         {
+            daemonStopping.ThrowIfCancellationRequested();
             fault = error;
         }
 

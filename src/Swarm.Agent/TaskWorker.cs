@@ -302,8 +302,9 @@ internal sealed partial class TaskWorker
                 _context.Conditions.Clear("task", _task.Id);
                 return;
             }
-            catch (Exception error) when (!daemonStopping.IsCancellationRequested)
+            catch (Exception error)
             {
+                daemonStopping.ThrowIfCancellationRequested();
                 LogRetrying(what, _task.Id, error);
                 var message = $"cannot {what} task {_task.Name}: {error.Message}";
                 _context.Conditions.Raise(Condition.Failure("task", _task.Id, message, "remove the cause; the node keeps trying"));
