@@ -9,9 +9,9 @@ public sealed class AgentSessionTests : IAsyncLifetime
 {
     private readonly AgentNode _node = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Restarted_daemon_adopts_its_containers_and_starts_none_twice()

@@ -13,9 +13,9 @@ public sealed class FullDiskTests : IAsyncLifetime
 
     public FullDiskTests() => _node = new AgentNode(_disk.Folder);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         _disk.Dispose();

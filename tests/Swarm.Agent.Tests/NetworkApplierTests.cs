@@ -127,6 +127,18 @@ public sealed class NetworkApplierTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Failure_while_the_daemon_stops_is_no_error()
+    {
+        var creation = _networks.PauseNextCall();
+        _applier.Take(new Assignments { NetworksIndex = 6, Networks = [NetworkChange.Between(null, Table("a", "t1"))] });
+        await creation.Started;
+        _networks.Failures = 1;
+        await _daemon.CancelAsync();
+        creation.Resume();
+        Assert.Null(await Record.ExceptionAsync(() => _running));
+    }
+
+    [Fact]
     public async Task Leaving_waits_for_a_network_that_is_being_created()
     {
         _applier.Take(new Assignments { Complete = true, NetworksIndex = 5 });
@@ -201,14 +213,14 @@ public sealed class NetworkApplierTests : IAsyncDisposable
 
         public async Task ApplyAsync(string nodeId, ImmutableDictionary<string, NetworkTable> tables, CancellationToken cancellation)
         {
-            if (Failures-- > 0)
-            {
-                throw new IOException("no such device");
-            }
-
             if (Interlocked.Exchange(ref _pausedCall, null) is { } paused)
             {
                 await paused.WaitAsync();
+            }
+
+            if (Failures-- > 0)
+            {
+                throw new IOException("no such device");
             }
 
             Tables = tables.Remove(Broken);

@@ -8,9 +8,9 @@ public sealed class SlowPullTests : IAsyncLifetime
 
     private readonly AgentNode _node = new AgentNode { Containers = { Slow = Large.Image } }.Start();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Task_whose_image_is_present_waits_for_no_download()

@@ -7,9 +7,9 @@ public sealed class TaskLifeTests : IAsyncLifetime
 {
     private readonly AgentNode _node = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Task_runs_and_its_result_is_reported()

@@ -8,9 +8,9 @@ public sealed class WithoutLeaderTests : IAsyncLifetime
 
     private readonly AgentNode _node = new AgentNode { WorksAlone = true }.Start();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Only_containers_that_may_run_twice_and_whose_policy_allows_it_are_restarted()

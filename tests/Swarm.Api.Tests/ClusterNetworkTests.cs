@@ -149,7 +149,7 @@ public sealed class ClusterNetworkTests
         Assert.Equal(["bridge local", "host local", "none local"], await NamesAsync(host, "{}"));
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Docker_command_can_create_list_and_inspect_an_overlay()
     {
         await using var host = await ClusterHost.StartManagerAsync();

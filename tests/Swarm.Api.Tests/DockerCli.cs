@@ -5,12 +5,13 @@ namespace Swarm.Api.Tests;
 /// <summary>Runs the docker command against the socket of a test.</summary>
 public static class DockerCli
 {
-    public static bool IsInstalled { get; } =
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, "docker")));
-
     public static async Task<(int Code, string Out, string Error)> RunAsync(string socket, params string[] arguments)
     {
-        var start = new ProcessStartInfo("docker", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(Testing.Requires.Program("docker"), arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         start.Environment["DOCKER_HOST"] = $"unix://{socket}";
         start.Environment["DOCKER_CONFIG"] = Path.GetDirectoryName(socket)!;
         start.Environment.Remove("DOCKER_API_VERSION");
@@ -36,17 +37,5 @@ public static class DockerCli
         var (code, output, error) = await RunAsync(socket, arguments);
         Assert.True(code == 0, $"docker {string.Join(' ', arguments)}: {code}\n{output}\n{error}");
         return output;
-    }
-}
-
-/// <summary>Skips the test if the docker command is not installed.</summary>
-public sealed class DockerFactAttribute : FactAttribute
-{
-    public DockerFactAttribute()
-    {
-        if (!DockerCli.IsInstalled)
-        {
-            Skip = "the docker command is not installed";
-        }
     }
 }

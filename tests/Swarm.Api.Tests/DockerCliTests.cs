@@ -5,7 +5,7 @@ namespace Swarm.Api.Tests;
 /// <summary>Runs the docker command against the API.</summary>
 public sealed class DockerCliTests
 {
-    [DockerFact]
+    [Fact]
     public async Task Version_info_and_networks_are_shown()
     {
         await using var host = await ClusterHost.StartManagerAsync();
@@ -22,7 +22,7 @@ public sealed class DockerCliTests
         );
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Swarm_init_creates_a_cluster_whose_join_tokens_can_be_rotated()
     {
         await using var host = await ClusterHost.StartAsync();
@@ -50,7 +50,7 @@ public sealed class DockerCliTests
         await DockerCli.OkAsync(socket, "swarm", "leave", "--force");
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Worker_can_join_with_a_token()
     {
         await using var host = await ClusterHost.StartAsync();
@@ -63,7 +63,7 @@ public sealed class DockerCliTests
         Assert.Contains("Worker nodes can't be used to view or modify cluster state.", error);
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Nodes_can_be_listed_updated_and_removed()
     {
         await using var host = await ClusterHost.StartManagerAsync();
@@ -103,7 +103,7 @@ public sealed class DockerCliTests
         Assert.Contains("attempting to demote the last manager of the swarm", error);
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Service_can_be_created_scaled_updated_rolled_back_and_removed()
     {
         await using var host = await ClusterHost.StartManagerAsync();
@@ -195,7 +195,7 @@ public sealed class DockerCliTests
         await DockerCli.OkAsync(socket, "service", "create", "-d", "--no-resolve-image", "--name", "web", "busybox");
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Service_create_waits_until_the_tasks_are_running()
     {
         await using var host = await ClusterHost.StartManagerAsync();
@@ -227,7 +227,7 @@ public sealed class DockerCliTests
         Assert.Contains($"verify: Service {service.Id} converged", output);
     }
 
-    [DockerFact]
+    [Fact]
     public async Task Api_errors_are_printed_and_fail_the_command()
     {
         await using var host = await ClusterHost.StartManagerAsync();

@@ -12,7 +12,7 @@ public sealed class NetworkTests : IAsyncLifetime
     private readonly FakeNetworks _networks = new();
     private TestHost _host = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var noSwarm = new FakeNode(new MemoryStore(TimeProvider.System));
         _host = await TestHost.StartAsync(routes =>
@@ -20,7 +20,7 @@ public sealed class NetworkTests : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
     public async Task Request_of_the_docker_client_creates_a_network()

@@ -3,7 +3,13 @@ namespace Swarm.Cli.Tests;
 /// <summary>`docker buildx` without the plugin.</summary>
 public sealed class BuildxTests
 {
-    [WithoutBuildxFact]
+    public BuildxTests() =>
+        Assert.SkipWhen(
+            PluginCommand.SystemFolders.Any(folder => File.Exists(Path.Combine(folder, "docker-buildx"))),
+            "docker's buildx plugin is installed"
+        );
+
+    [Fact]
     public async Task Buildx_build_has_the_flags_of_build()
     {
         var (build, buildx) = (await HelpAsync("build"), await HelpAsync("buildx", "build"));
@@ -14,7 +20,7 @@ public sealed class BuildxTests
         );
     }
 
-    [WithoutBuildxFact]
+    [Fact]
     public async Task Other_buildx_commands_report_the_missing_plugin()
     {
         var run = await ClientRun.OfAsync("docker", ["--config", "/nonexistent", "buildx", "bake", "--print"]);
@@ -28,15 +34,4 @@ public sealed class BuildxTests
 
     private static async Task<string> HelpAsync(params string[] words) =>
         (await ClientRun.OfAsync("docker", ["--config", "/nonexistent", .. words, "--help"])).Output;
-
-    private sealed class WithoutBuildxFactAttribute : FactAttribute
-    {
-        public WithoutBuildxFactAttribute()
-        {
-            if (PluginCommand.SystemFolders.Any(folder => File.Exists(Path.Combine(folder, "docker-buildx"))))
-            {
-                Skip = "docker's buildx plugin is installed";
-            }
-        }
-    }
 }

@@ -9,9 +9,9 @@ public sealed class StackDeploymentTests : IAsyncLifetime
     private readonly List<string> _output = [];
     private FakeCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await FakeCluster.StartAsync();
+    public async ValueTask InitializeAsync() => _cluster = await FakeCluster.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();
         _files.Dispose();

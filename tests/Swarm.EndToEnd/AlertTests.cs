@@ -5,18 +5,17 @@ namespace Swarm.EndToEnd;
 
 /// <summary>Alerts reach Debian's Alertmanager, and mocks of the other receivers, in a lab's network.</summary>
 [Trait(Needs.Name, Needs.Tools)]
-[Collection(LabFixture.Name)]
 public sealed class AlertTests : IAsyncLifetime
 {
     private static readonly string[] Chats = ["slack", "discord", "ntfy"];
 
     private Process? _receivers;
 
-    private ScriptedLab Nodes { get; } = new() { Name = "e2e-script" };
+    private ScriptedLab Nodes { get; } = new();
 
     private string Address => $"10.77.{Nodes.Lab.Record.Index}.1";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Nodes.UpAsync(managers: 3, workers: 0);
         var script = Path.Combine(AppContext.BaseDirectory, "Outside", "receivers.py");
@@ -30,7 +29,7 @@ public sealed class AlertTests : IAsyncLifetime
         await Nodes.ExpectAsync($"lab shell m1 curl -s --noproxy '*' http://{Address}:9093/-/ready", "OK");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopReceiversAsync();
         await Nodes.DisposeAsync();

@@ -1,8 +1,8 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>
-/// Tests that other nodes on this machine would disturb. A starting node copies all mounts, which keeps a test's disk busy. It
-/// also changes what a test finds left over, and takes processor time that a chaos run would miss.
+/// Tests that judge a time: an upper bound, a rate, or the verdict of a chaos run, which is unknown on a busy machine. They run one
+/// after another and with nothing beside them, so they cost the most. Other tests wait for conditions, and look only at their own lab.
 /// </summary>
 [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
 public sealed class Alone;

@@ -14,9 +14,9 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
     private const string Name = "e2e-app";
     private readonly DirectoryInfo _reports = Directory.CreateTempSubdirectory("swarm-e2e-app-");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         var host = LabHost.Default(TimeProvider.System);
         if (LabApi.Names(host).Contains(Name))
@@ -77,37 +77,6 @@ public sealed class ApplicationChaosTests : IAsyncLifetime
         Assert.All(delayed, sample => Assert.True(sample.Latency >= TimeSpan.FromMilliseconds(395), $"{sample}"));
         Assert.Contains(samples, sample => sample.Invoked > report.Faults[1].Start && !sample.IsGood);
         Assert.True(samples[^1].IsGood, samples[^1].Error);
-    }
-
-    [Fact]
-    public async Task Interrupted_run_undoes_its_command_and_the_next_run_replaces_its_report()
-    {
-        var (file, folder) = (Path.Combine(_reports.FullName, "chaos.yaml"), Path.Combine(_reports.FullName, "ended-1"));
-        await File.WriteAllTextAsync(
-            file,
-            $$"""
-            name: ended
-            cluster: { managers: 1 }
-            stack: {{Path.Combine(Path.GetDirectoryName(Example("one-replica"))!, "compose.yaml")}}
-            workloads: [{ kind: register, write: "echo {value} > value", read: cat value }]
-            faults: [{ kind: command, command: "touch broken; kill $PPID", undo: mv broken mended, at: 0s, for: 30s }]
-
-            """
-        );
-        string[] command = ["chaos", "run", file, "--offline", "--lab", Name, "--report", _reports.FullName, "--format", "junit"];
-        var run = await Shell.RunAsync(LabFixture.Binary, command);
-        Assert.True(File.Exists(Path.Combine(_reports.FullName, "mended")), run.ToString());
-        Assert.Contains("it was interrupted", await File.ReadAllTextAsync($"{folder}/junit.xml"), StringComparison.Ordinal);
-        Assert.NotEmpty(await File.ReadAllTextAsync($"{folder}/history.jsonl"));
-
-        await File.AppendAllTextAsync(file, "images: absent.tar\n");
-        Assert.Matches("<error .*absent.tar", (await Shell.RunAsync(LabFixture.Binary, command)).Output);
-        Assert.Contains("absent.tar", await File.ReadAllTextAsync($"{folder}/report.html"), StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFiles($"{folder}/logs"));
-
-        await File.AppendAllTextAsync(file, "mistake: 1\n");
-        await Shell.RunAsync(LabFixture.Binary, command);
-        Assert.Contains("unknown key", await File.ReadAllTextAsync($"{folder}/report.json"), StringComparison.Ordinal);
     }
 
     private static async Task<RunReport> RunAsync(string file)

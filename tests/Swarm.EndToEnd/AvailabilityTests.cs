@@ -1,14 +1,13 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>What users see of a task that the cluster keeps. The simulator checks the decisions themselves.</summary>
-[Collection(LabFixture.Name)]
-public sealed class AvailabilityTests(LabFixture lab) : IAsyncLifetime
+public sealed class AvailabilityTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Tasks = "service ps kept --no-trunc --format {{.Node}}/{{.DesiredState}}/{{.Error}}";
 
-    public Task InitializeAsync() => lab.MakeWholeAsync();
+    public async ValueTask InitializeAsync() => await lab.MakeWholeAsync();
 
-    public Task DisposeAsync() => lab.MakeWholeAsync();
+    public async ValueTask DisposeAsync() => await lab.MakeWholeAsync();
 
     [Fact]
     public async Task A_task_outlasts_its_silent_node_and_a_mistyped_update_and_leaves_in_a_drain()
@@ -42,7 +41,7 @@ public sealed class AvailabilityTests(LabFixture lab) : IAsyncLifetime
         var result = await Shell.RunAsync(
             LabFixture.Binary,
             command.Split(' '),
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "m1").DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, "m1").DockerHost)
         );
         Assert.True(result.ExitCode == 0, $"swarm {command}: {result}");
         return result.Output + result.Error;

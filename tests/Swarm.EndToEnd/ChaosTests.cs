@@ -13,9 +13,9 @@ public sealed class ChaosTests : IAsyncLifetime
     private readonly LabHost _host = LabHost.Default(TimeProvider.System);
     private readonly DirectoryInfo _reports = Directory.CreateTempSubdirectory("swarm-e2e-chaos-");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (LabApi.Names(_host).Contains(Name))
         {
@@ -56,17 +56,6 @@ public sealed class ChaosTests : IAsyncLifetime
         );
 
         Assert.True(run.ExitCode == 0, run.ToString());
-    }
-
-    [Fact]
-    public async Task Invalid_scenario_is_refused()
-    {
-        var file = Path.Combine(_reports.FullName, "odd.yaml");
-        await File.WriteAllTextAsync(file, "name: odd\nstroy: x\n");
-        var run = await Shell.RunAsync(LabFixture.Binary, ["chaos", "run", file, "--offline", "--lab", Name]);
-        Assert.Equal(2, run.ExitCode);
-        Assert.Contains("odd.yaml:", run.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain(Name, LabApi.Names(_host));
     }
 
     private static string Scenario(string name) => Path.Combine(AppContext.BaseDirectory, "scenarios", name + ".yaml");

@@ -9,14 +9,14 @@ public sealed class ClientExpectationTests : IAsyncLifetime
     private DaemonEnvironment _environment = null!;
     private DaemonProcess _daemon = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "m");
         await _daemon.DockerOkAsync("import", _environment.Image, "box");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _daemon.DisposeAsync();
         await _environment.DisposeAsync();

@@ -3,16 +3,15 @@ using Swarm.Api.Wire;
 namespace Swarm.EndToEnd;
 
 /// <summary>The cluster's own registry, used through docker's client.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
+public sealed class ClusterRegistryTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Password = "registry password";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("registry-e2e-").FullName;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         using var client = lab.Lab.Connect("m1");
@@ -99,5 +98,5 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IAsyncLifetime
     private Task<ShellResult> DockerAsync(string node, params string[] arguments) => Shell.RunAsync("docker", arguments, Environment(node));
 
     private (string, string)[] Environment(string node) =>
-        [("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, node).DockerHost), ("DOCKER_CONFIG", _folder), ("DOCKER_BUILDKIT", "0")];
+        [("DOCKER_HOST", lab.Host.Paths(lab.Name, node).DockerHost), ("DOCKER_CONFIG", _folder), ("DOCKER_BUILDKIT", "0")];
 }

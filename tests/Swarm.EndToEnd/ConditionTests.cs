@@ -6,7 +6,7 @@ public sealed class ConditionTests : IAsyncLifetime
     private DaemonEnvironment _environment = null!;
     private DaemonProcess _daemon = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync(hasRealThresholds: true);
         _daemon = await DaemonProcess.RunAsync(_environment, "node", "--metrics-addr", "127.0.0.1:9323");
@@ -14,7 +14,7 @@ public sealed class ConditionTests : IAsyncLifetime
         await _daemon.DockerOkAsync("swarm", "init", "--advertise-addr", "127.0.0.1");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _daemon.DockerAsync("swarm", "leave", "--force");
         await _daemon.DisposeAsync();

@@ -1,15 +1,14 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Docker client commands for containers and volumes of a single node.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ContainerCommandTests(LabFixture lab) : IAsyncLifetime
+public sealed class ContainerCommandTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>, IAsyncLifetime
 {
     private const string Node = "m1";
     private readonly string _folder = Directory.CreateTempSubdirectory("engine-e2e-").FullName;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         var all = await lab.DockerOkAsync(Node, "ps", "-aq", "--filter", "label=e2e");
         if (all.Length > 0)

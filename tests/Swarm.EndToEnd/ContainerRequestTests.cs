@@ -10,7 +10,7 @@ public sealed class ContainerRequestTests : IAsyncLifetime
     private DaemonProcess _daemon = null!;
     private HttpClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "r");
@@ -18,7 +18,7 @@ public sealed class ContainerRequestTests : IAsyncLifetime
         _client = UnixHttp.Open(_daemon.Host);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _daemon.DisposeAsync();

@@ -26,7 +26,7 @@ public sealed class DaemonAuthorizationTests : IAsyncLifetime
 
     private string Socket => $"/run/docker/plugins/{_name}.sock";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         Directory.CreateDirectory("/run/docker/plugins");
@@ -60,7 +60,7 @@ public sealed class DaemonAuthorizationTests : IAsyncLifetime
         await _plugin.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _plugin.StopAsync();
         await _plugin.DisposeAsync();

@@ -8,9 +8,9 @@ public sealed class DaemonFlagsTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Daemon_starts_with_dockerd_s_flags_and_exits_with_0()

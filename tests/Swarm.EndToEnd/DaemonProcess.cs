@@ -167,6 +167,7 @@ internal sealed class DaemonEnvironment : IAsyncDisposable
 
     public static async Task<DaemonEnvironment> OpenAsync(bool hasRealThresholds = false)
     {
+        Prerequisites.Require();
         var environment = new DaemonEnvironment { HasRealThresholds = hasRealThresholds };
         await environment.IpAsync("netns", "add", environment._namespace);
         await environment.IpAsync("-n", environment._namespace, "link", "set", "lo", "up");

@@ -8,13 +8,13 @@ public sealed class DaemonRegistryTests : IAsyncLifetime
     private DaemonEnvironment _environment = null!;
     private Process _registry = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _registry = await _environment.StartRegistryAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _registry.Kill();
         await _registry.WaitForExitAsync();

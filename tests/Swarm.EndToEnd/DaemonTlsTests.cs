@@ -9,13 +9,13 @@ public sealed class DaemonTlsTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         WriteCertificates(_environment.Folder);
     }
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Api_over_TLS_accepts_only_clients_with_a_trusted_certificate()

@@ -9,9 +9,9 @@ public sealed class DataRootTests : IAsyncLifetime
         Precious = "root/volumes/pgdata/_data/f";
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Theory]
     [InlineData("volumes/metadata.db")]

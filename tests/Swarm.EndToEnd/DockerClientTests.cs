@@ -1,14 +1,13 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Everyday commands of the docker client on a cluster.</summary>
-[Collection(LabFixture.Name)]
-public sealed class DockerClientTests(LabFixture lab) : IAsyncLifetime
+public sealed class DockerClientTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
-    private static readonly string[] Sleep = ["--stop-signal", "SIGKILL", "busybox", "sleep", "infinity"];
+    private static readonly string[] Sleep = ["--update-monitor=1ms", "--stop-signal", "SIGKILL", "busybox", "sleep", "infinity"];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => lab.MakeWholeAsync();
+    public async ValueTask DisposeAsync() => await lab.MakeWholeAsync();
 
     [Fact]
     public async Task Service_can_be_created_listed_scaled_and_removed()

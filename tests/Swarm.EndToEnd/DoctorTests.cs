@@ -5,9 +5,9 @@ public sealed class DoctorTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Trial_passes_and_leaves_nothing_until_a_firewall_closes_the_port()

@@ -5,13 +5,12 @@ using Swarm.Lab.Nodes;
 namespace Swarm.EndToEnd;
 
 /// <summary>Power failures and partitions, and the guarantees that must hold afterwards.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
+public sealed class FailureTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => lab.MakeWholeAsync();
+    public async ValueTask DisposeAsync() => await lab.MakeWholeAsync();
 
     [Fact]
     public async Task Acknowledged_services_survive_the_death_of_the_leader_exactly_once()
@@ -65,6 +64,7 @@ public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "moved",
             "--replicas",
@@ -95,6 +95,7 @@ public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "cutoff",
             "--replicas",
@@ -123,6 +124,7 @@ public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "calm",
             "--replicas",
@@ -152,6 +154,7 @@ public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "stays",
             "--replicas",
@@ -165,8 +168,9 @@ public sealed class FailureTests(LabFixture lab) : IAsyncLifetime
         var before = await lab.ContainersAsync("stays");
         var onW1 = before.Where(c => c.Node == "w1").Select(c => c.TaskId).ToList();
         Assert.NotEmpty(onW1);
-        var sleepers = Sleepers("w1");
-        Assert.Equal(onW1.Count, sleepers.Count);
+        var sleepers = await lab.UntilAsync("the programs of w1's tasks have begun", () =>
+            Task.FromResult(Sleepers("w1") is var found && found.Count == onW1.Count ? found : null)
+        );
 
         await lab.Lab.KillAsync(["w1"], daemonOnly: true, CancellationToken.None);
         Assert.Equal(sleepers, Sleepers("w1"));

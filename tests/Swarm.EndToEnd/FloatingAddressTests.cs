@@ -3,15 +3,14 @@ using Swarm.Api.Wire;
 namespace Swarm.EndToEnd;
 
 /// <summary>A site and a published port at a floating address, whose holder is switched off.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
+public sealed class FloatingAddressTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const int Published = 18090;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         using var client = lab.Lab.Connect("m1");
@@ -35,10 +34,10 @@ public sealed class FloatingAddressTests(LabFixture lab) : IAsyncLifetime
         string[] create = ["service", "create", "--detach", "--name=site", $"--constraint=node.hostname=={home}", $"-p={Published}:80"];
         string[] fronts = [.. lab.Lab.Endpoints().Select(one => one.Address), address];
         var label = "--label=swarm.http=" + string.Join(',', fronts.Select(front => "http://" + front));
-        await lab.DockerOkAsync("m1", [.. create, label, "busybox", "httpd", "-f", "-h", "/etc"]);
+        await lab.DockerOkAsync("m1", [.. create, label, "--stop-signal=KILL", "busybox", "httpd", "-f", "-h", "/etc"]);
 
         // The bridge of the lab is no node, so it finds the holder only through announcements.
-        using var visitor = new NodeRequests($"/run/netns/swarm-{LabFixture.Name}-fabric") { Limit = TimeSpan.FromSeconds(20) };
+        using var visitor = new NodeRequests($"/run/netns/swarm-{lab.Name}-fabric") { Limit = TimeSpan.FromSeconds(20) };
         foreach (var node in fronts)
         {
             await lab.UntilAsync($"the site responds at {node}", async () =>

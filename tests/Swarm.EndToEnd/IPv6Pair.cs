@@ -15,7 +15,7 @@ public abstract class IPv6Pair : IAsyncLifetime
 
     private protected DaemonProcess Worker { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _parts.Push(ManagerMachine = await DaemonEnvironment.OpenAsync());
         _parts.Push(WorkerMachine = await DaemonEnvironment.OpenAsync());
@@ -28,7 +28,7 @@ public abstract class IPv6Pair : IAsyncLifetime
         await UntilAsync(() => Manager.DockerAsync("node", "ls", "--format", "{{.Status}}"), "Ready\nReady");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         while (_parts.TryPop(out var part))
         {

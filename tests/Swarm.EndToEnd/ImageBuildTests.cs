@@ -1,8 +1,7 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>`docker build` with the classic builder.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ImageBuildTests(LabFixture lab) : IDisposable
+public sealed class ImageBuildTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>, IDisposable
 {
     private const string Node = "w1";
 
@@ -61,7 +60,7 @@ public sealed class ImageBuildTests(LabFixture lab) : IDisposable
         Shell.RunAsync(
             "docker",
             ["build", .. arguments],
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, Node).DockerHost),
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, Node).DockerHost),
             ("DOCKER_BUILDKIT", "0")
         );
 }

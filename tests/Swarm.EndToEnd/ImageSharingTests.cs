@@ -1,17 +1,16 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Services whose image only one node has. The lab is offline.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
+public sealed class ImageSharingTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Service = "shared",
         Image = "e2e-shared";
 
     private readonly string _context = Directory.CreateTempSubdirectory("sharing-e2e-").FullName;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await lab.DockerAsync("m1", "rmi", "--force", Image);
@@ -40,7 +39,7 @@ public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
         var updated = await Shell.RunAsync(
             LabFixture.Binary,
             ["service", "update", "--detach", "--image", Image, Service],
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "m1").DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, "m1").DockerHost)
         );
         Assert.True(updated.ExitCode == 0, updated.ToString());
         await RunsEverywhereAsync("2");
@@ -48,7 +47,7 @@ public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
         var pruned = await Shell.RunAsync(
             LabFixture.Binary,
             ["system", "prune", "--cluster", "--force"],
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "m1").DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, "m1").DockerHost)
         );
         Assert.True(pruned.ExitCode == 0, pruned.ToString());
         Assert.Equal(
@@ -66,7 +65,7 @@ public sealed class ImageSharingTests(LabFixture lab) : IAsyncLifetime
         var built = await Shell.RunAsync(
             "docker",
             ["build", "--tag", Image, _context],
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "m2").DockerHost),
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, "m2").DockerHost),
             ("DOCKER_BUILDKIT", "0")
         );
         Assert.True(built.ExitCode == 0, built.ToString());

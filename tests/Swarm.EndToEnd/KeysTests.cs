@@ -1,16 +1,15 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Locked managers and rotation of the root CA with the docker client.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
+public sealed class KeysTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string NeedsUnlocking =
         "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm unlock\" to unlock it.";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var manager in lab.Managers)
         {
@@ -32,6 +31,7 @@ public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "locked",
             "--mode",
@@ -149,6 +149,7 @@ public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "moved",
             "--replicas",
@@ -168,7 +169,7 @@ public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
             "sh",
             ["-c", "printf '%s\\n' \"$KEY\" | docker swarm unlock"],
             ("KEY", key),
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, node).DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, node).DockerHost)
         );
 
     private async Task<string> StateAsync(string node) => await lab.DockerOkAsync(node, "info", "--format", "{{.Swarm.LocalNodeState}}");
@@ -192,7 +193,7 @@ public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
             Task.FromResult(
                 lab.Managers.All(manager =>
                     Directory
-                        .EnumerateFiles(lab.Host.Paths(LabFixture.Name, manager).Data, "swarm-node.lock", SearchOption.AllDirectories)
+                        .EnumerateFiles(lab.Host.Paths(lab.Name, manager).Data, "swarm-node.lock", SearchOption.AllDirectories)
                         .Any(file => File.ReadAllText(file).Contains("LOCKED", StringComparison.Ordinal))
                 )
                     ? "yes"
@@ -204,7 +205,7 @@ public sealed class KeysTests(LabFixture lab) : IAsyncLifetime
     {
         foreach (var node in lab.AllNodes)
         {
-            var log = File.ReadAllText(lab.Host.Paths(LabFixture.Name, node).Log);
+            var log = File.ReadAllText(lab.Host.Paths(lab.Name, node).Log);
             Assert.DoesNotContain("PRIVATE KEY", log, StringComparison.Ordinal);
             Assert.DoesNotContain("SWMKEY", log, StringComparison.Ordinal);
             Assert.All(keys, key => Assert.DoesNotContain(key[9..], log, StringComparison.Ordinal));

@@ -32,17 +32,22 @@ public sealed class FaultLab : IAsyncLifetime
             DiskBytes = 128L << 20,
         };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         await DownAsync(Name);
         Lab = await LabApi.UpAsync(Host, Options(Name, workers: 1), _ => { }, CancellationToken.None);
     }
 
-    public Task DisposeAsync() => DownAsync(Name);
+    public async ValueTask DisposeAsync() => await DownAsync(Name);
 
     public async Task DownAsync(string name)
     {
-        if (LabApi.Names(Host).Contains(name))
+        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(name))
         {
             await LabApi.DownAsync(Host, name, CancellationToken.None);
         }
@@ -50,16 +55,17 @@ public sealed class FaultLab : IAsyncLifetime
 }
 
 /// <summary>Checks the effect of each fault that a lab can simulate.</summary>
-[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
 {
-    private const int ProbePort = 40_404;
     private const int NoSpace = 28,
         InputOutput = 5;
 
     /// <summary>Only reached if a test fails.</summary>
     private const int ReceiveLimitMilliseconds = 30_000;
+
+    /// <summary>Each probe has a new port, because a process that another test is starting may keep the last one in use.</summary>
+    private readonly Dictionary<string, EndPoint> _probes = [];
 
     private LabApi Lab => faults.Lab;
 
@@ -331,10 +337,21 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
             .. Directory
                 .EnumerateDirectories("/sys/block", "loop*")
                 .Select(d => Path.Combine(d, "loop", "backing_file"))
-                .Where(File.Exists)
-                .Select(File.ReadAllText)
+                .Select(ReadIfPresent)
                 .Where(file => file.Contains($"/labs/{lab}/", StringComparison.Ordinal)),
         ];
+
+    private static string ReadIfPresent(string file)
+    {
+        try
+        {
+            return File.ReadAllText(file);
+        }
+        catch (IOException)
+        {
+            return ""; // the device is free, or another test has just released it
+        }
+    }
 
     private static string Quota(LabPaths paths)
     {
@@ -372,12 +389,12 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
         using var space = NetworkNamespace.Open(Path.Combine(MountTable.NamespaceFolder, Lab.Paths(node).Namespace));
         var socket = space.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp));
         socket.ReceiveTimeout = ReceiveLimitMilliseconds;
-        socket.Bind(new IPEndPoint(Lab.Address(node), ProbePort));
+        socket.Bind(new IPEndPoint(Lab.Address(node), 0));
+        _probes[node] = socket.LocalEndPoint!;
         return socket;
     }
 
-    private void Send(Socket from, string to, string text) =>
-        from.SendTo(Encoding.ASCII.GetBytes(text), new IPEndPoint(Lab.Address(to), ProbePort));
+    private void Send(Socket from, string to, string text) => from.SendTo(Encoding.ASCII.GetBytes(text), _probes[to]);
 
     /// <summary>Sends a packet from m1 to w1 and back.</summary>
     private TimeSpan RoundTrip()

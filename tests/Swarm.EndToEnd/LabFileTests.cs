@@ -24,8 +24,13 @@ public sealed class FileLab : IAsyncLifetime
 
     public LabApi Lab { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         Directory.CreateDirectory(Path.Combine(_folder.FullName, "site"));
         File.WriteAllText(Path.Combine(_folder.FullName, "site", "index.html"), "from this machine");
         File.WriteAllText(
@@ -62,9 +67,9 @@ public sealed class FileLab : IAsyncLifetime
         Lab = LabApi.Open(Host, Name);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        if (LabApi.Names(Host).Contains(Name))
+        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(Name))
         {
             await LabApi.DownAsync(Host, Name, CancellationToken.None);
         }
@@ -74,19 +79,11 @@ public sealed class FileLab : IAsyncLifetime
 
     public static Task<ShellResult> SwarmAsync(params string[] arguments) => Shell.RunAsync(LabFixture.Binary, ["lab", .. arguments]);
 
-    /// <summary>Returns different ports that nothing uses. All are taken before any is released.</summary>
-    private static List<int> FreePorts(int count)
-    {
-        var sockets = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        sockets.ForEach(socket => socket.Start());
-        var ports = sockets.Select(socket => ((IPEndPoint)socket.LocalEndpoint).Port).ToList();
-        sockets.ForEach(socket => socket.Dispose());
-        return ports;
-    }
+    private static List<int> FreePorts(int count) =>
+        [.. Enumerable.Range(0, int.MaxValue).Select(_ => Testing.LocalRegistry.FreePort()).Distinct().Take(count)];
 }
 
 /// <summary>Checks a lab from a file: its content, published ports, and what survives stops and kills.</summary>
-[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class LabFileTests(FileLab file) : IClassFixture<FileLab>
 {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Swarm.Api.Client;
 using Swarm.Lab;
 using Swarm.Lab.Nodes;
@@ -8,32 +9,46 @@ using WireTask = Swarm.Api.Wire.TaskInspect;
 namespace Swarm.EndToEnd;
 
 /// <summary>
-/// A lab with three managers and two workers, shared by many tests. Each test leaves all nodes running and connected,
-/// without services.
+/// A lab with three managers and two workers, shared by the tests of one class. Each test leaves all nodes running and
+/// connected, without services.
 /// </summary>
-public sealed class LabFixture : IAsyncLifetime
+public class LabFixture : IAsyncLifetime
 {
-    public const string Name = "e2e";
+    private static int _names;
     private readonly List<string> _progress = [];
+
+    public string Name { get; } = NewName();
 
     public LabHost Host { get; } = LabHost.Default(TimeProvider.System);
 
     public LabApi Lab { get; private set; } = null!;
 
-    public static string Binary =>
-        Environment.GetEnvironmentVariable("SWARM_BINARY") is { Length: > 0 } path
-            ? path
-            : throw new InvalidOperationException("SWARM_BINARY must name the swarm executable: run these through ./test");
+    public static string Binary => Prerequisites.Require();
 
     public IReadOnlyList<string> Managers => [.. Lab.Record.Nodes.Where(n => n.Role == LabRole.Manager).Select(n => n.Name)];
 
     public IReadOnlyList<string> AllNodes => [.. Lab.Record.Nodes.Select(n => n.Name)];
 
-    public async Task InitializeAsync()
+    protected virtual (int Managers, int Workers) Size => (3, 2);
+
+    /// <summary>Returns a name that no other lab of this run has.</summary>
+    public static string NewName() => $"e2e-{Interlocked.Increment(ref _names):D3}";
+
+    /// <summary>A run that was killed has left labs with such names.</summary>
+    public static async Task RemoveEarlierLabsAsync()
     {
-        if (LabApi.Names(Host).Contains(Name))
+        var host = LabHost.Default(TimeProvider.System);
+        foreach (var name in LabApi.Names(host).Where(name => Regex.IsMatch(name, @"^e2e-\d{3}$")))
         {
-            await LabApi.DownAsync(Host, Name, CancellationToken.None);
+            await LabApi.DownAsync(host, name, CancellationToken.None);
+        }
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        if (!Prerequisites.AreMet)
+        {
+            return;
         }
 
         try
@@ -44,6 +59,8 @@ public sealed class LabFixture : IAsyncLifetime
                 {
                     Name = Name,
                     Binary = Binary,
+                    Managers = Size.Managers,
+                    Workers = Size.Workers,
                     Offline = true,
                     KeepOnFailure = true,
                 },
@@ -57,9 +74,9 @@ public sealed class LabFixture : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        if (LabApi.Names(Host).Contains(Name))
+        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(Name))
         {
             await LabApi.DownAsync(Host, Name, CancellationToken.None);
         }
@@ -215,5 +232,8 @@ public sealed class LabFixture : IAsyncLifetime
     }
 }
 
-[CollectionDefinition(LabFixture.Name)]
-public sealed class LabCollection : ICollectionFixture<LabFixture>;
+/// <summary>A manager and a worker, for tests that are not about the cluster. They cost less, and the leader never changes.</summary>
+public sealed class SmallLabFixture : LabFixture
+{
+    protected override (int Managers, int Workers) Size => (1, 1);
+}

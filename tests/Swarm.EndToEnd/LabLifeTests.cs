@@ -5,8 +5,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Labs can run side by side, and are removed completely.</summary>
-[Collection(nameof(Alone))]
-public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
+public sealed class LabLifeTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>
 {
     private const string Second = "e2e-second";
 
@@ -53,10 +52,10 @@ public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
     public async Task Up_refuses_the_name_of_an_existing_lab()
     {
         var refused = await Assert.ThrowsAsync<LabException>(() =>
-            LabApi.UpAsync(lab.Host, Options() with { Name = LabFixture.Name }, _ => { }, CancellationToken.None)
+            LabApi.UpAsync(lab.Host, Options() with { Name = lab.Name }, _ => { }, CancellationToken.None)
         );
-        Assert.StartsWith("lab e2e already exists", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(5, lab.Lab.Running().Count);
+        Assert.StartsWith($"lab {lab.Name} already exists", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(2, lab.Lab.Running().Count);
     }
 
     private static LabOptions Options() =>
@@ -70,15 +69,14 @@ public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
         };
 
     /// <summary>
-    /// Lists everything that a lab could leave on this machine: processes, mounts, namespaces, cgroups, links and
-    /// directories.
+    /// Lists what the two labs have on this machine: processes, mounts, namespaces, cgroups and directories. It also lists all
+    /// links, because no lab may add one.
     /// </summary>
-    private static string Leftovers()
+    private string Leftovers()
     {
         var lines = new List<string>();
         lines.AddRange(MountTable.Read().Select(m => $"mount {m.Target} {m.Type}"));
         lines.AddRange(EntriesOf(MountTable.NamespaceFolder).Select(n => "namespace " + n));
-        lines.AddRange(EntriesOf("/sys/class/net").Select(n => "link " + n));
         lines.AddRange(EntriesOf("/var/lib/swarm/labs").Concat(EntriesOf("/run/swarm/labs")).Select(n => "folder " + n));
         lines.AddRange(
             MountTable
@@ -87,6 +85,10 @@ public sealed class LabLifeTests(LabFixture lab) : IClassFixture<LabFixture>
                 .SelectMany(m => Directory.EnumerateDirectories(m.Target, "swarm-*"))
                 .Select(g => "group " + g)
         );
+
+        // The labs of other tests come and go.
+        lines.RemoveAll(line => !line.Contains(Second, StringComparison.Ordinal) && !line.Contains(lab.Name, StringComparison.Ordinal));
+        lines.AddRange(EntriesOf("/sys/class/net").Select(n => "link " + n));
         lines.AddRange(
             ProcFs
                 .All()

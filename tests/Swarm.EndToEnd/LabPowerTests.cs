@@ -8,16 +8,15 @@ using Swarm.Linux;
 namespace Swarm.EndToEnd;
 
 /// <summary>Checks that a lab's nodes go off as machines do.</summary>
-[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class LabPowerTests : IAsyncLifetime
 {
     private TemporaryLab _test = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _test = await TemporaryLab.StartAsync(options => options with { Workers = 1, DiskBytes = 128L << 20 });
 
-    public async Task DisposeAsync() => await _test.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _test.DisposeAsync();
 
     [Theory]
     [InlineData("kill")]

@@ -5,7 +5,6 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>Uses the smallest lab whose nodes have mount tables of their own.</summary>
-[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class LargeLabTests
 {

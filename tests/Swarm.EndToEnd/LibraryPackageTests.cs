@@ -15,9 +15,9 @@ public sealed class LibraryPackageTests : IAsyncLifetime
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-packages-");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // An example leaves its lab if it is killed.
         var host = LabHost.Default(TimeProvider.System);
@@ -61,7 +61,7 @@ public sealed class LibraryPackageTests : IAsyncLifetime
             $"-p:RestoreAdditionalProjectFallbackFolders={cache}",
             "-p:NuGetAudit=false"
         );
-        Assert.Matches("Passed: +2,", await RunAsync("dotnet", "test", $"{example}/bin/Debug/net10.0/PageTests.dll"));
+        Assert.Contains("succeeded: 2\n", await RunAsync("dotnet", $"{example}/bin/Debug/net10.0/PageTests.dll"));
     }
 
     private static async Task<string> RunAsync(string program, params string[] arguments)

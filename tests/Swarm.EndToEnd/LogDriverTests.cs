@@ -12,13 +12,13 @@ public sealed class LogDriverTests : IAsyncLifetime
 
     private string Address => Path.Combine(_environment.Folder, "log");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _syslog.Bind(new UnixDomainSocketEndPoint(Address));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _syslog.Dispose();
         await _environment.DisposeAsync();

@@ -1,7 +1,6 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Losing managers or their logs, and recovering, in a cluster of real processes.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class ManagerLossTests
 {

@@ -1,7 +1,6 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Adding, removing and moving managers in a cluster of real processes.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class MembershipTests
 {

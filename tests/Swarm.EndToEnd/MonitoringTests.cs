@@ -8,9 +8,9 @@ public sealed partial class MonitoringTests : IAsyncLifetime
 {
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync(hasRealThresholds: true);
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync(hasRealThresholds: true);
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Busy_service_is_scaled_and_shown_everywhere()

@@ -39,7 +39,9 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
         Assert.Equal("other\nshop_job\nshop_web", await labs.OkAsync("old service ls --format {{.Name}}"));
         Assert.Equal("shop 1", await labs.OkAsync("new stack ls --format '{{.Name}} {{.Services}}'"));
         await labs.UntilAsync("new exec shop_web cat /run/secrets/key | cmp - key && new exec shop_web grep site /site");
-        await labs.OkAsync("new service rm shop_web");
+
+        // That network overlaps the nodes' own, which `doctor` would report to the other tests.
+        await labs.OkAsync("new service rm shop_web; new network rm taken");
     }
 
     [Fact]
@@ -120,8 +122,13 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
         private readonly LabHost _host = LabHost.Default(TimeProvider.System);
         private (string, string)[] _addresses = [];
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
+            if (!Prerequisites.AreMet)
+            {
+                return;
+            }
+
             await DownAsync();
             await Task.WhenAll(UpAsync(Old, workers: 0), UpAsync(New, workers: 1));
             Script("local/ssh", Ssh);
@@ -130,9 +137,13 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
             _addresses = [("ADDRESS_w1", await OkAsync("swarm -H $W1 info --format {{.Swarm.NodeAddr}}"))];
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
-            await DownAsync();
+            if (Prerequisites.AreMet)
+            {
+                await DownAsync();
+            }
+
             _folder.Delete(recursive: true);
         }
 
@@ -147,6 +158,7 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
                 ],
                 [
                     ("FOLDER", _folder.FullName),
+                    ("DOCKER_CONFIG", _folder.FullName),
                     ("PATH", $"{_folder.FullName}/local:{Environment.GetEnvironmentVariable("PATH")}"),
                     ("OLD", _host.Paths(Old, "m1").DockerHost),
                     ("M1", _host.Paths(New, "m1").DockerHost),

@@ -1,14 +1,13 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Docker client commands for the networks of a single node.</summary>
-[Collection(LabFixture.Name)]
-public sealed class NetworkCommandTests(LabFixture lab) : IAsyncLifetime
+public sealed class NetworkCommandTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>, IAsyncLifetime
 {
     private const string Node = "m1";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         var all = await DockerAsync("ps", "-aq", "--filter", "label=e2e");
         if (all.Length > 0)

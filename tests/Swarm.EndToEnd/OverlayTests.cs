@@ -3,11 +3,10 @@ using System.Globalization;
 namespace Swarm.EndToEnd;
 
 /// <summary>Overlay networks: names, virtual addresses and published ports, while tasks and nodes change.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
+public sealed class OverlayTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
-    private const int Port = 8080;
+    internal const int Port = 8080;
 
     /// <summary>Web server that returns its hostname and the client's address. On SIGTERM it finishes open requests first.</summary>
     private const string Server =
@@ -18,10 +17,10 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
     /// <summary>Health check for a listener on port 80. Without it, a task would get requests before its server is ready.</summary>
     private const string Listens = "grep -q ':0050 .* 0A ' /proc/net/tcp /proc/net/tcp6";
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         await lab.DockerOkAsync("m1", "network", "create", "--driver", "overlay", "--attachable", "front");
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await lab.DockerAsync("w1", "rm", "--force", "probe");
@@ -36,7 +35,7 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
     [Fact]
     public async Task Service_is_reachable_by_name_and_on_its_port_on_every_node()
     {
-        await ServeAsync(replicas: 3);
+        await ServeAsync(lab, replicas: 3);
         await lab.DockerOkAsync("w1", "run", "--detach", "--name", "probe", "--network", "front", "--init", "busybox", "sleep", "infinity");
         var vip = (
             await lab.DockerOkAsync("m1", "service", "inspect", "web", "--format", "{{range .Endpoint.VirtualIPs}}{{.Addr}} {{end}}")
@@ -64,39 +63,6 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
         {
             // The client's address, such as [::ffff:10.77.0.11].
             Assert.EndsWith($":{AddressOf("m1")}]", await m1.GetAsync(AddressOf(node), Port, "/cgi-bin/who"), StringComparison.Ordinal);
-        }
-    }
-
-    [Fact]
-    public async Task No_request_fails_during_a_rolling_update_or_the_death_of_the_leader()
-    {
-        await ServeAsync(replicas: 3);
-        using var w1 = Requests("w1");
-        var leader = await lab.LeaderAsync();
-        await using (var load = new RequestLoad(w1, [.. lab.AllNodes.Select(AddressOf)], Port, "/cgi-bin/who"))
-        {
-            await lab.DockerOkAsync("m1", "service", "update", "--quiet", "--force", "web");
-            await lab.DockerOkAsync("m1", "service", "scale", "web=6");
-            await lab.DockerOkAsync("m1", "service", "scale", "web=2");
-            await load.StopAsync();
-            Assert.True(
-                load.Failures.IsEmpty,
-                $"{load.Failures.Count} of {load.Succeeded}: {string.Join("; ", load.Failures.Take(8))}\n{lab.Logs()}"
-            );
-            Assert.True(load.Succeeded > 50, load.Succeeded.ToString(CultureInfo.InvariantCulture));
-        }
-
-        await lab.Lab.KillAsync([leader], daemonOnly: true, CancellationToken.None);
-        await using (var load = new RequestLoad(w1, [.. lab.AllNodes.Select(AddressOf)], Port, "/cgi-bin/who"))
-        {
-            await lab.LeaderAsync(leader);
-            await lab.Lab.RestartAsync([leader], CancellationToken.None);
-            await lab.DockerOkAsync(leader, "service", "update", "--quiet", "--force", "web");
-            await load.StopAsync();
-            Assert.True(
-                load.Failures.IsEmpty,
-                $"{load.Failures.Count} of {load.Succeeded}: {string.Join("; ", load.Failures.Take(8))}\n{lab.Logs()}"
-            );
         }
     }
 
@@ -169,7 +135,7 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
         var older = await Shell.RunAsync(
             "docker",
             ["inspect", "--format", aliases, "probe"],
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "w1").DockerHost),
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, "w1").DockerHost),
             ("DOCKER_API_VERSION", "1.43")
         );
         Assert.Equal($"[aaa {id}]", older.Output.Trim());
@@ -179,7 +145,7 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
     [Fact]
     public async Task Published_port_works_after_the_death_of_a_worker()
     {
-        await ServeAsync(replicas: 4, "--constraint", "node.role==worker");
+        await ServeAsync(lab, replicas: 4, "--constraint", "node.role==worker", "--update-monitor=1ms");
         await lab.Lab.KillAsync(["w2"], daemonOnly: false, CancellationToken.None);
         using var m1 = Requests("m1");
         await lab.UntilAsync("twenty consecutive requests succeed", async () =>
@@ -202,7 +168,7 @@ public sealed class OverlayTests(LabFixture lab) : IAsyncLifetime
         await lab.RunningAsync("m1", "web", 4, task => task.NodeID != w2);
     }
 
-    private async Task ServeAsync(int replicas, params string[] flags)
+    internal static async Task ServeAsync(LabFixture lab, int replicas, params string[] flags)
     {
         await lab.DockerOkAsync(
             "m1",

@@ -1,6 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
-
 namespace Swarm.EndToEnd;
 
 /// <summary>Runs the example for pytest as its guide does, and checks that a run does not blame it for the lab or the machine.</summary>
@@ -12,12 +9,12 @@ public sealed class OwnTestsChaosTests : IAsyncLifetime
     private const string Page = "curl -fsm 5 http://127.0.0.1:$WEB_PORT/cgi-bin/page";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-own-");
-    private readonly int _port = FreePort();
+    private readonly int _port = Testing.LocalRegistry.FreePort();
 
-    public Task InitializeAsync() =>
-        RunAsync(0, $"cp '{Path.GetFullPath("../../../../../chaos/examples/pytest", AppContext.BaseDirectory)}'/*.* .");
+    public async ValueTask InitializeAsync() =>
+        await RunAsync(0, $"cp '{Path.GetFullPath("../../../../../chaos/examples/pytest", AppContext.BaseDirectory)}'/*.* .");
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Shell.RunAsync(LabFixture.Binary, ["lab", "down", Lab]);
         _folder.Delete(recursive: true);
@@ -88,13 +85,6 @@ public sealed class OwnTestsChaosTests : IAsyncLifetime
             + "wait; false; }";
         var output = await RunAsync(2, $"swarm chaos test compose.yaml --offline --lab {Lab} --only 1 --converge 2s -- '{tests}'");
         Assert.Matches("UNKNOWN +tests after .*\\s+The machine was too busy", output);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private async Task<string> RunAsync(int status, string script)

@@ -139,7 +139,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
     private static string NetworkOf(int pid) => $"/proc/{pid}/ns/net";
 
     private static Task<string> RepeatedAsync(Func<long> packets) =>
-        Waiting.UntilAsync("TCP repeats its packet", () => Task.FromResult(packets() > 1 ? "" : null), () => $"{packets()} packets", 10);
+        Waiting.UntilAsync("TCP repeats its packet", () => Task.FromResult(packets() > 1 ? "" : null), () => $"{packets()} packets");
 
     private static async Task<SocketError> ErrorAsync(Func<Task> call) => (await Assert.ThrowsAsync<SocketException>(call)).SocketErrorCode;
 
@@ -222,8 +222,13 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
         /// <summary>The virtual address of the server.</summary>
         internal IPAddress Service { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
+            if (!Prerequisites.AreMet)
+            {
+                return;
+            }
+
             _test = await TemporaryLab.StartAsync(options => options with { Workers = 1 });
             await SwarmAsync("m1", "network create -d overlay --subnet 10.9.0.0/24 inner");
             Server = await StartAsync("w1", "--name server -p 8080:80 -p 8080:80/udp -p mode=host,published=8081,target=80");
@@ -232,7 +237,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
             Service = IPAddress.Parse(addresses.Split('/').Single(part => part.StartsWith("10.9.", StringComparison.Ordinal)));
         }
 
-        public async Task DisposeAsync() => await _test.DisposeAsync();
+        public ValueTask DisposeAsync() => _test?.DisposeAsync() ?? ValueTask.CompletedTask;
 
         private async Task<int> StartAsync(string node, string options)
         {

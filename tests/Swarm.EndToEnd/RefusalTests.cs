@@ -6,8 +6,7 @@ using System.Text.Json;
 namespace Swarm.EndToEnd;
 
 /// <summary>Invalid requests fail with docker's status and an error message.</summary>
-[Collection(LabFixture.Name)]
-public sealed class RefusalTests(LabFixture lab)
+public sealed class RefusalTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>
 {
     [Theory]
     [InlineData("POST", "/services/create", "{", 400, "")]
@@ -86,14 +85,14 @@ public sealed class RefusalTests(LabFixture lab)
     {
         var result = await Shell.RunAsync(
             LabFixture.Binary,
-            ["-H", lab.Host.Paths(LabFixture.Name, "m1").DockerHost, "service", "inspect", "nosuch"]
+            ["-H", lab.Host.Paths(lab.Name, "m1").DockerHost, "service", "inspect", "nosuch"]
         );
         Assert.Equal((1, "Error: no such service: nosuch"), (result.ExitCode, result.Error));
     }
 
     private async Task<(int Status, string Message)> SendAsync(string node, string method, string path, string body)
     {
-        using var http = UnixHttp.Open(lab.Host.Paths(LabFixture.Name, node).Socket);
+        using var http = UnixHttp.Open(lab.Host.Paths(lab.Name, node).Socket);
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri("http://localhost/v1.51" + path));
         if (body.Length > 0)
         {

@@ -2,14 +2,13 @@ using Swarm.Lab;
 
 namespace Swarm.EndToEnd;
 
-[Collection(nameof(Alone))]
 public sealed class RevisionTests : IAsyncLifetime
 {
     private TemporaryLab _test = null!;
 
-    public async Task InitializeAsync() => _test = await TemporaryLab.StartAsync();
+    public async ValueTask InitializeAsync() => _test = await TemporaryLab.StartAsync();
 
-    public async Task DisposeAsync() => await _test.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _test.DisposeAsync();
 
     [Fact]
     public async Task A_canary_is_promoted_and_the_history_leads_back_past_a_bad_release()

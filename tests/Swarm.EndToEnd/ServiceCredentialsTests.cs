@@ -4,8 +4,7 @@ using System.Text;
 namespace Swarm.EndToEnd;
 
 /// <summary>Services with images from a registry that requires a password, and services with special privileges.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
+public sealed class ServiceCredentialsTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Registry = "127.0.0.1:5000",
         Image = Registry + "/private:1";
@@ -19,7 +18,7 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-credentials-");
     private Process _registry = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var configuration = Path.Combine(_folder.FullName, "registry.yml");
         await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "htpasswd"), PasswordLine);
@@ -32,7 +31,7 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
             Path.Combine(_folder.FullName, "config.json"),
             "{\"auths\":{\"" + Registry + "\":{\"auth\":\"" + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}")) + "\"}}}"
         );
-        var namespaceFile = "/run/netns/" + lab.Host.Paths(LabFixture.Name, "w1").Namespace;
+        var namespaceFile = "/run/netns/" + lab.Host.Paths(lab.Name, "w1").Namespace;
         _registry = Process.Start(
             new ProcessStartInfo("nsenter", [$"--net={namespaceFile}", "docker-registry", "serve", configuration])
             {
@@ -47,7 +46,7 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
         await lab.DockerOkAsync("w1", "rmi", Image);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await lab.DockerAsync("w1", "rmi", "-f", Image);
@@ -204,5 +203,5 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IAsyncLifetime
         Shell.RunAsync("docker", arguments, Environment(node));
 
     private (string, string)[] Environment(string node) =>
-        [("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, node).DockerHost), ("DOCKER_CONFIG", _folder.FullName)];
+        [("DOCKER_HOST", lab.Host.Paths(lab.Name, node).DockerHost), ("DOCKER_CONFIG", _folder.FullName)];
 }

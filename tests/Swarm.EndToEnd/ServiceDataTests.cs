@@ -1,8 +1,7 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>The commands of docs/guide/data.md, with real nodes. The simulator tries the faults.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
+public sealed class ServiceDataTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     /// <summary>The last line is written while the task stops, so only the last pass of a move can have it.</summary>
     private const string Server =
@@ -11,9 +10,9 @@ public sealed class ServiceDataTests(LabFixture lab) : IAsyncLifetime
     private readonly string _volume = $"data-{Guid.NewGuid():N}";
     private readonly string _backups = Directory.CreateTempSubdirectory("data-e2e-").FullName;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         Directory.Delete(_backups, recursive: true);

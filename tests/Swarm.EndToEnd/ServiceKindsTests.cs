@@ -3,12 +3,11 @@ using System.Diagnostics;
 namespace Swarm.EndToEnd;
 
 /// <summary>Secrets, configs, logs, execs and jobs across nodes.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
+public sealed class ServiceKindsTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         foreach (var kind in new[] { "secret", "config" })
@@ -30,6 +29,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "vault",
             "--replicas",
@@ -69,6 +69,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "chat",
             "--mode",
@@ -87,8 +88,11 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
                 ? "yes"
                 : null
         );
-        var errors = (await lab.DockerAsync("m3", "service", "logs", "--raw", "chat")).Error;
-        Assert.Equal(5, errors.Split('\n').Count(line => line == "oops"));
+        await lab.UntilAsync("the logs have an error from every node", async () =>
+        {
+            var errors = (await lab.DockerAsync("m3", "service", "logs", "--raw", "chat")).Error;
+            return errors.Split('\n').Count(line => line == "oops") == 5 ? errors : null;
+        });
     }
 
     [Fact]
@@ -99,6 +103,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "far",
             "--constraint",
@@ -153,6 +158,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
             "service",
             "create",
             "--quiet",
+            "--update-monitor=1ms",
             "--name",
             "db",
             "--constraint",
@@ -187,7 +193,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
             };
-            start.Environment["DOCKER_HOST"] = lab.Host.Paths(LabFixture.Name, "m1").DockerHost;
+            start.Environment["DOCKER_HOST"] = lab.Host.Paths(lab.Name, "m1").DockerHost;
             using var docker = Process.Start(start)!;
             await docker.StandardInput.WriteAsync(value);
             docker.StandardInput.Close();
@@ -203,7 +209,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
     }
 
     private Task<ShellResult> SwarmAsync(params string[] arguments) =>
-        Shell.RunAsync(LabFixture.Binary, arguments, ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, "m1").DockerHost));
+        Shell.RunAsync(LabFixture.Binary, arguments, ("DOCKER_HOST", lab.Host.Paths(lab.Name, "m1").DockerHost));
 
     /// <summary>Returns the nodes that have mounted files of tasks.</summary>
     private IReadOnlyList<string> NodesWithTaskFiles() =>
@@ -212,7 +218,7 @@ public sealed class ServiceKindsTests(LabFixture lab) : IAsyncLifetime
                 .Where(line =>
                     line.StartsWith("tmpfs ", StringComparison.Ordinal) && line.Contains("/task-files/", StringComparison.Ordinal)
                 )
-                .SelectMany(line => lab.AllNodes.Where(node => line.Contains($"/{LabFixture.Name}/{node}/", StringComparison.Ordinal)))
+                .SelectMany(line => lab.AllNodes.Where(node => line.Contains($"/{lab.Name}/{node}/", StringComparison.Ordinal)))
                 .Distinct()
                 .Order(StringComparer.Ordinal),
         ];

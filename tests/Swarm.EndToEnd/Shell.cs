@@ -13,8 +13,8 @@ public sealed record ShellResult(int ExitCode, string Output, string Error)
 /// <summary>Runs external programs.</summary>
 public static class Shell
 {
-    /// <summary>A command that takes longer has hung.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
+    /// <summary>A command that takes longer has hung, even if it shares the processor with several labs.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(240);
 
     public static async Task<ShellResult> RunAsync(
         string program,

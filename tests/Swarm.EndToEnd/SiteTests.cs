@@ -1,18 +1,17 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>A service with the label swarm.http, visited through one node while its tasks and their nodes change.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class SiteTests(LabFixture lab) : IAsyncLifetime
+public sealed class SiteTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     /// <summary>Takes a while for each response, and drops open requests on SIGTERM.</summary>
     private const string Server =
         "trap exit TERM; mkdir -p /www/cgi-bin; printf '#!/bin/sh\\nsleep 0.3; echo; hostname\\n' > /www/cgi-bin/slow; "
         + "chmod +x /www/cgi-bin/slow; httpd -f -p 8000 -h /www & wait";
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => lab.MakeWholeAsync();
+    public async ValueTask DisposeAsync() => await lab.MakeWholeAsync();
 
     [Fact]
     public async Task No_request_fails_during_an_update_or_when_a_node_falls_silent()
@@ -26,7 +25,7 @@ public sealed class SiteTests(LabFixture lab) : IAsyncLifetime
         await UntilBothRespondAsync();
 
         // The worker passes a webhook to a manager, which does not know the token.
-        string[] curl = ["lab", "shell", "--lab", LabFixture.Name, "m1", "curl", "-sk", "--resolve", $"site.test:443:{front}", "-d", "{}"];
+        string[] curl = ["lab", "shell", "--lab", lab.Name, "m1", "curl", "-sk", "--resolve", $"site.test:443:{front}", "-d", "{}"];
         var hook = await Shell.RunAsync(LabFixture.Binary, [.. curl, "https://site.test/.well-known/swarm/update/site?token=x"]);
         Assert.Equal("the token does not belong to a webhook of this service", hook.Output);
 

@@ -4,16 +4,15 @@ namespace Swarm.EndToEnd;
 /// A stack of two services on an overlay network, with a secret and a config, deployed by `docker stack` and `swarm
 /// stack`.
 /// </summary>
-[Collection(LabFixture.Name)]
-public sealed class StackNetworkTests(LabFixture lab) : IAsyncLifetime
+public sealed class StackNetworkTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Stack = "pair";
     private const string FetchPage = "printf 'GET /page HTTP/1.0\\r\\n\\r\\n' | nc -w 3 web 80 | tail -n 1";
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-stacks-");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await SwarmAsync("stack", "rm", Stack);
@@ -87,7 +86,7 @@ public sealed class StackNetworkTests(LabFixture lab) : IAsyncLifetime
                 stop_signal: SIGKILL
                 networks: [front]
                 depends_on: [web]
-                deploy: {replicas: 2}
+                deploy: {replicas: 2, update_config: {monitor: 100ms} }
             networks: {front: {driver: overlay} }
             secrets: {key: {file: ./key} }
             configs: {site: {file: ./site} }
@@ -123,6 +122,6 @@ public sealed class StackNetworkTests(LabFixture lab) : IAsyncLifetime
         Shell.RunAsync(
             LabFixture.Binary,
             arguments,
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, lab.Lab.Running().First(lab.Managers.Contains)).DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, lab.Lab.Running().First(lab.Managers.Contains)).DockerHost)
         );
 }

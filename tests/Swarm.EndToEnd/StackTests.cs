@@ -1,14 +1,13 @@
 namespace Swarm.EndToEnd;
 
 /// <summary>Stacks from compose files, with `swarm stack` and `docker stack` in combination.</summary>
-[Collection(LabFixture.Name)]
-public sealed class StackTests(LabFixture lab) : IAsyncLifetime
+public sealed class StackTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-stacks-");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await SwarmAsync("stack", "rm", "shop");
@@ -220,6 +219,6 @@ public sealed class StackTests(LabFixture lab) : IAsyncLifetime
         Shell.RunAsync(
             LabFixture.Binary,
             arguments,
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, lab.Lab.Running().First(lab.Managers.Contains)).DockerHost)
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, lab.Lab.Running().First(lab.Managers.Contains)).DockerHost)
         );
 }

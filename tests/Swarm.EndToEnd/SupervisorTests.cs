@@ -25,9 +25,9 @@ public sealed class SupervisorTests : IAsyncLifetime
 
     private string SocketPath => Path.Combine(_environment.Folder, "passed.sock");
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Inherited_socket_is_served_and_kept_after_the_daemon_exits()

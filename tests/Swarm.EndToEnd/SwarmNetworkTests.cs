@@ -4,12 +4,11 @@ using Swarm.Api.Wire;
 namespace Swarm.EndToEnd;
 
 /// <summary>Services on networks other than a plain overlay.</summary>
-[Collection(LabFixture.Name)]
-public sealed class SwarmNetworkTests(LabFixture lab) : IAsyncLifetime
+public sealed class SwarmNetworkTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.DockerAsync("w1", "rm", "--force", "probe");
         await lab.MakeWholeAsync();
@@ -190,6 +189,7 @@ public sealed class SwarmNetworkTests(LabFixture lab) : IAsyncLifetime
                 "service",
                 "create",
                 "--quiet",
+                "--update-monitor=1ms",
                 "--name",
                 network,
                 "--network",

@@ -5,14 +5,13 @@ using Task = System.Threading.Tasks.Task;
 namespace Swarm.EndToEnd;
 
 /// <summary>What a node does with the containers of tasks, and what it tells the managers about them.</summary>
-[Collection(nameof(Alone))]
 public sealed class TaskOnNodeTests : IAsyncLifetime
 {
     private TemporaryLab _test = null!;
 
-    public async Task InitializeAsync() => _test = await TemporaryLab.StartAsync();
+    public async ValueTask InitializeAsync() => _test = await TemporaryLab.StartAsync();
 
-    public async Task DisposeAsync() => await _test.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _test.DisposeAsync();
 
     [Fact]
     public async Task Prune_spares_a_prepared_task()
@@ -31,7 +30,7 @@ public sealed class TaskOnNodeTests : IAsyncLifetime
         await SwarmAsync("network create -d overlay back");
         await SwarmAsync(
             "service create --name web --replicas 2 --network back --stop-grace-period 1h --restart-condition none "
-                + "--health-cmd /bin/true --health-interval 200ms busybox sleep 1d"
+                + "--health-cmd /bin/true --health-interval 200ms --update-monitor 1ms busybox sleep 1d"
         );
         var sick = await TaskAsync("web", task => task.Slot == 1);
         var sound = await TaskAsync("web", task => task.Slot == 2);
@@ -74,8 +73,8 @@ public sealed class TaskOnNodeTests : IAsyncLifetime
     [Fact]
     public async Task Services_swap_their_host_ports()
     {
-        await SwarmAsync($"service create --name a --stop-grace-period 0s -p {Port(81)} busybox sleep 1d");
-        await SwarmAsync($"service create --name b --stop-grace-period 3s -p {Port(82)} busybox sleep 1d");
+        await SwarmAsync($"service create --name a --stop-grace-period 0s --update-monitor 1ms -p {Port(81)} busybox sleep 1d");
+        await SwarmAsync($"service create --name b --stop-grace-period 3s --update-monitor 1ms -p {Port(82)} busybox sleep 1d");
 
         await SwarmAsync($"service update -d --publish-rm {Port(81)} --publish-add {Port(82)} a");
         await SwarmAsync($"service update -d --publish-rm {Port(82)} --publish-add {Port(81)} b");

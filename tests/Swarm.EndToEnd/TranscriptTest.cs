@@ -4,14 +4,13 @@ using Swarm.EndToEnd.Inventory;
 namespace Swarm.EndToEnd;
 
 /// <summary>Runs scripts once against a manager and a worker, and compares all that they print.</summary>
-[Collection(LabFixture.Name)]
 public abstract class TranscriptTest : IAsyncLifetime
 {
     private const string Functions = """
         set +e; exec </dev/null
         create() { swarm service create -d --no-resolve-image --stop-signal KILL "$@" >log 2>&1 || cat log; }
         deploy() { swarm stack deploy -c compose.yaml --resolve-image never "$@" shop >log 2>&1 || cat log; }
-        wait_for() { for _ in $(seq 300); do eval "$1" >seen 2>&1 && return; sleep 0.1; done; echo "never true: $1"; cat seen; exit; }
+        wait_for() { for _ in $(seq 600); do eval "$1" >seen 2>&1 && return; sleep 0.1; done; echo "never true: $1"; cat seen; exit; }
 
         """;
 
@@ -19,11 +18,11 @@ public abstract class TranscriptTest : IAsyncLifetime
     private const string Progress =
         @"^\w+: (created|pending task scheduling|scheduler assigned task to node|accepted|waiting for network \w+|preparing|creating)\s+";
 
-    private protected ScriptedLab Nodes { get; } = new() { Name = "e2e-script" };
+    private protected ScriptedLab Nodes { get; } = new();
 
-    public Task InitializeAsync() => Nodes.UpAsync(managers: 1, workers: 1);
+    public async ValueTask InitializeAsync() => await Nodes.UpAsync(managers: 1, workers: 1);
 
-    public async Task DisposeAsync() => await Nodes.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Nodes.DisposeAsync();
 
     /// <param name="pattern">A regular expression for the output, with spaces for its line ends.</param>
     protected async Task ExpectAsync(string pattern, string script)

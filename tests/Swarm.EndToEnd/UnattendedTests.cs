@@ -18,7 +18,7 @@ public sealed class UnattendedTests : IAsyncLifetime
 
     private string Folder => _environment.Folder;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         await WriteAsync("htpasswd", PasswordLine);
@@ -48,7 +48,7 @@ public sealed class UnattendedTests : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await SwarmAsync("leave", "--force");
         await _daemon.DisposeAsync();

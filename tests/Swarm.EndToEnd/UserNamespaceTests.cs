@@ -8,7 +8,7 @@ public sealed class UserNamespaceTests : IAsyncLifetime
     private const int FirstId = 200_000;
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
 
@@ -17,7 +17,7 @@ public sealed class UserNamespaceTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(_environment.Folder, "ids"), $"nobody:{FirstId}:65536\n");
     }
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Fact]
     public async Task Container_root_is_an_unprivileged_user_on_the_host()

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using PuppeteerSharp;
 using Swarm.Api.Wire;
 using Swarm.Lab.Network;
@@ -7,9 +6,8 @@ using Swarm.Lab.Network;
 namespace Swarm.EndToEnd;
 
 /// <summary>The managers' web page, in Chromium.</summary>
-[Collection(LabFixture.Name)]
 [Trait(Needs.Name, Needs.Tools)]
-public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
+public sealed class WebPageTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private const string Markup = "<img src=x>";
 
@@ -18,14 +16,9 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
 
     private string Root => $"https://127.0.0.1:{_port}/";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
-        using (var free = new TcpListener(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            _port = ((IPEndPoint)free.LocalEndpoint).Port;
-        }
-
+        _port = Testing.LocalRegistry.FreePort();
         await lab.Lab.PublishAsync([new PublishedPort(_port, 9443)], CancellationToken.None);
         using var client = lab.Lab.Connect("m1");
         _code = (await client.EnableUiAsync(new UiSpec(), LabFixture.Soon())).Code;
@@ -35,7 +28,7 @@ public sealed class WebPageTests(LabFixture lab) : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.Lab.UnpublishAsync([_port], CancellationToken.None);
         await lab.MakeWholeAsync();

@@ -17,9 +17,9 @@ public sealed class WatchGapTests : IAsyncLifetime
 
     public WatchGapTests() => _store = new SkippingStore(_managers.Store);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _managers.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _managers.DisposeAsync();
 
     [Fact]
     public async Task Deleted_node_is_revoked()

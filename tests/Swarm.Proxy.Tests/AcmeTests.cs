@@ -22,14 +22,14 @@ public sealed class AcmeTests : IAsyncLifetime
 
     private SiteStatus Status => SiteStatus.Of(_store.View, TimeProvider.System.GetUtcNow()).Single();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var service = new Service { Id = "shop", Spec = SpecOf("shop", "shop.test") };
         await _store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(service), default);
         await _rig.StartTaskAsync("shop.1");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopAsync();
         await _rig.DisposeAsync();

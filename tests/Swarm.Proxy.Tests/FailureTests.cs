@@ -20,9 +20,10 @@ public sealed class FailureTests : IAsyncLifetime
 
     public FailureTests() => _rig = new ProxyRig(_time);
 
-    public Task InitializeAsync() => _rig.ServeAsync(SiteOf("shop", Url) with { UnavailablePage = "back soon"u8.ToArray() });
+    public async ValueTask InitializeAsync() =>
+        await _rig.ServeAsync(SiteOf("shop", Url) with { UnavailablePage = "back soon"u8.ToArray() });
 
-    public async Task DisposeAsync() => await _rig.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _rig.DisposeAsync();
 
     [Fact]
     public async Task Site_without_tasks_answers_503_with_its_page()

@@ -17,9 +17,9 @@ public sealed class HookTests : IAsyncLifetime, IUpdateHooks
 
     public HookTests() => _rig = new ProxyRig(TimeProvider.System, this);
 
-    public Task InitializeAsync() => _rig.ServeAsync(SiteOf("shop", "shop.test"));
+    public async ValueTask InitializeAsync() => await _rig.ServeAsync(SiteOf("shop", "shop.test"));
 
-    public async Task DisposeAsync() => await _rig.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _rig.DisposeAsync();
 
     async Task<UpdateHookResponse> IUpdateHooks.CallHookAsync(UpdateHookRequest request, CancellationToken cancellation)
     {

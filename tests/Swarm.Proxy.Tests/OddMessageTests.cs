@@ -22,13 +22,13 @@ public sealed class OddMessageTests : IAsyncLifetime
 
     public OddMessageTests() => _rig = new ProxyRig(_time);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _rig.ServeAsync(SiteOf("shop", "http://shop.test"));
         _client = new Wire(_connection = await _rig.ConnectAsync(HttpPort));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _connection.DisposeAsync();
         await _rig.DisposeAsync();

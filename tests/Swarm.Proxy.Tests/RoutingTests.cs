@@ -13,9 +13,9 @@ public sealed class RoutingTests : IAsyncLifetime
 {
     private readonly ProxyRig _rig = new(TimeProvider.System);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _rig.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _rig.DisposeAsync();
 
     [Fact]
     public async Task Longest_prefix_of_the_host_wins_and_wildcards_come_last()

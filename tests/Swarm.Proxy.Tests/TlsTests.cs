@@ -15,9 +15,9 @@ public sealed class TlsTests : IAsyncLifetime
 
     private readonly ProxyRig _rig = new(TimeProvider.System);
 
-    public Task InitializeAsync() => _rig.StartTaskAsync("shop.1");
+    public async ValueTask InitializeAsync() => await _rig.StartTaskAsync("shop.1");
 
-    public async Task DisposeAsync() => await _rig.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _rig.DisposeAsync();
 
     [Fact]
     public async Task Newest_valid_certificate_is_presented_and_a_self_signed_one_without_any()

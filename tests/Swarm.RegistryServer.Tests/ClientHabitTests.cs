@@ -9,9 +9,9 @@ public sealed class ClientHabitTests : IAsyncLifetime
     private Managers _managers = null!;
     private HttpClient _client = null!;
 
-    public async Task InitializeAsync() => _client = (_managers = await Managers.StartAsync()).Client();
+    public async ValueTask InitializeAsync() => _client = (_managers = await Managers.StartAsync()).Client();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _managers.DisposeAsync();

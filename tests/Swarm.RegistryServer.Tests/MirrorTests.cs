@@ -13,7 +13,7 @@ public sealed class MirrorTests : IAsyncLifetime
     private Managers _managers = null!;
     private HttpClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _other = await Managers.StartAsync();
         _managers = await Managers.StartAsync();
@@ -24,7 +24,7 @@ public sealed class MirrorTests : IAsyncLifetime
         await _managers.Control.GrantAsync(ClusterRegistry.Anonymous, "mirror/*", RegistryAccess.Pull, CancellationToken.None);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _managers.DisposeAsync();

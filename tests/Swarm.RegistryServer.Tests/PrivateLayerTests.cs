@@ -19,7 +19,7 @@ public sealed class PrivateLayerTests : IAsyncLifetime
     private Managers _managers = null!;
     private HttpClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_other, _managers) = (await Managers.StartAsync(), await Managers.StartAsync());
         _client = _managers.Client();
@@ -31,7 +31,7 @@ public sealed class PrivateLayerTests : IAsyncLifetime
         await bob.PushImageAsync("priv/real", "1", "private");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _managers.DisposeAsync();

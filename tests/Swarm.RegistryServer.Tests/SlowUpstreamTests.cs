@@ -22,7 +22,7 @@ public sealed class SlowUpstreamTests : IAsyncLifetime
     private Managers _managers = null!;
     private HttpClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
@@ -37,7 +37,7 @@ public sealed class SlowUpstreamTests : IAsyncLifetime
         await _client.GetStringAsync(Tag);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _managers.DisposeAsync();

@@ -97,7 +97,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
             .Select(one => one.GetValue(null))
             .OfType<IMethod>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _services.Messages.Writer.Complete();
         _address = await _cluster.ServeAsync(
@@ -115,7 +115,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();
         _stranger.Dispose();

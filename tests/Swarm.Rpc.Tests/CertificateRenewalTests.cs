@@ -23,13 +23,13 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
     private CertificateRenewal _renewal = null!;
     private Task _running = Task.CompletedTask;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _credentials = _cluster.Node("w1", NodeRole.Worker, _time, Lifetime);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running.IsCompleted ? Task.FromCanceled(_stop.Token) : _running);

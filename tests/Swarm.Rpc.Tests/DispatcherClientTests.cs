@@ -11,9 +11,9 @@ public sealed class DispatcherClientTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(1)]

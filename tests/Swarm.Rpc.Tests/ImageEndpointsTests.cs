@@ -22,7 +22,7 @@ public sealed class ImageEndpointsTests : IAsyncLifetime, IImageContent
     private readonly RecordingServices _services = new();
     private string _address = "";
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _address = await _cluster.ServeAsync(
             _cluster.Node("m1", NodeRole.Manager),
             _services.Offered with
@@ -32,7 +32,7 @@ public sealed class ImageEndpointsTests : IAsyncLifetime, IImageContent
             new RpcServerOptions { Standing = (caller, _) => _removed.Contains(caller.NodeId) ? NodeStanding.Removed : NodeStanding.Good }
         );
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     public ValueTask<ImageContent?> OpenManifestAsync(string digest, CancellationToken cancellation) =>
         ValueTask.FromResult(digest == "sha256:aa" ? new ImageContent(new MemoryStream("{}"u8.ToArray()), ManifestType) : null);

@@ -14,13 +14,13 @@ public sealed class JoinClientTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private string _token = "";
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _token = JoinToken.Generate(_cluster.Root.Digest).Reveal();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Machine_with_a_token_becomes_a_node()

@@ -14,9 +14,9 @@ public sealed class LinkTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private readonly List<RpcFault> _refusals = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Calls_on_a_link_run_concurrently_and_each_gets_its_own_response()

@@ -18,9 +18,9 @@ public sealed class LiveRenewalTests : IAsyncLifetime
     private readonly ConcurrentDictionary<string, int> _renewed = new();
     private readonly List<Task> _renewals = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         foreach (var renewal in _renewals)

@@ -8,9 +8,9 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public void Addresses_survive_a_restart()

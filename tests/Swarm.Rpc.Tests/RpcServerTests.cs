@@ -17,9 +17,9 @@ public sealed class RpcServerTests : IAsyncLifetime
     private readonly TestCluster _cluster = new();
     private readonly RecordingServices _services = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Request_that_its_caller_has_reset_counts_as_cancelled_before_its_token_does()

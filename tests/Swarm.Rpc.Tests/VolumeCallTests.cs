@@ -15,10 +15,10 @@ public sealed class VolumeCallTests : IAsyncLifetime, IVolumeHost
     private string _address = "";
     private bool _hasImported;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _address = await _cluster.ServeAsync(_cluster.Node("w1", NodeRole.Worker), new RpcServices { Volumes = this });
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Both_directions_stream_at_once()

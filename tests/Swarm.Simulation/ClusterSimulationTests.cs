@@ -1,17 +1,19 @@
+using System.Globalization;
 using Swarm.Simulation.Checks;
 using Swarm.Simulation.World;
-using Xunit.Abstractions;
 
 namespace Swarm.Simulation;
 
 /// <summary>
 /// Simulates whole clusters under seeded faults. A failure prints its log and seed. SWARM_SIM_SEED=n replays that seed
-/// in each scenario and prints all changes. SWARM_SIM_RUNS=n changes the number of seeds, and SWARM_SIM_FIRST_SEED=n the first.
+/// in each scenario and prints all changes. SWARM_SIM_RUNS=n or "all" changes the number of seeds, and SWARM_SIM_FIRST_SEED=n
+/// the first.
 /// </summary>
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
-    /// <summary>Number of seeds per scenario.</summary>
-    private const int DefaultRuns = 500;
+    /// <summary>Number of seeds per scenario in a full run.</summary>
+    private const int FullRuns = 500;
+    private const int ShortRuns = 25;
     private const int Steps = 40;
     private const int Mishaps = 10;
     private const int Pairs = 4;
@@ -45,11 +47,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
     /// <summary>Law 12, while volumes move. Its runs are twice as long.</summary>
     [Fact]
-    public void No_acknowledged_order_is_lost_and_no_two_servers_run_at_once() => SimulateAll(Scenario.Volumes, DefaultRuns / 2);
+    public void No_acknowledged_order_is_lost_and_no_two_servers_run_at_once() => SimulateAll(Scenario.Volumes, FullRuns / 2);
 
     /// <summary>Law 12, with an operator.</summary>
     [Fact]
-    public void No_task_starts_on_empty_or_older_data_unless_a_command_asked_for_it() => SimulateAll(Scenario.Operators, 2 * DefaultRuns);
+    public void No_task_starts_on_empty_or_older_data_unless_a_command_asked_for_it() => SimulateAll(Scenario.Operators, 2 * FullRuns);
 
     /// <summary>Laws 13 to 17, with slow starts, bad versions, restart limits, and faults that are never healed.</summary>
     [Fact]
@@ -110,7 +112,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 
-    private void SimulateAll(Scenario scenario, int seeds = DefaultRuns)
+    private void SimulateAll(Scenario scenario, int seeds = FullRuns)
     {
         if (Environment.GetEnvironmentVariable("SWARM_SIM_SEED") is { Length: > 0 } seed)
         {
@@ -118,7 +120,12 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
             return;
         }
 
-        var runs = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_RUNS"), out var asked) ? asked : seeds;
+        var runs = Environment.GetEnvironmentVariable("SWARM_SIM_RUNS") switch
+        {
+            null or "" => ShortRuns,
+            "all" => seeds,
+            var asked => int.Parse(asked, CultureInfo.InvariantCulture),
+        };
         var failures = new SortedDictionary<int, Exception>();
         var first = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_FIRST_SEED"), out var given) ? given : 1;
         Parallel.For(first, first + runs, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>

@@ -1,7 +1,6 @@
 using Swarm.Model;
 using Swarm.Simulation.Years;
 using Swarm.Store;
-using Xunit.Abstractions;
 
 namespace Swarm.Simulation;
 
@@ -10,7 +9,6 @@ namespace Swarm.Simulation;
 /// SWARM_SIM_SEED=n selects another sequence of events.
 /// </summary>
 [Collection(nameof(RealTime))]
-[Trait("Needs", "Time")]
 public sealed class TwoYearTests(ITestOutputHelper output)
 {
     private const int Days = 730;
@@ -27,7 +25,7 @@ public sealed class TwoYearTests(ITestOutputHelper output)
     /// </summary>
     private static readonly (int From, int To)[] Absences = [(91, 120), (7, 16)];
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_cluster_survives_two_years_of_renewals_rotations_restarts_and_absences()
     {
         var seed = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_SEED"), out var asked) ? asked : 1;

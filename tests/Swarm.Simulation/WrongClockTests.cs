@@ -4,16 +4,15 @@ namespace Swarm.Simulation;
 
 /// <summary>Tests a cluster with wrong clocks, using the real certificates, connections and consensus.</summary>
 [Collection(nameof(RealTime))]
-[Trait("Needs", "Time")]
 public sealed class WrongClockTests : IAsyncLifetime
 {
     private LongRunningCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await LongRunningCluster.StartAsync(seed: 1);
+    public async ValueTask InitializeAsync() => _cluster = await LongRunningCluster.StartAsync(seed: 1);
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Nodes_work_with_a_clock_starting_in_1970_and_after_its_correction()
     {
         var (worker, manager) = (_cluster.Nodes[3], _cluster.Nodes[1]);
@@ -29,7 +28,7 @@ public sealed class WrongClockTests : IAsyncLifetime
         await RestartAllAsync();
     }
 
-    [Theory]
+    [Theory(Explicit = true)]
     [InlineData(-61)]
     [InlineData(61)]
     public async Task A_cluster_tolerates_clocks_that_are_off_by_an_hour(int minutes)
@@ -43,7 +42,7 @@ public sealed class WrongClockTests : IAsyncLifetime
         await RestartAllAsync();
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task After_100_days_offline_managers_recover_and_workers_report_how_to_join_again()
     {
         foreach (var node in _cluster.Nodes)

@@ -1,2 +1,2 @@
 // Elections run in real time, so clusters running in parallel on a small machine would disturb each other.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -1,17 +1,15 @@
 using System.Diagnostics;
 using Swarm.Model;
-using Xunit.Abstractions;
 
 namespace Swarm.Store.Tests;
 
 /// <summary>Tests a member that needs the whole state while the others keep writing.</summary>
-[Trait("Needs", "Time")]
 public sealed class CatchUpTests(ITestOutputHelper output)
 {
     private const int Records = 190;
     private const int RecordSize = 1_400_000;
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task An_empty_member_catches_up_from_a_snapshot_of_250_MB_during_writes()
     {
         await using var cluster = await RaftTestCluster.FoundAsync("a");

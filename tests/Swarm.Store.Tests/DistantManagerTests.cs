@@ -5,11 +5,10 @@ using Swarm.Store.Consensus.Raft;
 namespace Swarm.Store.Tests;
 
 /// <summary>Tests managers that are far apart: round trips with jitter, and 2 % packet loss.</summary>
-[Trait("Needs", "Time")]
 public sealed class DistantManagerTests
 {
     // Guard: RaftConsensus.MeasureAsync. Without it, no leader is elected for round trips of 160 ms and more.
-    [Theory]
+    [Theory(Explicit = true)]
     [InlineData(0.1, 1)]
     [InlineData(20, 2)]
     [InlineData(160, 3)]
@@ -36,7 +35,7 @@ public sealed class DistantManagerTests
     }
 
     // Guard: the first condition in CoreLog.ReadAsync. Without it, a manager 300 ms away applies entries 5 s late.
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_delayed_round_carries_everything_committed_since()
     {
         await using var fixture = new LogFixture("self");
@@ -54,7 +53,7 @@ public sealed class DistantManagerTests
         Assert.Equal(1, await fixture.CoreView.ReadAsync(entries, committed + 1, committed + 1));
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void Managers_close_to_each_other_use_the_configured_timeouts()
     {
         var options = new RaftOptions
@@ -69,7 +68,7 @@ public sealed class DistantManagerTests
         Assert.Same(options, limits.Current);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void Timeouts_grow_with_the_distance_of_the_farthest_manager_and_shrink_again()
     {
         var options = new RaftOptions
@@ -104,7 +103,7 @@ public sealed class DistantManagerTests
     /// Each case: election tick, heartbeat tick, and the resulting values of a 300 ms election timeout and a 75 ms
     /// heartbeat.
     /// </summary>
-    [Theory]
+    [Theory(Explicit = true)]
     [InlineData(10, 1, 300, 75)]
     [InlineData(3, 1, 300, 75)]
     [InlineData(20, 2, 600, 150)]
@@ -127,7 +126,7 @@ public sealed class DistantManagerTests
         );
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void First_reply_is_not_the_distance_because_it_includes_connecting()
     {
         var trips = new RoundTrips();
@@ -136,7 +135,7 @@ public sealed class DistantManagerTests
         Assert.Equal(300, trips.Distance.TotalMilliseconds);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void A_few_slow_replies_do_not_change_the_measured_distance()
     {
         var trips = new RoundTrips();

@@ -128,9 +128,10 @@ public sealed class FullDiskTests
         Assert.True(status != CommitStatus.Committed || cluster[next].View.Nodes.Find("during") is not null);
     }
 
-    [RootFact]
+    [Fact]
     public async Task A_manager_survives_a_real_file_system_filling_up_and_being_freed()
     {
+        Requires.Root();
         var directory = Directory.CreateTempSubdirectory("swarm-full-").FullName;
         Mount("mount", "-t", "tmpfs", "-o", "size=24m", "swarm-test", directory);
         try

@@ -3,11 +3,10 @@ using Swarm.Store.Consensus.Raft;
 namespace Swarm.Store.Tests;
 
 /// <summary>Tests managers whose disks are slow or were set back, and a change of members that was cancelled.</summary>
-[Trait("Needs", "Time")]
 public sealed class HalfBrokenManagerTests
 {
     // Guard: RaftLog.FindConflict.
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_manager_stops_when_the_leader_contradicts_an_entry_that_it_has_committed()
     {
         await using var cluster = await StartAsync("b", "c");
@@ -44,7 +43,7 @@ public sealed class HalfBrokenManagerTests
         await ConsensusContractTests.CommitAsync(cluster, "b", "without a");
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_follower_notices_that_its_state_differs_from_the_leaders_and_no_other_does()
     {
         await using var cluster = await StartAsync("b", "c");
@@ -79,7 +78,7 @@ public sealed class HalfBrokenManagerTests
         }
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_leader_that_does_not_know_the_comparison_raises_no_alarm()
     {
         await using var cluster = await StartAsync("b");
@@ -89,7 +88,7 @@ public sealed class HalfBrokenManagerTests
     }
 
     // Guard: SyncTimes.
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Managers_with_slow_disks_elect_a_leader_and_are_quick_again_afterwards()
     {
         await using var cluster = await StartAsync("b", "c");
@@ -112,7 +111,7 @@ public sealed class HalfBrokenManagerTests
         }
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task H12_a_change_of_members_after_a_cancelled_one_does_not_undo_it()
     {
         await using var cluster = await StartAsync("b", "c", "d");

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Swarm.Linux;
-using Xunit.Abstractions;
 
 namespace Swarm.Store.Tests;
 
@@ -60,11 +59,11 @@ public sealed class KillTests(ITestOutputHelper output)
 
     private static Process Start(string directory, long acknowledged) =>
         Process.Start(
-            new ProcessStartInfo(Environment.ProcessPath!)
+            new ProcessStartInfo(OwnAssembly.Host)
             {
                 ArgumentList =
                 {
-                    typeof(KillTests).Assembly.Location,
+                    OwnAssembly.Location,
                     KilledChild.Command,
                     directory,
                     acknowledged.ToString(CultureInfo.InvariantCulture),

@@ -1,11 +1,9 @@
 using System.Globalization;
+using Xunit.MicrosoftTestingPlatform;
 
 namespace Swarm.Store.Tests;
 
-/// <summary>
-/// Runs the test assembly as a program, for tests that kill a process and for measurements. Not used by the test
-/// runner.
-/// </summary>
+/// <summary>Runs the tests, or the child that a test kills, or measurements.</summary>
 internal static class Program
 {
     internal static Task<int> Main(string[] arguments) =>
@@ -16,6 +14,6 @@ internal static class Program
                 long.Parse(acknowledged, CultureInfo.InvariantCulture)
             ),
             ["figures"] => Figures.RunAsync(),
-            _ => Task.FromResult(1),
+            _ => TestPlatformTestFramework.RunAsync(arguments, SelfRegisteredExtensions.AddSelfRegisteredExtensions),
         };
 }

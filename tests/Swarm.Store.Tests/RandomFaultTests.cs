@@ -7,7 +7,6 @@ namespace Swarm.Store.Tests;
 /// Writes through every member while members are isolated, unresponsive, stopped and restarted. No acknowledged write
 /// may be lost, and all replicas must be identical.
 /// </summary>
-[Trait("Needs", "Time")]
 public sealed class RandomFaultTests
 {
     private static readonly string[] Ids = ["a", "b", "c", "d", "e"];
@@ -15,7 +14,7 @@ public sealed class RandomFaultTests
     public static TheoryData<int> Seeds =>
         int.TryParse(Environment.GetEnvironmentVariable("SWARM_RAFT_SEED"), out var first) ? [.. Enumerable.Range(first, 10)] : [1, 2];
 
-    [Theory]
+    [Theory(Explicit = true)]
     [MemberData(nameof(Seeds))]
     public async Task Random_faults_lose_no_acknowledged_write_and_leave_all_replicas_identical(int seed)
     {

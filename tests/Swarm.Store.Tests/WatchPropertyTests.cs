@@ -17,8 +17,7 @@ public sealed class WatchPropertyTests
     /// </summary>
     private static readonly Gen<(int What, int Id, int Count)> Steps = Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 40]);
 
-    [Fact]
-    [Trait("Needs", "Time")]
+    [Fact(Explicit = true)]
     public void A_copy_maintained_from_a_watch_equals_the_store() =>
         Steps
             .List[1, 120]

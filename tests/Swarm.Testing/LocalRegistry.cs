@@ -126,11 +126,12 @@ public sealed class LocalRegistry : IAsyncDisposable
         Assert.True(process.ExitCode == 0, $"skopeo {string.Join(' ', arguments)}: {error.Result}");
     }
 
+    /// <summary>It does not listen, because a process that another test is starting would then keep the port in use.</summary>
     public static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     public async ValueTask DisposeAsync()

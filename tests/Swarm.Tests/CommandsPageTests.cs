@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using Swarm.Architecture.Tests;
 using Swarm.Cli;
-using Swarm.Cli.Tests.Differential;
 using Swarm.Commands.Text;
 
 namespace Swarm.Tests;
@@ -21,9 +20,10 @@ public sealed class CommandsPageTests
 
     private readonly StringBuilder _page = new(Introduction);
 
-    [DockerFact]
+    [Fact]
     public void Page_of_commands_is_current()
     {
+        Requires.DockerClient28();
         _page.Append("\n## Additions to Docker's commands\n");
         var tree = new CommandTree("swarm");
         foreach (var group in tree.Groups.Where(group => group.Plugin is null).OrderBy(group => group.Name))

@@ -6,7 +6,7 @@ using Swarm.Registry;
 namespace Swarm.Tests;
 
 /// <summary>Connects the registry clients of nodes to the servers of labs that share a cache.</summary>
-public sealed class ImageServerTests : IAsyncLifetime, IDisposable
+public sealed class ImageServerTests : IAsyncLifetime
 {
     private const int BlobBytes = 200_000;
 
@@ -18,16 +18,15 @@ public sealed class ImageServerTests : IAsyncLifetime, IDisposable
 
     private string Cache => Path.Combine(_folder.FullName, "cache");
 
-    public Task InitializeAsync() => _registry.StartAsync();
+    public async ValueTask InitializeAsync() => await _registry.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_servers.Append(_registry).Select(server => server.DisposeAsync().AsTask()));
         _clients.ForEach(client => client.Dispose());
         _folder.Delete(recursive: true);
+        _limit.Dispose();
     }
-
-    public void Dispose() => _limit.Dispose();
 
     [Fact]
     public async Task Nodes_of_two_labs_receive_a_blob_while_one_download_is_still_running()

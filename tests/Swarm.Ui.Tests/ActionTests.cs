@@ -9,13 +9,13 @@ public sealed class ActionTests : IAsyncLifetime
 
     private Service Web => _page.Store.View.Services.Single();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _page.Services.CreateAsync(SpecWith("first-value"), CancellationToken.None);
         await _page.Services.UpdateAsync("web", Web.Meta.Version, SpecWith("second-value"), CancellationToken.None);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Rollback_shows_what_changes_and_happens_once_if_its_form_is_sent_twice()

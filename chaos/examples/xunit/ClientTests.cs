@@ -7,7 +7,7 @@ using Swarm.Lab;
 using Xunit;
 
 // A lab that starts would disturb the measurements of a chaos run.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
 
 /// <summary>Swarm.Lab starts a cluster of one node, and Swarm.Client runs a service on it.</summary>
 [SupportedOSPlatform("linux")]

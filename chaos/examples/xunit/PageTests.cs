@@ -21,7 +21,7 @@ public sealed class PageTests
             Say = Console.WriteLine,
         };
         var run = new ChaosRun(ScenarioReader.Load(options.ScenarioPath), seed: 1, options, TimeProvider.System);
-        var report = await run.RunAsync(CancellationToken.None);
+        var report = await run.RunAsync(TestContext.Current.CancellationToken);
 
         Assert.Contains(report.Faults, fault => fault.Hits.Any(hit => hit is { Service: "web", Tasks: 1, Of: 2 }));
         Assert.True(report.Verdict != Verdict.Violated, string.Join('\n', report.Findings)); // Unknown on a busy machine

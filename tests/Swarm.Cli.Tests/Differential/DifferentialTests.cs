@@ -6,9 +6,10 @@ public sealed class DifferentialTests
     private const int MaxReported = 400;
 
     /// <summary>SWARM_LINES=FIRST:COUNT chooses other seeds than those of the quick sample.</summary>
-    [DockerFact]
+    [Fact]
     public async Task Generated_lines_do_what_they_do_with_dockers_client()
     {
+        Requires.DockerClient28();
         var range = Array.ConvertAll((Environment.GetEnvironmentVariable("SWARM_LINES") ?? "0:400").Split(':'), int.Parse);
         await using var bench = await ClientBench.StartAsync();
         var (differences, succeeded, excused) = (new List<string>(), 0, 0);

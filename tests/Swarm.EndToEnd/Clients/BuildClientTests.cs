@@ -232,9 +232,10 @@ public sealed class BuildClientTests(BuildDaemon builder) : IClassFixture<BuildD
         }
     }
 
-    [SshFact]
+    [Fact]
     public async Task Steps_use_the_keys_of_an_SSH_agent()
     {
+        Testing.Requires.Programs("ssh-agent", "ssh-add", "ssh-keygen");
         var prepared = await ShellAsync(
             "ssh-keygen -q -t ed25519 -N '' -C key-of-test -f key && mkdir tools && tool=$(command -v ssh-add) && "
                 + "cp --parents -L $tool $(ldd $tool | grep -o '/[^ ]*') tools"
@@ -315,28 +316,26 @@ public sealed class BuildDaemon : IAsyncLifetime
 
     internal DaemonProcess Daemon { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         Environment = await DaemonEnvironment.OpenAsync();
         Daemon = await DaemonProcess.RunAsync(Environment, "b");
         await Daemon.DockerOkAsync("import", Environment.Image, "box");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         await Daemon.DisposeAsync();
         await Environment.DisposeAsync();
-    }
-}
-
-/// <summary>A test that needs the programs of OpenSSH.</summary>
-public sealed class SshFactAttribute : FactAttribute
-{
-    public SshFactAttribute()
-    {
-        if (!new[] { "ssh-agent", "ssh-add", "ssh-keygen" }.All(name => File.Exists("/usr/bin/" + name)))
-        {
-            Skip = "needs ssh-agent, ssh-add and ssh-keygen";
-        }
     }
 }

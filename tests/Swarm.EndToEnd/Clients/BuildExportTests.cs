@@ -14,7 +14,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Bake_exports_an_index_and_a_cache_that_an_empty_daemon_uses()
     {
         InstallBuildx();
@@ -75,7 +75,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
         Assert.Equal("arch", (string?)JsonNode.Parse(Read("second/linux_s390x/provenance.linux_s390x.json"))!["subject"]![0]!["name"]);
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Hard_links_stay_links_in_an_exported_folder()
     {
         InstallBuildx();
@@ -91,7 +91,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
     }
 
     /// <summary>The folder "large" has a file that a transfer would report.</summary>
-    [DockerPluginFact]
+    [Fact]
     public async Task Clients_send_only_the_used_paths_and_the_targets_of_their_links()
     {
         Write(".dockerignore", "*.log\nconf/private.txt\n");
@@ -115,7 +115,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
         }
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Source_date_makes_builds_of_both_clients_reproducible()
     {
         Write("Dockerfile", "FROM box AS made\nWORKDIR /out\nRUN --network=none echo x >file\nFROM scratch\nCOPY --from=made /out /out\n");
@@ -138,7 +138,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
     }
 
     /// <summary>A build that ignored the policy would use the image that it denies.</summary>
-    [DockerPluginFact]
+    [Fact]
     public async Task Build_with_a_source_policy_is_refused()
     {
         InstallBuildx();
@@ -151,7 +151,7 @@ public sealed class BuildExportTests(BuildDaemon builder) : IClassFixture<BuildD
     private void InstallBuildx()
     {
         var plugins = Directory.CreateDirectory(Path.Combine(_folder, "config", "cli-plugins")).FullName;
-        File.CreateSymbolicLink(Path.Combine(plugins, "docker-buildx"), Path.Combine(DockerPluginFactAttribute.Folder!, "docker-buildx"));
+        File.CreateSymbolicLink(Path.Combine(plugins, "docker-buildx"), Path.Combine(DockerPlugins.Require(), "docker-buildx"));
     }
 
     /// <summary>Writes a Dockerfile whose first step gives another file each time that it runs.</summary>

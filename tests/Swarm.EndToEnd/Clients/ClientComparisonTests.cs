@@ -4,8 +4,7 @@ namespace Swarm.EndToEnd.Clients;
 /// Command lines by docker's client and by this program under the name docker: output, errors and exit status are the
 /// same.
 /// </summary>
-[Collection(LabFixture.Name)]
-public sealed class ClientComparisonTests(LabFixture lab) : IAsyncLifetime
+public sealed class ClientComparisonTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>, IAsyncLifetime
 {
     private const string Node = "m1";
 
@@ -83,8 +82,8 @@ public sealed class ClientComparisonTests(LabFixture lab) : IAsyncLifetime
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-client-");
 
-    public Task InitializeAsync() =>
-        lab.DockerOkAsync(
+    public async ValueTask InitializeAsync() =>
+        await lab.DockerOkAsync(
             Node,
             [
                 .. "run -d --name same --label com.example.tier=front -p 18981:80 -v /data busybox sh -c".Split(' '),
@@ -92,7 +91,7 @@ public sealed class ClientComparisonTests(LabFixture lab) : IAsyncLifetime
             ]
         );
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.DockerOkAsync(Node, "rm", "-fv", "same");
         _folder.Delete(recursive: true);
@@ -105,7 +104,7 @@ public sealed class ClientComparisonTests(LabFixture lab) : IAsyncLifetime
         File.CreateSymbolicLink(own, LabFixture.Binary);
         (string, string)[] environment =
         [
-            ("DOCKER_HOST", lab.Host.Paths(LabFixture.Name, Node).DockerHost),
+            ("DOCKER_HOST", lab.Host.Paths(lab.Name, Node).DockerHost),
             ("DOCKER_CONFIG", _folder.FullName),
             ("DOCKER_CLI_HINTS", "false"),
         ];

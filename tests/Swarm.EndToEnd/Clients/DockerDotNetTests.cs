@@ -13,7 +13,7 @@ public sealed class DockerDotNetTests : IAsyncLifetime
     private DaemonProcess _daemon = null!;
     private DockerClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "c");
@@ -21,7 +21,7 @@ public sealed class DockerDotNetTests : IAsyncLifetime
         _client = new DockerClientBuilder().WithEndpoint(new Uri(_daemon.Host)).Build();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _daemon.DisposeAsync();
@@ -166,7 +166,12 @@ public sealed class DockerDotNetTests : IAsyncLifetime
                     Name = "speaker",
                     TaskTemplate = new TaskSpec
                     {
-                        ContainerSpec = new ContainerSpec { Image = "box", Command = PrintLoop },
+                        ContainerSpec = new ContainerSpec
+                        {
+                            Image = "box",
+                            Command = PrintLoop,
+                            StopSignal = "SIGKILL",
+                        },
                     },
                 },
             }

@@ -8,13 +8,13 @@ public sealed class DockerPluginTests : IAsyncLifetime
 
     private string Context => Path.Combine(_environment.Folder, "context");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "p");
         await _daemon.DockerOkAsync("import", _environment.Image, "box");
         Directory.CreateDirectory(Context);
-        if (DockerPluginFactAttribute.Folder is { } plugins)
+        if (DockerPlugins.Folder is { } plugins)
         {
             var folder = Directory.CreateDirectory(Path.Combine(_environment.Folder, "config", "cli-plugins"));
             foreach (var plugin in Directory.EnumerateFiles(plugins, "docker-*"))
@@ -24,14 +24,14 @@ public sealed class DockerPluginTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _daemon.DisposeAsync();
         await _environment.InsideAsync("rm", "-rf", Context); // .NET cannot delete names that are not UTF-8
         await _environment.DisposeAsync();
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_build_uses_the_client_s_context_secrets_and_caches()
     {
         Write(
@@ -61,7 +61,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         Assert.Contains("exec.cachemount", (await OkAsync("buildx", "du", "--verbose")).Output, StringComparison.Ordinal);
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_sends_exceptions_below_ignored_folders_and_does_not_list_the_rest()
     {
         // The client cannot tell of a name that is not UTF-8: the build fails if it lists the ignored folder.
@@ -92,7 +92,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         );
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_builds_from_remote_repositories_and_Dockerfiles()
     {
         Write("Dockerfile", "FROM box\nCOPY text /\nCMD [\"cat\", \"/text\"]\n");
@@ -155,7 +155,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         await _daemon.DockerOkAsync("rm", "--force", "web");
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_shows_the_failed_line()
     {
         Write("Dockerfile", "FROM box\nRUN echo why >&2; exit 3\n");
@@ -170,7 +170,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         );
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_reports_Dockerfile_warnings()
     {
         Write("Dockerfile", "# made is what this makes\nFROM box AS made\nCMD exit 1\n");
@@ -183,7 +183,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         Assert.Contains("1 warning found", (await OkAsync("build", "--progress=plain", Context)).Error, StringComparison.Ordinal);
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Buildx_exports_the_files_of_an_image()
     {
         Write("Dockerfile", "FROM scratch\nCOPY --chmod=4750 file /folder/\n");
@@ -194,7 +194,7 @@ public sealed class DockerPluginTests : IAsyncLifetime
         Assert.Equal((UnixFileMode)0b100_111_101_000, File.GetUnixFileMode(Path.Combine(output, "folder", "file")));
     }
 
-    [DockerPluginFact]
+    [Fact]
     public async Task Compose_builds_and_runs_a_project()
     {
         Write("Dockerfile", "FROM box\nARG text\nRUN echo $text >/text\n");
@@ -224,7 +224,10 @@ public sealed class DockerPluginTests : IAsyncLifetime
         // By itself, compose asks buildx for its version, which some builds of it do not know.
         await OkAsync("buildx", "bake", "--file", Path.Combine(Context, "compose.yaml"), "--allow", $"fs.read={Context}");
         await OkAsync([.. compose, "up", "--detach", "--no-build"]);
-        Assert.Equal("front-1  | built", (await OkAsync([.. compose, "logs", "--no-color", "front"])).Output.Trim());
+        var logs = await _daemon.UntilAsync("front has logged", async () =>
+            (await OkAsync([.. compose, "logs", "--no-color", "front"])).Output.Trim() is { Length: > 0 } text ? text : null
+        );
+        Assert.Equal("front-1  | built", logs);
         Assert.Equal("back\nfront", (await OkAsync([.. compose, "ps", "--services", "--status", "running"])).Output);
         await OkAsync([.. compose, "exec", "-T", "front", "ping", "-c1", "-w5", "back"]);
         await OkAsync([.. compose, "down", "--volumes"]);
@@ -260,30 +263,29 @@ public sealed class DockerPluginTests : IAsyncLifetime
         return result;
     }
 
-    private Task<ShellResult> DockerAsync(params string[] arguments) =>
-        Shell.RunAsync(
+    private Task<ShellResult> DockerAsync(params string[] arguments)
+    {
+        DockerPlugins.Require();
+        return Shell.RunAsync(
             "docker",
             arguments,
             ("DOCKER_HOST", _daemon.Host),
             ("DOCKER_CONFIG", Path.Combine(_environment.Folder, "config")),
             ("DOCKER_BUILDKIT", "1")
         );
+    }
 }
 
-/// <summary>A test that needs the docker client's plugins.</summary>
-public sealed class DockerPluginFactAttribute : FactAttribute
+/// <summary>Finds the docker client's plugins.</summary>
+internal static class DockerPlugins
 {
-    public DockerPluginFactAttribute()
-    {
-        if (Folder is null)
-        {
-            Skip = "DOCKER_PLUGINS must name the folder of docker-buildx and docker-compose: ./test finds or fetches them";
-        }
-    }
-
     /// <summary>Directory of the plugins, or `null` if it is not set.</summary>
     public static string? Folder =>
         Environment.GetEnvironmentVariable("DOCKER_PLUGINS") is { } folder && File.Exists(Path.Combine(folder, "docker-buildx"))
             ? folder
             : null;
+
+    /// <summary>Returns their directory, or skips the test.</summary>
+    public static string Require() =>
+        Folder ?? throw Testing.Requires.Missing("docker-buildx and docker-compose in DOCKER_PLUGINS: ./test finds or fetches them");
 }

@@ -12,8 +12,13 @@ public sealed class RegistryDaemon : IAsyncLifetime
     internal DaemonEnvironment Environment { get; private set; } = null!;
     internal DaemonProcess Daemon { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         Environment = await DaemonEnvironment.OpenAsync();
         _registry = await Environment.StartRegistryAsync();
         Environment.Prefix = ["env", "--unset=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"];
@@ -23,8 +28,13 @@ public sealed class RegistryDaemon : IAsyncLifetime
         await Daemon.DockerOkAsync("import", Environment.Image, "box");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
+        if (!Prerequisites.AreMet)
+        {
+            return;
+        }
+
         await Daemon.DockerAsync("swarm", "leave", "--force");
         await Daemon.DisposeAsync();
         _registry.Kill();

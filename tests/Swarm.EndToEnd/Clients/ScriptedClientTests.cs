@@ -7,14 +7,14 @@ public sealed class ScriptedClientTests : IAsyncLifetime
     private DaemonEnvironment _environment = null!;
     private DaemonProcess _daemon = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         _daemon = await DaemonProcess.RunAsync(_environment, "c");
         await _daemon.DockerOkAsync("import", _environment.Image, "box");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _daemon.DisposeAsync();
         await _environment.DisposeAsync();
@@ -23,8 +23,15 @@ public sealed class ScriptedClientTests : IAsyncLifetime
     [Fact]
     public async Task Docker_py_supports_common_operations() => await RunAsync(await PythonAsync(), "docker_py.py");
 
-    [DockerodeFact]
-    public Task Dockerode_supports_common_operations() => RunAsync("node", "dockerode.js");
+    [Fact]
+    public Task Dockerode_supports_common_operations()
+    {
+        Testing.Requires.That(
+            Directory.Exists(Environment.GetEnvironmentVariable("DOCKERODE")),
+            "the folder of dockerode in DOCKERODE: ./test fetches it where npm and its registry are"
+        );
+        return RunAsync("node", "dockerode.js");
+    }
 
     private async Task RunAsync(string interpreter, string script)
     {
@@ -48,17 +55,5 @@ public sealed class ScriptedClientTests : IAsyncLifetime
         }
 
         throw Testing.Requires.Missing("docker-py (Debian: python3-docker)");
-    }
-}
-
-/// <summary>A test that needs dockerode, installed from npm.</summary>
-public sealed class DockerodeFactAttribute : FactAttribute
-{
-    public DockerodeFactAttribute()
-    {
-        if (!Directory.Exists(Environment.GetEnvironmentVariable("DOCKERODE")))
-        {
-            Skip = "DOCKERODE must name the folder of dockerode: ./test fetches it where npm and its registry are";
-        }
     }
 }

@@ -6,14 +6,13 @@ using Swarm.Api.Wire;
 namespace Swarm.EndToEnd.Guards;
 
 /// <summary>Sessions of the page, the ingress network and the audit trail, on several nodes.</summary>
-[Collection(LabFixture.Name)]
-public sealed class ClusterGuardTests(LabFixture lab) : IAsyncLifetime
+public sealed class ClusterGuardTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     private static readonly string[] Create = ["service", "create", "--detach", "--stop-signal=KILL"];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await lab.MakeWholeAsync();
         await SwarmAsync("m1", "ui", "--off");

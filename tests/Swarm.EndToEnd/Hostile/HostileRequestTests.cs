@@ -1,5 +1,4 @@
 using System.Globalization;
-using Xunit.Abstractions;
 
 namespace Swarm.EndToEnd.Hostile;
 
@@ -29,9 +28,9 @@ public sealed class HostileRequestTests(ITestOutputHelper output) : IAsyncLifeti
     private readonly List<string> _findings = [];
     private OneNode _node = null!;
 
-    public async Task InitializeAsync() => _node = await OneNode.UpAsync("hostile", output.WriteLine);
+    public async ValueTask InitializeAsync() => _node = await OneNode.UpAsync("hostile", output.WriteLine);
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Hostile_requests_get_error_responses_and_leak_nothing()

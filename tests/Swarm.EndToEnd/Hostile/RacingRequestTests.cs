@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text;
-using Xunit.Abstractions;
 
 namespace Swarm.EndToEnd.Hostile;
 
@@ -77,9 +76,9 @@ public sealed class RacingRequestTests(ITestOutputHelper output) : IAsyncLifetim
 
     private OneNode _node = null!;
 
-    public async Task InitializeAsync() => _node = await OneNode.UpAsync("racing", output.WriteLine);
+    public async ValueTask InitializeAsync() => _node = await OneNode.UpAsync("racing", output.WriteLine);
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Requests_that_race_get_no_server_error_and_leave_nothing_behind()

@@ -15,7 +15,7 @@ public sealed class LauncherTests
             --list-runtimes) echo "Microsoft.NETCore.App 10.0.0 [/sdk/shared/App]" ;;
             publish) until [ "$1" = -o ]; do shift; done; echo "exec echo built by $(id -un)" | install -D /dev/stdin "$2/swarm" ;;
             esac'
-        PATH=$PWD/fakes:$PATH
+        export PATH=$PWD/fakes:$PATH XDG_CACHE_HOME=$PWD/cache
         trap - EXIT
 
         """;
@@ -91,6 +91,6 @@ public sealed class LauncherTests
             "restored"
         );
 
-    private static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
+    internal static Task ExpectAsync(string script, string output, [CallerFilePath] string file = "") =>
         FreshHost.ExpectAsync($"sources='{Path.GetFullPath(Path.Combine(file, "../../../.."))}'\n{Checkout}{script}", output);
 }

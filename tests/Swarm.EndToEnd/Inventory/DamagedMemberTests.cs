@@ -14,7 +14,7 @@ public sealed class DamagedMemberTests
         await lab.RunAsync(
             """
             swarm service create --name db --no-resolve-image --stop-signal KILL --constraint node.role==worker --mount src=db,dst=/v \
-                busybox sh -c 'date +%N >>/v/starts; exec sleep 9000'
+                --update-monitor 1ms busybox sh -c 'date +%N >>/v/starts; exec sleep 9000'
             """
         );
         var container = await lab.RunAsync("on w1 ps -q");

@@ -66,9 +66,9 @@ public sealed class InventoryTableTests : IAsyncLifetime
 
     private readonly ScriptedLab _lab = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _lab.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _lab.DisposeAsync();
 
     [Fact]
     public void Table_has_every_kind_and_every_command_that_deletes()

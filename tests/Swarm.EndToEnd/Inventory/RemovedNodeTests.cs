@@ -6,7 +6,7 @@ public sealed class RemovedNodeTests
     [Fact]
     public async Task Removed_node_stops_its_tasks_and_keeps_their_volumes_even_if_it_was_cut_off()
     {
-        await using var lab = new ScriptedLab { Name = "e2e-removed" };
+        await using var lab = new ScriptedLab();
         await lab.UpAsync(managers: 1, workers: 2);
         await lab.RunAsync(
             """

@@ -10,8 +10,7 @@ internal sealed class ScriptedLab : IAsyncDisposable
 
     public ScriptedLab() => File.CreateSymbolicLink($"{Folder}/swarm", LabFixture.Binary);
 
-    /// <summary>Collections run side by side, so each needs another name.</summary>
-    public string Name { get; init; } = "e2e-data";
+    public string Name { get; } = LabFixture.NewName();
 
     public bool HasRealThresholds { get; init; }
 

@@ -11,7 +11,7 @@ public sealed class SlowWriteTests
         await lab.RunAsync(
             """
             swarm service create --name db --no-resolve-image --stop-signal KILL --constraint node.role==worker --mount src=db,dst=/v \
-                --label swarm.volume.standby=1s --label swarm.volume.freeze=2s busybox sleep 9000
+                --label swarm.volume.standby=1s --label swarm.volume.freeze=2s --update-monitor 1ms busybox sleep 9000
             swarm service update -d --constraint-rm node.role==worker db
             """
         );

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Swarm.Api.Wire;
-using Xunit.Abstractions;
 
 namespace Swarm.EndToEnd.Managers;
 

@@ -90,19 +90,19 @@ public sealed class LabOutsideTests : IDisposable
             printf 'FROM busybox\nRUN wget -q http://web.test/\n' > Dockerfile
             expected='with --internet' fails swarm build .
             swarm run --detach --name client busybox sleep infinity >&2
-            get() { swarm exec client timeout 2 wget -q -O - "http://$1/"; }
+            get() { swarm exec client timeout "${2:-30}" wget -q -O - "http://$1/"; }
             swarm lab internet on
             swarm build . >&2
             get web.test
             get 10.77.0.12:8080
             swarm lab partition w1 >&2
-            get 10.77.0.12:8080 || echo cut
+            get 10.77.0.12:8080 2 || echo cut
             swarm lab heal 2>&1
             expected='unreachable' fails get 10.77.255.2
             network | diff before -
 
             kill -KILL "$(pgrep -x slirp4netns)"
-            timeout 10 sh -c 'until swarm lab status | grep "internet.*died"; do sleep 0.1; done'
+            timeout 60 sh -c 'until swarm lab status | grep "internet.*died"; do sleep 0.1; done'
             swarm lab internet on
             get 198.51.100.1
             swarm lab internet off

@@ -26,7 +26,7 @@ public abstract class ProjectLab : IAsyncLifetime
 
     internal string Folder => $"{_root}/{Checkout}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new LabOptions
         {
@@ -40,7 +40,7 @@ public abstract class ProjectLab : IAsyncLifetime
         Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await LabApi.DownAsync(_host, Name, default);
         Directory.Delete(_root, recursive: true);

@@ -10,9 +10,9 @@ public sealed class ReleasedDataTests : IAsyncLifetime
     private static readonly string Samples = Path.Combine(AppContext.BaseDirectory, "Released");
     private DaemonEnvironment _environment = null!;
 
-    public async Task InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
+    public async ValueTask InitializeAsync() => _environment = await DaemonEnvironment.OpenAsync();
 
-    public async Task DisposeAsync() => await _environment.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _environment.DisposeAsync();
 
     [Theory]
     [InlineData("25764fb", "failover", 4, "0/0 (2/2 completed)", "1/1", "3/3")]

@@ -3,7 +3,6 @@ using Swarm.Engine.Images;
 namespace Swarm.EndToEnd.Survival;
 
 /// <summary>A daemon whose data root is on a separate ext4 file system, which is filled completely and then freed.</summary>
-[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
 public sealed class FullDiskTests : IAsyncLifetime
 {
@@ -15,7 +14,7 @@ public sealed class FullDiskTests : IAsyncLifetime
 
     private string Filler => Path.Combine(Disk, "filler");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _environment = await DaemonEnvironment.OpenAsync();
         Directory.CreateDirectory(Disk);
@@ -27,7 +26,7 @@ public sealed class FullDiskTests : IAsyncLifetime
         await _daemon.DockerOkAsync("import", _environment.Image, "tools:1");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         File.Delete(Filler);
         await _daemon.DisposeAsync();
@@ -61,6 +60,7 @@ public sealed class FullDiskTests : IAsyncLifetime
         await _daemon.DockerOkAsync("run", "-d", "--name", "ends", "--net", "none", "tools:1", "sleep", "1000");
         await _daemon.DockerOkAsync("create", "--name", "waits", "--net", "none", "tools:1", "sh", "-c", "echo started");
         await _daemon.DockerOkAsync("tag", "tools:1", "tools:2");
+        await _daemon.FirstLogsAsync("runs");
         var before = Files();
 
         await AssertNoSpaceAsync("load", "-i", busybox);
@@ -145,11 +145,14 @@ public sealed class FullDiskTests : IAsyncLifetime
     public async Task Daemon_starts_on_a_full_disk_and_can_free_space()
     {
         await _daemon.DockerOkAsync("swarm", "init", "--advertise-addr", "10.10.10.10", "--listen-addr", "127.0.0.1");
-        await _daemon.DockerOkAsync("service", "create", "--quiet", "--name", "serves", "--network", "host", "tools:1", "sleep", "1000");
+        await _daemon.DockerOkAsync(
+            "service create --quiet --update-monitor 1ms --stop-signal KILL --name serves --network host tools:1 sleep 1000".Split(' ')
+        );
         await _daemon.DockerOkAsync("run", "-d", "--name", "runs", "--restart", "always", "tools:1", "sh", "-c", "echo before; sleep 1000");
         await _daemon.DockerOkAsync("run", "-d", "--name", "ends", "tools:1", "sleep", "1000");
         await _daemon.DockerOkAsync("create", "--name", "waits", "tools:1", "echo", "started");
         await _daemon.DockerOkAsync("import", _environment.Image, "other:1");
+        await _daemon.FirstLogsAsync("runs");
         var task = (await _daemon.DockerOkAsync("ps", "-q", "--filter", "label=com.docker.swarm.service.name=serves")).Trim();
         var ends = (await _daemon.DockerOkAsync("inspect", "-f", "{{.State.Pid}}", "ends")).Trim();
         await FillAsync();

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Xunit.Abstractions;
 
 namespace Swarm.EndToEnd.Survival;
 
@@ -16,7 +15,7 @@ public sealed class KillAtAnyMomentTests(ITestOutputHelper output) : IAsyncLifet
     private readonly string _context = Directory.CreateTempSubdirectory("survival-").FullName;
     private OneNode _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await File.WriteAllTextAsync(
             Path.Combine(_context, "Dockerfile"),
@@ -26,7 +25,7 @@ public sealed class KillAtAnyMomentTests(ITestOutputHelper output) : IAsyncLifet
         await _node.LoadBusyboxAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Directory.Delete(_context, recursive: true);
         await _node.DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Xunit.Abstractions;
 
 namespace Swarm.EndToEnd.Survival;
 
@@ -9,13 +8,13 @@ public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private OneNode _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await OneNode.UpAsync("survival", output.WriteLine);
         await _node.LoadBusyboxAsync();
     }
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Log_has_no_gaps_and_attach_works_after_kills_of_the_daemon()

@@ -12,7 +12,7 @@ public sealed class ContainerLifeTests
 {
     private static readonly LogRequest Everything = new(true, true, Follow: false, Timestamps: false, null, null, null);
 
-    [RootFact]
+    [Fact]
     public async Task Stopped_container_keeps_its_exit_code_and_log()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -25,7 +25,7 @@ public sealed class ContainerLifeTests
         Assert.Contains((true, "err\n"), lines);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Prune_passes_over_a_container_that_is_removed_meanwhile()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -43,7 +43,7 @@ public sealed class ContainerLifeTests
         Assert.Empty(fixture.Engine.Containers);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Missing_program_exits_with_127_and_logs_nothing()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -65,7 +65,7 @@ public sealed class ContainerLifeTests
         Assert.Empty(await ReadAsync(fixture, container, Everything));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Client_attached_before_the_start_gets_all_output_and_provides_the_input()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -86,7 +86,7 @@ public sealed class ContainerLifeTests
     /// A frozen container that is reported as running cannot be stopped. The test fails in one of its rounds if the
     /// client's cancellation is passed to the runtime call.
     /// </summary>
-    [RootFact]
+    [Fact]
     public async Task Pause_cancelled_by_the_client_leaves_state_and_freezer_consistent()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -106,7 +106,7 @@ public sealed class ContainerLifeTests
         }
     }
 
-    [RootFact]
+    [Fact]
     public async Task Pause_and_update_of_an_ending_container_report_that_it_is_not_running()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -127,7 +127,7 @@ public sealed class ContainerLifeTests
         Assert.Equal((409, $"Cannot update container {container.Id}: {ended}"), (updated.Status, updated.Message));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Containers_with_shared_namespaces_restart_after_a_power_failure()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -163,7 +163,7 @@ public sealed class ContainerLifeTests
     }
 
     /// <summary>The daemon was killed between freezing the container and recording it.</summary>
-    [RootFact]
+    [Fact]
     public async Task Unrecorded_freeze_is_undone_when_the_daemon_starts()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -173,7 +173,7 @@ public sealed class ContainerLifeTests
         await CheckRunsAsync(fixture);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Unrecorded_thaw_is_accepted_when_the_daemon_starts()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -192,7 +192,7 @@ public sealed class ContainerLifeTests
         Assert.Equal(5, adopted.State.ExitCode);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Paused_container_stays_paused_across_a_daemon_restart()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -203,7 +203,7 @@ public sealed class ContainerLifeTests
         Assert.Equal((ContainerStatus.Paused, true), (adopted.State.Status, Freezer.IsFrozen(adopted.State.Pid)));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Container_survives_the_daemon_and_the_next_one_can_stop_it()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -215,7 +215,7 @@ public sealed class ContainerLifeTests
         Assert.Equal((ContainerStatus.Exited, 5), (adopted.State.Status, adopted.State.ExitCode));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exit_without_a_running_daemon_is_recorded_by_the_next_one()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -230,7 +230,7 @@ public sealed class ContainerLifeTests
         Assert.NotNull(state.FinishedAt);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Container_ends_when_its_shim_is_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -242,7 +242,7 @@ public sealed class ContainerLifeTests
         await WaitForAsync(() => !Directory.Exists($"/proc/{pid}"), $"the end of process {pid}");
     }
 
-    [RootFact]
+    [Fact]
     public async Task Failed_read_of_a_removed_container_reports_not_found()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -254,7 +254,7 @@ public sealed class ContainerLifeTests
         Assert.Equal((404, "No such container: web"), (refusal.Status, refusal.Message));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Auto_removed_container_leaves_no_files()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -272,7 +272,7 @@ public sealed class ContainerLifeTests
         Assert.Empty(fixture.Engine.Containers);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Auto_removed_container_survives_a_restart_but_not_a_stop()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -286,7 +286,7 @@ public sealed class ContainerLifeTests
         Assert.Empty(fixture.Engine.Containers);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Interrupted_creations_and_removals_are_cleaned_up_when_the_daemon_starts()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -301,7 +301,7 @@ public sealed class ContainerLifeTests
         Assert.Empty(fixture.TracesOf(whole.Id));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Tail_spans_rotated_files_and_follow_continues_after_it()
     {
         await using var fixture = await EngineFixture.StartAsync();

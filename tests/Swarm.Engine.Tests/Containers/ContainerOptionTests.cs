@@ -9,7 +9,7 @@ namespace Swarm.Engine.Tests.Containers;
 /// <summary>Checks the options of real containers from inside.</summary>
 public sealed class ContainerOptionTests
 {
-    [RootFact]
+    [Fact]
     public async Task Init_reaps_orphans_and_returns_the_exit_code()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -18,7 +18,7 @@ public sealed class ContainerOptionTests
         Assert.NotEqual("1", output.Trim());
     }
 
-    [RootFact]
+    [Fact]
     public async Task Container_joins_the_pid_and_ipc_namespaces_of_another()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -46,7 +46,7 @@ public sealed class ContainerOptionTests
         );
     }
 
-    [RootFact]
+    [Fact]
     public async Task Only_privileged_containers_get_all_devices()
     {
         Requires.That(File.Exists("/dev/kmsg"), "/dev/kmsg");
@@ -73,7 +73,7 @@ public sealed class ContainerOptionTests
         Assert.Contains("kmsg", privileged, StringComparison.Ordinal);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Health_check_runs_in_the_container_and_updates_its_state()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -103,7 +103,7 @@ public sealed class ContainerOptionTests
         Assert.Equal((HealthState.Healthy, 0), (container.Health.Status, container.Health.FailingStreak));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_with_a_terminal_sends_frames_unless_the_start_requests_a_terminal()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -130,7 +130,7 @@ public sealed class ContainerOptionTests
         Assert.Equal((400, "unable to find user no-such-user: no matching entries in passwd file"), (nobody.Status, nobody.Message));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_has_TERM_only_with_a_terminal_and_is_dropped_with_an_ended_run()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -157,7 +157,7 @@ public sealed class ContainerOptionTests
         Assert.Equal(404, Assert.Throws<EngineException>(() => execs.Get(never.Id)).Status);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Working_directory_exists_before_the_first_start()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -176,7 +176,7 @@ public sealed class ContainerOptionTests
         Assert.Equal("Cannot mkdir: /bin/busybox is not a directory", refused.Message);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Read_only_container_cannot_write_etc_files_and_cgroup_parent_cannot_escape()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -188,7 +188,7 @@ public sealed class ContainerOptionTests
         );
     }
 
-    [RootFact]
+    [Fact]
     public async Task Restarting_container_is_not_reported_as_ended_until_it_is_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -206,7 +206,7 @@ public sealed class ContainerOptionTests
         Assert.Equal(ContainerStatus.Exited, container.State.Status);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Update_changes_the_limits_of_a_running_container()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -227,7 +227,7 @@ public sealed class ContainerOptionTests
         Assert.True(stats.CpuStats.SystemCpuUsage > 0 && stats.PidsStats.Current >= 1);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Cpu_quota_of_minus_one_removes_the_limit()
     {
         await using var fixture = await EngineFixture.StartAsync();

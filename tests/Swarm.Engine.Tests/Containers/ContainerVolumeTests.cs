@@ -7,7 +7,7 @@ namespace Swarm.Engine.Tests.Containers;
 /// <summary>Checks the volumes and bind mounts of real containers.</summary>
 public sealed class ContainerVolumeTests
 {
-    [RootFact]
+    [Fact]
     public async Task Volume_subpath_is_filled_from_the_image_and_cannot_escape_the_volume()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -34,9 +34,10 @@ public sealed class ContainerVolumeTests
             };
     }
 
-    [RootFact]
+    [Fact]
     public async Task Submounts_of_a_read_only_bind_are_read_only_where_the_kernel_can_do_it()
     {
+        Requires.Root();
         using var folder = new TemporaryFolder();
         var below = folder.Make("below");
         Tar.Run("mount", "-t", "tmpfs", "tmpfs", below);
@@ -90,7 +91,7 @@ public sealed class ContainerVolumeTests
         }
     }
 
-    [RootFact]
+    [Fact]
     public async Task Shared_anonymous_volume_survives_the_removal_of_one_container()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -114,7 +115,7 @@ public sealed class ContainerVolumeTests
         Assert.Null(fixture.Engine.Volumes.Find(mount.Name));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Last_container_of_volumes_from_takes_precedence()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -136,7 +137,7 @@ public sealed class ContainerVolumeTests
         Assert.Equal("last", Assert.Single(both.Record.Mounts).Name);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volume_name_is_limited_to_255_characters()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -147,7 +148,7 @@ public sealed class ContainerVolumeTests
         Assert.Equal((400, $"create {new string('a', 32)}...: file name too long"), (refusal.Status, refusal.Message));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volume_with_a_deleted_folder_can_be_removed_and_recreated()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -160,7 +161,7 @@ public sealed class ContainerVolumeTests
         Assert.True(Directory.Exists(volumes.DataPath("data")));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volume_keeps_its_data_and_cannot_be_removed_while_in_use()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -177,7 +178,7 @@ public sealed class ContainerVolumeTests
         Assert.Null(fixture.Engine.Volumes.Find("kept"));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volume_of_a_container_being_created_cannot_be_removed()
     {
         await using var fixture = await EngineFixture.StartAsync();

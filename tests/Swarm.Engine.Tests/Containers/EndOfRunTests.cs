@@ -10,7 +10,7 @@ public sealed class EndOfRunTests
 {
     private const string UntilGo = "while [ ! -e /tmp/go ]; do sleep 0.02; done";
 
-    [RootFact]
+    [Fact]
     public async Task Ended_run_leaves_no_cgroups_and_no_runtime_state()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -18,7 +18,7 @@ public sealed class EndOfRunTests
     }
 
     /// <summary>systemd and Docker create nested cgroups in privileged containers.</summary>
-    [RootFact]
+    [Fact]
     public async Task Ended_run_leaves_no_nested_cgroups_in_the_first_hierarchy()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -28,7 +28,7 @@ public sealed class EndOfRunTests
     }
 
     /// <summary>The shim has removed the cgroups of the other hierarchies by then.</summary>
-    [RootFact]
+    [Fact]
     public async Task Ended_run_leaves_no_nested_cgroups_in_the_last_hierarchy()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -37,7 +37,7 @@ public sealed class EndOfRunTests
         );
     }
 
-    [RootFact]
+    [Fact]
     public async Task Process_that_outlives_the_first_one_in_the_hosts_pid_namespace_is_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -58,7 +58,7 @@ public sealed class EndOfRunTests
     /// <summary>
     /// crun creates a folder for each container at the mount point of an unmounted unified tree, and never removes it.
     /// </summary>
-    [RootFact]
+    [Fact]
     public async Task Runtime_does_not_see_the_unified_cgroup_tree_of_a_hybrid_host()
     {
         await using var fixture = await EngineFixture.StartAsync();

@@ -58,6 +58,8 @@ public sealed class EngineFixture : IAsyncDisposable
         ILogger<ContainerEngine>? log = null
     )
     {
+        Requires.Root();
+        Requires.Programs("/usr/bin/crun", Busybox);
         var fixture = new EngineFixture
         {
             Change = change ?? (options => options),

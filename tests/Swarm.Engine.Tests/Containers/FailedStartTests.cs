@@ -10,7 +10,7 @@ public sealed class FailedStartTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     /// <summary>crun ends a moment before a child that could not execute the command. This runtime's child lives on.</summary>
-    [RootFact]
+    [Fact]
     public async Task Shim_collects_the_processes_that_a_failed_runtime_leaves()
     {
         var runtime = Path.Combine(_folder, "runtime");

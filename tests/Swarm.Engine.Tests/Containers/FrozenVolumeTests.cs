@@ -12,7 +12,7 @@ public sealed class FrozenVolumeTests
 
     private static readonly HostConfig WithVolume = new() { Binds = ["data:/data"], NetworkMode = "host" };
 
-    [RootFact]
+    [Fact]
     public async Task Freeze_outlasts_health_checks_and_the_grace_period()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -48,7 +48,7 @@ public sealed class FrozenVolumeTests
         Assert.Equal(5, container.State.ExitCode);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Nothing_runs_until_the_last_of_two_exports_ends()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -70,7 +70,7 @@ public sealed class FrozenVolumeTests
         Assert.False(Freezer.IsFrozen(running.State.Pid));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Repeated_freezes_neither_hide_a_probe_that_hangs_nor_postpone_the_end_of_a_grace_period()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -105,7 +105,7 @@ public sealed class FrozenVolumeTests
         }
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_waits_for_the_end_of_a_freeze()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -123,7 +123,7 @@ public sealed class FrozenVolumeTests
         Assert.Equal(7, await running);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_succeeds_although_a_freeze_begins_during_its_start()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -136,7 +136,7 @@ public sealed class FrozenVolumeTests
         }
     }
 
-    [RootFact]
+    [Fact]
     public async Task Frozen_container_can_be_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -146,7 +146,7 @@ public sealed class FrozenVolumeTests
         Assert.Empty(fixture.Engine.Containers);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Freeze_ends_at_its_deadline_although_the_receiver_hangs()
     {
         await using var fixture = await EngineFixture.StartAsync();

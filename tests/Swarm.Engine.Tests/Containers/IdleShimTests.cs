@@ -6,7 +6,7 @@ namespace Swarm.Engine.Tests.Containers;
 /// <summary>The idle shim, which is started before a container needs it.</summary>
 public sealed class IdleShimTests
 {
-    [RootFact]
+    [Fact]
     public async Task Idle_shim_is_started_after_a_container_and_used_by_the_next()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -20,7 +20,7 @@ public sealed class IdleShimTests
         Assert.NotEqual(waiting, await WaitingAsync(fixture));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Killed_idle_shim_does_not_fail_the_next_start()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -32,7 +32,7 @@ public sealed class IdleShimTests
         Assert.Equal(4, (await exit.WaitAsync(EngineFixture.Deadline)).ExitCode);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Idle_shim_ends_with_the_daemon()
     {
         await using var fixture = await EngineFixture.StartAsync();

@@ -4,7 +4,7 @@ namespace Swarm.Engine.Tests.Containers;
 
 public sealed class OomKillTests
 {
-    [RootFact]
+    [Fact]
     public async Task Kill_of_a_child_is_reported_while_the_container_runs()
     {
         await using var fixture = await EngineFixture.StartAsync();

@@ -7,7 +7,7 @@ public sealed class ShutdownTests
 {
     private const string EndsOnTerm = "trap 'exit 7' TERM; : >/tmp/ready; while :; do sleep 1 & wait; done";
 
-    [RootFact]
+    [Fact]
     public async Task Container_that_a_shutdown_stopped_starts_again_with_the_next_daemon()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -25,7 +25,7 @@ public sealed class ShutdownTests
         await EngineFixture.UntilAsync("it runs again", () => fixture.Engine.Get(container.Id).State.IsRunning);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Shim_survives_the_SIGTERM_that_all_processes_get()
     {
         await using var fixture = await EngineFixture.StartAsync();

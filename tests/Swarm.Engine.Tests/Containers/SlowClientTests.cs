@@ -13,7 +13,7 @@ public sealed class SlowClientTests
     private const int Size = 8 << 20;
     private static readonly AttachRequest Output = new(false, true, true, null);
 
-    [RootFact]
+    [Fact]
     public async Task Client_that_reads_after_the_end_of_the_run_gets_all_output()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -32,7 +32,7 @@ public sealed class SlowClientTests
         Assert.Equal(Size, client.Payloads(ShimFrameKind.Stdout).Length);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_whose_client_pauses_delivers_all_output()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -51,7 +51,7 @@ public sealed class SlowClientTests
         Assert.Equal(Size, client.Payloads(ShimFrameKind.Stdout).Length);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Exec_delivers_what_a_child_writes_after_its_end_but_does_not_wait_for_the_child()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -67,7 +67,7 @@ public sealed class SlowClientTests
         Assert.Equal("late\n"u8.ToArray(), client.Payloads(ShimFrameKind.Stdout));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Observer_that_does_not_read_delays_neither_the_log_nor_others()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -91,10 +91,10 @@ public sealed class SlowClientTests
             quick.Payloads(ShimFrameKind.Stdout).AsSpan().EndsWith("\nend\n"u8)
         );
         await leave.CancelAsync();
-        await ((Task)Task.WhenAll(observing, reading)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Record.ExceptionAsync(() => Task.WhenAll(observing, reading)); // they may end by the cancellation
     }
 
-    [RootFact]
+    [Fact]
     public async Task Container_that_does_not_read_its_input_can_be_killed()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -110,7 +110,7 @@ public sealed class SlowClientTests
     }
 
     /// <summary>The input arrives before the start and is larger than a pipe.</summary>
-    [RootFact]
+    [Fact]
     public async Task Container_starts_while_much_input_is_pending()
     {
         await using var fixture = await EngineFixture.StartAsync();

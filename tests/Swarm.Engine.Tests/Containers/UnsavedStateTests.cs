@@ -11,7 +11,7 @@ public sealed class UnsavedStateTests
 {
     // The engine must handle every kind of refusal. Otherwise the second kind would end the retries, and the state
     // would never be saved.
-    [RootFact]
+    [Fact]
     public async Task Refused_state_is_retried_until_the_disk_accepts_it()
     {
         var (time, log) = (new FakeTimeProvider(DateTimeOffset.UtcNow), new EventLog());

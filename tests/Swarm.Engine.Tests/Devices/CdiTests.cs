@@ -128,7 +128,7 @@ public sealed class CdiTests : IDisposable
             Assert.Throws<EngineException>(() => DeviceRequests.Check(new HostConfig { DeviceRequests = [request] })).Status;
     }
 
-    [RootFact]
+    [Fact]
     public async Task Container_gets_all_edits_of_its_devices()
     {
         Directory.CreateDirectory(_folder["host"]);

@@ -9,7 +9,7 @@ namespace Swarm.Engine.Tests.Files;
 /// <summary>`docker cp` with hostile containers and archives.</summary>
 public sealed class ContainerFilesTests
 {
-    [RootFact]
+    [Fact]
     public async Task Links_are_resolved_within_the_container()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -34,7 +34,7 @@ public sealed class ContainerFilesTests
         }
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volumes_of_a_stopped_container_are_accessible_unless_read_only()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -54,7 +54,7 @@ public sealed class ContainerFilesTests
         Assert.Equal(["./", "./f"], Names(archive));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Volume_cannot_be_replaced_by_a_file()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -66,7 +66,7 @@ public sealed class ContainerFilesTests
         Assert.Equal("precious", await File.ReadAllTextAsync(kept));
     }
 
-    [RootFact]
+    [Fact]
     public async Task File_in_place_of_a_mount_point_is_a_client_error()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -93,7 +93,7 @@ public sealed class ContainerFilesTests
         Assert.Equal((clean, name), (parsed.Clean, parsed.Base));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Directory_is_extracted_through_an_existing_directory_link()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -107,7 +107,7 @@ public sealed class ContainerFilesTests
         Assert.True(File.Exists(Path.Combine(root, "bin/busybox")) && File.Exists(Path.Combine(root, "bin/new")));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Read_only_root_cannot_be_modified()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -119,7 +119,7 @@ public sealed class ContainerFilesTests
         );
     }
 
-    [RootFact]
+    [Fact]
     public async Task Type_change_is_rejected_on_request_and_owners_are_preserved()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -142,7 +142,7 @@ public sealed class ContainerFilesTests
         );
     }
 
-    [RootFact]
+    [Fact]
     public async Task Stat_of_a_link_includes_its_target()
     {
         await using var fixture = await EngineFixture.StartAsync();

@@ -6,15 +6,20 @@ namespace Swarm.Engine.Tests.Files;
 /// <summary>`docker diff` of a real overlay.</summary>
 public sealed class FileSystemChangesTests
 {
-    [RootFact]
+    [Fact]
     public void Only_added_changed_and_deleted_files_are_listed() =>
         Check((lowers, upper, work, merged) => OverlayMount.Mount(lowers, upper, work, merged));
 
-    [RootFact("/usr/bin/fuse-overlayfs")]
-    public void Marks_of_fuse_overlayfs_are_not_listed() => Check(FuseOverlay.Mount);
+    [Fact]
+    public void Marks_of_fuse_overlayfs_are_not_listed()
+    {
+        Requires.Programs("fuse-overlayfs");
+        Check(FuseOverlay.Mount);
+    }
 
     private static void Check(Action<IReadOnlyList<string>, string, string, string> mount)
     {
+        Requires.Root();
         using var folder = new TemporaryFolder();
         var (lower, upper, work, merged) = (Make(folder, "lower"), Make(folder, "upper"), Make(folder, "work"), Make(folder, "merged"));
         foreach (var name in new[] { "kept", "gone", "changed", "etc/passwd", "emptied/a", "emptied/b" })

@@ -10,11 +10,18 @@ namespace Swarm.Engine.Tests.Runtime;
 public sealed class RuntimeTests : IDisposable
 {
     private static readonly string[] Runtimes = ["crun", "runc"];
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _folder;
+
+    public RuntimeTests()
+    {
+        Requires.Root();
+        Requires.Programs("/usr/sbin/runc");
+        _folder = new();
+    }
 
     public void Dispose() => _folder.Dispose();
 
-    [RootFact("/usr/sbin/runc")]
+    [Fact]
     public async Task Every_container_has_a_seccomp_filter_after_one_was_cached()
     {
         await using var fixture = await StartAsync();
@@ -25,7 +32,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact("/usr/sbin/runc")]
+    [Fact]
     public async Task Ordinary_user_can_open_its_output_by_name_and_has_the_domain_name()
     {
         await using var fixture = await StartAsync();
@@ -36,7 +43,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact("/usr/sbin/runc")]
+    [Fact]
     public async Task Later_mount_of_the_host_appears_in_a_slave_bind_mount()
     {
         var shared = _folder.Make("shared");
@@ -62,7 +69,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact("/usr/sbin/runc")]
+    [Fact]
     public async Task Input_that_arrives_before_the_terminal_reaches_the_process()
     {
         await using var fixture = await StartAsync();
@@ -84,7 +91,7 @@ public sealed class RuntimeTests : IDisposable
         }
     }
 
-    [RootFact("/usr/sbin/runc")]
+    [Fact]
     public async Task Runtime_that_is_too_old_is_refused_until_it_is_replaced()
     {
         var program = _folder["crun"];

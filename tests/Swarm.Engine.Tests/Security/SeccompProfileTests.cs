@@ -104,14 +104,14 @@ public sealed partial class SeccompProfileTests
     }
 
     /// <summary>System calls added by newer kernel headers must be classified explicitly.</summary>
-    [SkippableHeaderTheory]
+    [Theory]
     [InlineData("unistd_64.h")]
     [InlineData("unistd_32.h")]
     public void Every_system_call_of_the_kernel_headers_is_classified(string header)
     {
-        var known = Names()
-            .Matches(File.ReadAllText(SkippableHeaderTheoryAttribute.Folder + header))
-            .Select(match => match.Groups[1].Value);
+        var path = "/usr/include/x86_64-linux-gnu/asm/" + header;
+        Requires.That(File.Exists(path), path);
+        var known = Names().Matches(File.ReadAllText(path)).Select(match => match.Groups[1].Value);
         var classified = Syscalls
             .Always.Concat(Syscalls.Conditional)
             .Concat(Syscalls.Denied)
@@ -124,12 +124,4 @@ public sealed partial class SeccompProfileTests
 
     [GeneratedRegex("__NR_([a-z0-9_]+)")]
     private static partial Regex Names();
-}
-
-/// <summary>Skips the test if the kernel headers are not installed.</summary>
-internal sealed class SkippableHeaderTheoryAttribute : TheoryAttribute
-{
-    public const string Folder = "/usr/include/x86_64-linux-gnu/asm/";
-
-    public SkippableHeaderTheoryAttribute() => Skip = Directory.Exists(Folder) ? null : $"no kernel headers in {Folder}";
 }

@@ -101,9 +101,10 @@ public sealed class JsonFileLogTests : IDisposable
         );
     }
 
-    [RootFact]
+    [Fact]
     public void Full_disk_drops_whole_records_and_logging_resumes_afterwards()
     {
+        Requires.Root();
         Tar.Run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", _folder);
         try
         {

@@ -10,7 +10,7 @@ public sealed class LeavingClientTests
 {
     private const string CountInput = "exit $(($(wc -c) / 1000))";
 
-    [RootFact]
+    [Fact]
     public async Task Input_arrives_if_the_client_leaves_before_the_shim_has_replied()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -35,7 +35,7 @@ public sealed class LeavingClientTests
     }
 
     /// <summary>The input is larger than a pipe, and the process reads it only after more output than a socket holds.</summary>
-    [RootFact]
+    [Fact]
     public async Task Input_arrives_if_the_client_leaves_while_the_process_writes()
     {
         await using var fixture = await EngineFixture.StartAsync();
@@ -53,7 +53,7 @@ public sealed class LeavingClientTests
     }
 
     /// <summary>A shim without a free connection would keep the next daemon from starting.</summary>
-    [RootFact]
+    [Fact]
     public async Task Clients_that_have_left_a_process_that_never_reads_make_room_for_others()
     {
         await using var fixture = await EngineFixture.StartAsync();

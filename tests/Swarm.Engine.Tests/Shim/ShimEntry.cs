@@ -1,4 +1,5 @@
 using Swarm.Engine.Shim;
+using Xunit.MicrosoftTestingPlatform;
 
 namespace Swarm.Engine.Tests.Shim;
 
@@ -9,7 +10,10 @@ internal static class ShimEntry
     public static IReadOnlyList<string> Command { get; } =
         Environment.GetEnvironmentVariable("SWARM_SHIM") is { Length: > 0 } native
             ? [native, "shim"]
-            : [Environment.ProcessPath!, typeof(ShimEntry).Assembly.Location, "shim"];
+            : [OwnAssembly.Host, OwnAssembly.Location, "shim"];
 
-    public static int Main(string[] args) => args is ["shim"] ? ShimProgram.Run() : 2;
+    public static int Main(string[] args) => args is ["shim"] ? ShimProgram.Run() : RunTests(args);
+
+    private static int RunTests(string[] args) =>
+        TestPlatformTestFramework.RunAsync(args, SelfRegisteredExtensions.AddSelfRegisteredExtensions).GetAwaiter().GetResult();
 }

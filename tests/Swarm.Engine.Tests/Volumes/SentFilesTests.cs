@@ -7,13 +7,19 @@ namespace Swarm.Engine.Tests.Volumes;
 
 public sealed class SentFilesTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("swarm-sent-").FullName;
+    private readonly string _root;
+
+    public SentFilesTests()
+    {
+        Requires.Root();
+        _root = Directory.CreateTempSubdirectory("swarm-sent-").FullName;
+    }
 
     private string Data => Directory.CreateDirectory($"{_root}/_data").FullName;
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    [RootFact]
+    [Fact]
     public void Mount_points_and_modes_do_not_stop_the_next_version()
     {
         Send("one");
@@ -23,7 +29,7 @@ public sealed class SentFilesTests : IDisposable
         Assert.Equal(["point", "two"], Directory.GetFiles($"{Data}/sub").Select(Path.GetFileName).Order());
     }
 
-    [RootFact]
+    [Fact]
     public void Directories_that_running_tasks_have_mounted_stay()
     {
         Send("one");
@@ -36,7 +42,7 @@ public sealed class SentFilesTests : IDisposable
         Assert.False(new SentFiles(Data).IsWritten);
     }
 
-    [RootFact]
+    [Fact]
     public void Any_write_of_a_task_keeps_the_whole_directory()
     {
         Action<string>[] writes =
@@ -57,7 +63,7 @@ public sealed class SentFilesTests : IDisposable
         }
     }
 
-    [RootFact]
+    [Fact]
     public void Damaged_archive_leaves_the_previous_version()
     {
         Send("one");
@@ -65,7 +71,7 @@ public sealed class SentFilesTests : IDisposable
         Assert.Equal(("one", false), (File.ReadAllText($"{Data}/sub/one"), new SentFiles(Data).IsWritten));
     }
 
-    [RootFact]
+    [Fact]
     public void Mark_of_the_first_format_is_read()
     {
         File.WriteAllText($"{Data}/a", "one");

@@ -25,7 +25,7 @@ public sealed class FuseOverlayTests : IDisposable
         _folder.Dispose();
     }
 
-    [RootFact]
+    [Fact]
     public async Task Layer_has_the_whiteouts_of_overlayfs_and_no_marks()
     {
         var root = await MountAsync();
@@ -49,7 +49,7 @@ public sealed class FuseOverlayTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(root + "/replaced"));
     }
 
-    [RootFact]
+    [Fact]
     public async Task Layer_has_what_was_written_to_a_file_that_is_still_open()
     {
         using var file = File.OpenHandle(await MountAsync() + "/open", FileMode.CreateNew, FileAccess.Write);
@@ -59,7 +59,7 @@ public sealed class FuseOverlayTests : IDisposable
         Assert.Equal("written".Length, Assert.Single(Layer()).Length);
     }
 
-    [RootFact]
+    [Fact]
     public async Task Upper_directory_with_marks_does_not_become_a_layer()
     {
         await MountAsync();

@@ -7,7 +7,13 @@ public sealed class OverlayMountTests : IDisposable
     /// <summary>Docker's limit. The paths of so many layers do not fit into the options of mount(2).</summary>
     private const int Layers = 125;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _folder;
+
+    public OverlayMountTests()
+    {
+        Requires.Root();
+        _folder = new();
+    }
 
     public void Dispose()
     {
@@ -15,10 +21,10 @@ public sealed class OverlayMountTests : IDisposable
         _folder.Dispose();
     }
 
-    [RootFact]
+    [Fact]
     public void Deepest_image_is_mounted_in_the_way_of_this_kernel() => Check(OverlayMount.Mount);
 
-    [RootFact]
+    [Fact]
     public void Deepest_image_is_mounted_in_the_way_of_older_kernels() => Check(OverlayMount.MountByOptions);
 
     private void Check(Action<IReadOnlyList<string>, string, string, string, bool> mount)

@@ -5,9 +5,10 @@ namespace Swarm.Lab.Tests.Network;
 
 public sealed class NamespaceDirectoryTests
 {
-    [RootFact]
+    [Fact]
     public void Labs_that_start_together_mount_the_directory_once()
     {
+        Requires.Root();
         using var folder = new TemporaryFolder();
         try
         {

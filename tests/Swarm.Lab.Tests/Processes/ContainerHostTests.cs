@@ -5,9 +5,10 @@ namespace Swarm.Lab.Tests.Processes;
 
 public sealed class ContainerHostTests
 {
-    [RootFact]
+    [Fact]
     public void Processes_leave_the_topmost_cgroup_of_a_container()
     {
+        Requires.Root();
         var name = $"swarm-test-{Guid.NewGuid():N}";
         var top = Path.Combine(MountTable.Read().First(mount => mount.Type == "cgroup2").Target, name);
         using var process = Process.Start("sleep", "600");

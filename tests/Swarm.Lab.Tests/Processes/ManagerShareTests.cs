@@ -5,9 +5,10 @@ namespace Swarm.Lab.Tests.Processes;
 
 public sealed class ManagerShareTests
 {
-    [RootFact]
+    [Fact]
     public void Only_managers_of_a_large_lab_get_a_larger_share()
     {
+        Requires.Root();
         var pid = ChildProcess.StartWithoutStreams("/bin/sleep", ["sleep", "60"], [], newSession: true);
         try
         {

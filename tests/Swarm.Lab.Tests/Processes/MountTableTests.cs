@@ -32,9 +32,10 @@ public sealed class MountTableTests
         folder.Delete();
     }
 
-    [RootFact]
+    [Fact]
     public void Mounts_are_detached_through_a_symbolic_link()
     {
+        Requires.Root();
         using var folder = new TemporaryFolder();
         MountNamespace.MountNew("tmpfs", "tmpfs", folder.Make("disk/lab/node"), "size=64k");
         File.CreateSymbolicLink(folder["labs"], folder["disk"]);

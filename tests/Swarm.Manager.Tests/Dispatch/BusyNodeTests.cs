@@ -26,7 +26,7 @@ public sealed class BusyNodeTests : IAsyncLifetime
         _loop = new LivenessLoop(_sessions, _time);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var transaction = new StoreTransaction();
         foreach (var id in Nodes)
@@ -46,7 +46,7 @@ public sealed class BusyNodeTests : IAsyncLifetime
         await DecideAsync();
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("", 3)]

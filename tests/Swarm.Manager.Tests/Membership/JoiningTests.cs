@@ -23,7 +23,7 @@ public sealed class JoiningTests : IAsyncLifetime
     private RpcServer _server = null!;
     private string _address = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var founding = new FoundingOptions("127.0.0.1:2377", new ClusterSpec(), NodeAvailability.Active, [], 24, 4789);
         var founded = ClusterFounding.Found(founding, Folder("founder"), new Random(1), TimeProvider.System);
@@ -64,7 +64,7 @@ public sealed class JoiningTests : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         await _stop.CancelAsync();

@@ -16,7 +16,7 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(60));
     private readonly List<WireManager> _managers = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new FoundingOptions("", new ClusterSpec(), NodeAvailability.Active, [], 24, 4789);
         var founded = ClusterFounding.Found(options, Folder(0), new Random(1), TimeProvider.System);
@@ -30,7 +30,7 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
         await JoinAsync(2);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var manager in _managers)
         {

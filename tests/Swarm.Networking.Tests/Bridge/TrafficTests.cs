@@ -10,9 +10,9 @@ public sealed class TrafficTests : IAsyncLifetime
 {
     private Topology _net = null!;
 
-    public async Task InitializeAsync() => _net = await Topology.StartAsync();
+    public async ValueTask InitializeAsync() => _net = await Topology.StartAsync();
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Containers_reach_each_other_by_address()

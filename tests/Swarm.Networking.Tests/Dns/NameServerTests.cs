@@ -13,7 +13,7 @@ public sealed class NameServerTests : IAsyncLifetime
 {
     private Topology _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Topology.StartAsync();
         await _net.Bridge.CreateAsync(Ask.For("one").With("10.50.0.0/24"), default);
@@ -21,7 +21,7 @@ public sealed class NameServerTests : IAsyncLifetime
         await _net.Bridge.CreateAsync(Ask.For("closed").With("10.52.0.0/24") with { Internal = true }, default);
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Containers_on_one_network_resolve_each_other_ignoring_case()

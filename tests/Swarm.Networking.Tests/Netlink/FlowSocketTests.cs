@@ -7,7 +7,7 @@ using Swarm.Networking.Nftables;
 namespace Swarm.Networking.Tests.Netlink;
 
 /// <summary>Deletes tracked connections on the loopback link of a namespace.</summary>
-public sealed class FlowSocketTests : IAsyncLifetime, IDisposable
+public sealed class FlowSocketTests : IAsyncLifetime
 {
     private static readonly IPAddress First = IPAddress.Parse("127.0.0.1"),
         Second = IPAddress.Parse("127.0.0.2");
@@ -24,7 +24,7 @@ public sealed class FlowSocketTests : IAsyncLifetime, IDisposable
         _listener = _ns.Run(() => new TcpListener(IPAddress.Any, 0));
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var route = RouteSocket.In(_ns);
         route.SetUp("lo");
@@ -36,13 +36,12 @@ public sealed class FlowSocketTests : IAsyncLifetime, IDisposable
         _listener.Start();
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _listener.Dispose();
         _flows.Dispose();
         _namespaces.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>

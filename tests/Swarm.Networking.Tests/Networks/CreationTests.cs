@@ -11,9 +11,9 @@ public sealed class CreationTests : IAsyncLifetime
 {
     private Topology _net = null!;
 
-    public async Task InitializeAsync() => _net = await Topology.StartAsync();
+    public async ValueTask InitializeAsync() => _net = await Topology.StartAsync();
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Default_subnets_are_used_in_order_and_reused_after_removal()

@@ -15,7 +15,7 @@ public sealed class GatewayModeTests : IAsyncLifetime
 
     private Topology _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Topology.StartAsync();
         using var host = RouteSocket.In(_net.Host);
@@ -27,7 +27,7 @@ public sealed class GatewayModeTests : IAsyncLifetime
         _net.Serve(_net.Outside, 7000, "outside");
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Theory]
     [InlineData("nat", "", "", "web 192.0.2.2", "outside 192.0.2.1")]

@@ -12,13 +12,13 @@ public sealed class MacvlanTests : IAsyncLifetime
 {
     private Topology _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Topology.StartAsync();
         _net.Serve(_net.Outside, 7000, "outside");
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Macvlan_containers_reach_machines_on_the_parents_network()

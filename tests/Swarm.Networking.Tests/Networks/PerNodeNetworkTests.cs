@@ -13,9 +13,9 @@ public sealed class PerNodeNetworkTests : IAsyncLifetime
 
     private Topology _net = null!;
 
-    public async Task InitializeAsync() => _net = await Topology.StartAsync();
+    public async ValueTask InitializeAsync() => _net = await Topology.StartAsync();
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Per_node_network_exists_from_the_first_task_to_the_last()

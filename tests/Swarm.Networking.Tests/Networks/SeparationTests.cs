@@ -12,7 +12,7 @@ public sealed class SeparationTests : IAsyncLifetime
 {
     private Topology _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Topology.StartAsync();
         await _net.Bridge.CreateAsync(Ask.For("one").With("10.50.0.0/24"), default);
@@ -21,7 +21,7 @@ public sealed class SeparationTests : IAsyncLifetime
         await _net.Bridge.CreateAsync(Ask.For("shy").With("10.53.0.0/24").Option("bridge.enable_icc", "false"), default);
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Containers_on_different_networks_reach_only_published_ports()

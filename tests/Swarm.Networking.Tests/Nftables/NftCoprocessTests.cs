@@ -16,9 +16,9 @@ public sealed class NftCoprocessTests : IAsyncLifetime
         _nft = new NftCoprocess(_ns, TimeProvider.System, NullLogger<NftCoprocess>.Instance);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _nft.DisposeAsync();
         _namespaces.Dispose();

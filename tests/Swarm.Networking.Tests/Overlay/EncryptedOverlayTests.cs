@@ -18,13 +18,13 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
 
     private Cluster _net = null!;
 
-    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2, tables =>
+    public async ValueTask InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2, tables =>
         {
             tables.Encrypt(TableMaker.App);
             tables.Encrypt(TableMaker.Ingress);
         });
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Traffic_is_encrypted_between_nodes()

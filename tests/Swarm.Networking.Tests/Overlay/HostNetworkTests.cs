@@ -11,9 +11,9 @@ public sealed class HostNetworkTests : IAsyncLifetime
 
     private Cluster _net = null!;
 
-    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2);
+    public async ValueTask InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2);
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Routing_rule_is_one_that_networkd_spares_and_returns_if_it_is_deleted()

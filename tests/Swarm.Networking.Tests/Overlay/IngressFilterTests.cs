@@ -12,7 +12,7 @@ public sealed class IngressFilterTests : IAsyncLifetime
 
     private Cluster _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Cluster.StartAsync(hosts: 2, tables => tables.WidenIngress());
         _net.Tables.AddService("shop", new PortConfig { TargetPort = 80, PublishedPort = Published });
@@ -22,7 +22,7 @@ public sealed class IngressFilterTests : IAsyncLifetime
         _net.Serve("h1", "shop", Admin);
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Theory]
     [InlineData("h1")]

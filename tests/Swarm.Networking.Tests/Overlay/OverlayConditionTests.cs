@@ -9,9 +9,9 @@ public sealed class OverlayConditionTests : IAsyncLifetime
 
     private ConditionBoard Board => _net.Conditions["h1"];
 
-    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 1);
+    public async ValueTask InitializeAsync() => _net = await Cluster.StartAsync(hosts: 1);
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Theory]
     [InlineData("swarm_ingress_swarm0")]

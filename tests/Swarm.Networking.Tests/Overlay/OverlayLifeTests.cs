@@ -14,9 +14,9 @@ public sealed class OverlayLifeTests : IAsyncLifetime
 
     private Cluster _net = null!;
 
-    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2);
+    public async ValueTask InitializeAsync() => _net = await Cluster.StartAsync(hosts: 2);
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Restarted_daemon_keeps_networks_and_connections()

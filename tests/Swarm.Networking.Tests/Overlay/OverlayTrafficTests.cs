@@ -13,9 +13,9 @@ public sealed class OverlayTrafficTests : IAsyncLifetime
 
     private Cluster _net = null!;
 
-    public async Task InitializeAsync() => _net = await Cluster.StartAsync(hosts: 3);
+    public async ValueTask InitializeAsync() => _net = await Cluster.StartAsync(hosts: 3);
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     [Fact]
     public async Task Containers_on_all_nodes_reach_each_other_by_IPv4_and_IPv6()

@@ -10,7 +10,7 @@ public sealed class ReusedAddressTests : IAsyncLifetime
 {
     private Cluster _net = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _net = await Cluster.StartAsync(hosts: 2);
         await _net.RunAsync("h1", "client");
@@ -18,7 +18,7 @@ public sealed class ReusedAddressTests : IAsyncLifetime
         _net.Serve("h2", "far", 80);
     }
 
-    public async Task DisposeAsync() => await _net.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _net.DisposeAsync();
 
     /// <summary>An open connection can keep a namespace alive. Here the test does.</summary>
     [Fact]

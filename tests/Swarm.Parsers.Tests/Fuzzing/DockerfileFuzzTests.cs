@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Swarm.Engine;
 using Swarm.Engine.Build.Dockerfiles;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

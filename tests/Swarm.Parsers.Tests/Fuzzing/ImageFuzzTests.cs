@@ -1,7 +1,6 @@
 using System.Text;
 using Swarm.Engine.Images;
 using Swarm.Registry;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

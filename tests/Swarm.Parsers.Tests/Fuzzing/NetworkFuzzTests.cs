@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Text;
 using Swarm.Networking.Dns;
 using Swarm.Proxy.Tls;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

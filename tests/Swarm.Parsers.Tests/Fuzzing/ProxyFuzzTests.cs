@@ -6,7 +6,6 @@ using System.Text;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Http1;
 using Swarm.Proxy.Visitors;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Swarm.Model.Templates;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Swarm.Engine.Volumes.Transfer;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

@@ -6,7 +6,6 @@ using Swarm.Manager.Scaling;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Timing;
 using Swarm.Model;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

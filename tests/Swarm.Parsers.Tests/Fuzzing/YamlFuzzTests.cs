@@ -1,7 +1,6 @@
 using Swarm.Chaos.Scenarios;
 using Swarm.Compose;
 using Swarm.Compose.Variables;
-using Xunit.Abstractions;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

@@ -17,11 +17,11 @@ public sealed class FloatingControlTests : IAsyncLifetime
     private readonly MemoryStore _store = new(TimeProvider.System);
     private readonly ScriptedNodeWork _nodes = new();
 
-    public Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Answer(FloatingRole.Standby, FloatingRole.Standby);
         var nodes = new StoreTransaction().Create(NodeOf("a", 1, NodeState.Ready)).Create(NodeOf("b", 2, NodeState.Ready));
-        return _store.CommitAsync(nodes.Create(NodeOf("off", 3, NodeState.Down)).Create(new Cluster { Id = "c" }), default);
+        await _store.CommitAsync(nodes.Create(NodeOf("off", 3, NodeState.Down)).Create(new Cluster { Id = "c" }), default);
 
         static Node NodeOf(string name, int number, NodeState state) =>
             new()
@@ -32,7 +32,7 @@ public sealed class FloatingControlTests : IAsyncLifetime
             };
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData(null, "expected an IP address")]
