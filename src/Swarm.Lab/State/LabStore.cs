@@ -36,7 +36,20 @@ public sealed class LabStore(LabHost host)
     }
 
     /// <summary>The lab that was selected last. It may no longer exist.</summary>
-    internal string? Selected => File.Exists(CurrentFile) ? File.ReadAllText(CurrentFile) : null;
+    internal string? Selected
+    {
+        get
+        {
+            try
+            {
+                return File.ReadAllText(CurrentFile);
+            }
+            catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>Makes a lab the current one.</summary>
     public void Select(string name) => DurableFile.Write(CurrentFile, Encoding.UTF8.GetBytes(name));

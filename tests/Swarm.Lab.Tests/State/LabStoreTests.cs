@@ -27,6 +27,28 @@ public sealed class LabStoreTests
     }
 
     [Fact]
+    public async Task Selection_that_another_lab_deletes_meanwhile_is_no_error()
+    {
+        using var temporary = new TemporaryHost();
+        var store = new LabStore(temporary.Host);
+        var other = Task.Run(() =>
+        {
+            for (var round = 0; round < 50; round++)
+            {
+                store.Save(Records.Lab());
+                store.Select("demo");
+                store.Delete("demo");
+            }
+        });
+        while (!other.IsCompleted)
+        {
+            Assert.True(store.Selected is null or "demo");
+        }
+
+        await other;
+    }
+
+    [Fact]
     public void Cuts_and_loss_are_saved_and_an_older_record_gets_the_cuts_of_its_partition()
     {
         using var temporary = new TemporaryHost();
