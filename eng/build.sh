@@ -31,12 +31,16 @@ source_stamp() {
     find_sources -print0 | LC_ALL=C sort -z | (cd "$root" && xargs -0 sha256sum) | sha256sum | cut -c1-16
 }
 
-# MSBuild compiles only what is newer than its output, and would miss a file that was put back with its old time.
-touch_restored_sources() {
-    local changed modified file
-    find_sources -printf '%Cs %Ts %p\n' | while read -r changed modified file; do
-        [ "$changed" -le $((modified + 1)) ] || touch "$root/$file"
-    done
+# MSBuild compiles only what is newer than its output. It would miss a file that was put back with its old time, or saved while it was
+# being compiled, or after the clock was set back. The cache would then give old code to all clones.
+prepare_compilation() {
+    local last=$builds/.compiled
+    mkdir -p "$builds"
+    if [ -e "$last" ]; then
+        [ "$(stat -c %Y "$last")" -le "$(date +%s)" ] || rm -rf "$root"/{src/*,chaos/Swarm.Chaos}/obj/Release
+        find_sources -cnewer "$last" -exec touch {} +
+    fi
+    touch "$last"
 }
 
 # A name for what else shapes a binary. The shim and the init of containers contain the C library.
@@ -106,7 +110,8 @@ build_exclusively() {
             say "took the $kind binary from $cache"
         else
             compile_binary "$kind" "$stage" "$tools"
-            if are_sources_unchanged "${folder##*-}"; then keep_in_cache "${folder##*/}-$tools" "$stage"; fi
+            are_sources_unchanged "${folder##*-}" || die "a source has changed during the build: run this again"
+            keep_in_cache "${folder##*/}-$tools" "$stage"
         fi
         [ "$kind" != quick ] || ln -s "$(dotnet_root)" "$stage/runtime"
         stamp_version "$stage/swarm"
@@ -118,18 +123,16 @@ build_exclusively() {
     exec 9>&-
 }
 
-# are_sources_unchanged STAMP: if one has changed during the build, it is unknown which of its versions was compiled.
-are_sources_unchanged() {
-    [ -z "$(find_sources -cnewer "$builds/.started" -print -exec touch {} +)" ] && [ "$(known_stamp='' source_stamp)" = "$1" ]
-}
+# are_sources_unchanged STAMP: since compile_binary began.
+are_sources_unchanged() { [ -z "$(find_sources -cnewer "$builds/.tools" -print)" ] && [ "$(known_stamp='' source_stamp)" = "$1" ]; }
 
-# compile_binary KIND FOLDER TOOLS. The file .started keeps the time and the tools of the last compilation.
+# compile_binary KIND FOLDER TOOLS
 compile_binary() {
     local started=$SECONDS
-    touch_restored_sources
     # MSBuild does not know the C tools. Everything that they make depends on the init of containers.
-    if [ -s "$builds/.started" ] && [ "$(<"$builds/.started")" != "$3" ]; then find_sources -name '*.c' -exec touch {} +; fi
-    echo "$3" >"$builds/.started"
+    if [ -s "$builds/.tools" ] && [ "$(<"$builds/.tools")" != "$3" ]; then find_sources -name '*.c' -exec touch {} +; fi
+    prepare_compilation
+    echo "$3" >"$builds/.tools"
     case $1 in
     quick | native) "publish_$1" "$2" ;;
     *) publish_cross "$2" "$1" ;;

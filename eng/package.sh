@@ -151,7 +151,8 @@ package_nuget() {
     require_sdk
     install_missing "${build_needs[@]}"
     for project in chaos/Swarm.Chaos src/Swarm.Client; do
-        dotnet build "$root/$project" "${build_flags[@]}" -c Release -v quiet >&2 || die "the build failed (its output is above)"
+        dotnet build "$root/$project" "${build_flags[@]}" -p:RunAnalyzers=false -c Release -v quiet >&2 ||
+            die "the build failed (its output is above)"
     done
     dotnet pack "$root/Swarm.sln" --no-build --nologo -c Release -v quiet -o "$work/out" -p:PackageVersion="$(nuget_version "$version")" >&2 ||
         die "packing failed (its output is above)"

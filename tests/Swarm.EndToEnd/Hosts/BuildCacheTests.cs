@@ -54,14 +54,14 @@ public sealed class BuildCacheTests
     [InlineData("echo b > $source")]
     [InlineData("sleep 0.1; echo b > $source; echo a > $source")]
     [InlineData("rm $source")]
-    public Task Build_is_not_kept_if_a_source_changes_meanwhile(string change) =>
+    public Task Build_fails_if_a_source_changes_meanwhile(string change) =>
         ExpectAsync(
             $"""
             source=$PWD/clone/src/Program.cs; echo a > $source
             sed -i "s|publish)|& {change};|" fakes/dotnet
-            again; test ! -e cache/swarm
+            clone/swarm version 2>&1 | tail -n 1; test ! -e cache/swarm; ls clone/artifacts/builds
             """,
-            "built"
+            "swarm: a source has changed during the build: run this again"
         );
 
     /// <summary>MSBuild would otherwise keep its older output, and the cache would give that to all clones.</summary>
@@ -76,6 +76,17 @@ public sealed class BuildCacheTests
             find * -newer ../../built | LC_ALL=C sort
             """,
             newer
+        );
+
+    [Fact]
+    public Task Output_from_the_future_is_compiled_again() =>
+        ExpectAsync(
+            """
+            mkdir -p clone/src/A/obj/Release; clone/swarm version >&2
+            touch -d tomorrow clone/artifacts/builds/.compiled; echo b > clone/src/Program.cs; clone/swarm version >&2
+            find clone/src/A -type d
+            """,
+            "clone/src/A\nclone/src/A/obj"
         );
 
     private static Task ExpectAsync(string script, string output) => LauncherTests.ExpectAsync(Functions + script, output);
