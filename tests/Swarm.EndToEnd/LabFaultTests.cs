@@ -13,7 +13,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>A small lab with a separate disk per node. Each test repairs the faults that it caused.</summary>
-public sealed class FaultLab : IAsyncLifetime
+public sealed class FaultLab : SharedFixture
 {
     public const string Name = "faults";
 
@@ -32,22 +32,17 @@ public sealed class FaultLab : IAsyncLifetime
             DiskBytes = 128L << 20,
         };
 
-    public async ValueTask InitializeAsync()
+    protected override async ValueTask StartAsync()
     {
-        if (!Prerequisites.AreMet)
-        {
-            return;
-        }
-
         await DownAsync(Name);
         Lab = await LabApi.UpAsync(Host, Options(Name, workers: 1), _ => { }, CancellationToken.None);
     }
 
-    public async ValueTask DisposeAsync() => await DownAsync(Name);
+    public override async ValueTask DisposeAsync() => await DownAsync(Name);
 
     public async Task DownAsync(string name)
     {
-        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(name))
+        if (IsUsed && LabApi.Names(Host).Contains(name))
         {
             await LabApi.DownAsync(Host, name, CancellationToken.None);
         }

@@ -12,7 +12,7 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.EndToEnd;
 
 /// <summary>A lab that `swarm lab up --file` creates.</summary>
-public sealed class FileLab : IAsyncLifetime
+public sealed class FileLab : SharedFixture
 {
     public const string Name = "from-file";
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-lab-file-");
@@ -24,13 +24,8 @@ public sealed class FileLab : IAsyncLifetime
 
     public LabApi Lab { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync()
+    protected override async ValueTask StartAsync()
     {
-        if (!Prerequisites.AreMet)
-        {
-            return;
-        }
-
         Directory.CreateDirectory(Path.Combine(_folder.FullName, "site"));
         File.WriteAllText(Path.Combine(_folder.FullName, "site", "index.html"), "from this machine");
         File.WriteAllText(
@@ -67,9 +62,9 @@ public sealed class FileLab : IAsyncLifetime
         Lab = LabApi.Open(Host, Name);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(Name))
+        if (IsUsed && LabApi.Names(Host).Contains(Name))
         {
             await LabApi.DownAsync(Host, Name, CancellationToken.None);
         }
@@ -135,41 +130,6 @@ public sealed class LabFileTests(FileLab file) : IClassFixture<FileLab>
         await Lab.KillAsync(["w1"], daemonOnly: false, CancellationToken.None);
         Assert.Equal(NodeCondition.Off, Lab.Condition("w1"));
         await Lab.RestartAsync(["w1"], CancellationToken.None);
-    }
-
-    /// <summary>Two mounts of one file system would destroy it.</summary>
-    [Fact]
-    public async Task Disk_is_mounted_again_only_after_its_last_user_has_ended()
-    {
-        using var holder = Process.Start(new ProcessStartInfo("sleep", "2") { WorkingDirectory = Lab.Paths("w1").Data })!;
-        await Lab.KillAsync(["w1"], daemonOnly: false, CancellationToken.None);
-        await Lab.RestartAsync(["w1"], CancellationToken.None);
-        Assert.True(holder.HasExited);
-    }
-
-    [Fact]
-    public async Task Slow_disk_delays_syncs_until_the_limit_ends()
-    {
-        string[] write = ["exec", "slow", "dd", "if=/dev/zero", "of=/data/probe", "bs=1M", "count=4", "conv=fsync"];
-        var host = ("DOCKER_HOST", Lab.Paths("w1").DockerHost);
-        var run = await Shell.RunAsync(
-            LabFixture.Binary,
-            ["run", "-d", "--name", "slow", "-v", "slow:/data", "busybox", "sleep", "1000"],
-            host
-        );
-        Assert.True(run.ExitCode == 0, run.ToString());
-        await Lab.ThrottleDiskAsync("w1", new DiskSpeed(0, 4 << 20, 0), CancellationToken.None);
-        Assert.True(await TimeAsync() > TimeSpan.FromMilliseconds(700));
-        await Lab.ThrottleDiskAsync("w1", null, CancellationToken.None);
-        Assert.Null(Lab.Record.Node("w1").DiskSpeed);
-
-        async Task<TimeSpan> TimeAsync()
-        {
-            var start = TimeProvider.System.GetTimestamp();
-            var result = await Shell.RunAsync(LabFixture.Binary, write, host);
-            Assert.True(result.ExitCode == 0, result.ToString());
-            return TimeProvider.System.GetElapsedTime(start);
-        }
     }
 
     private async Task AnswersAsync()

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Swarm.Api.Client;
 using Swarm.Lab;
 using Swarm.Lab.Nodes;
@@ -12,7 +11,7 @@ namespace Swarm.EndToEnd;
 /// A lab with three managers and two workers, shared by the tests of one class. Each test leaves all nodes running and
 /// connected, without services.
 /// </summary>
-public class LabFixture : IAsyncLifetime
+public class LabFixture : SharedFixture
 {
     private static int _names;
     private readonly List<string> _progress = [];
@@ -34,23 +33,8 @@ public class LabFixture : IAsyncLifetime
     /// <summary>Returns a name that no other lab of this run has.</summary>
     public static string NewName() => $"e2e-{Interlocked.Increment(ref _names):D3}";
 
-    /// <summary>A run that was killed has left labs with such names.</summary>
-    public static async Task RemoveEarlierLabsAsync()
+    protected override async ValueTask StartAsync()
     {
-        var host = LabHost.Default(TimeProvider.System);
-        foreach (var name in LabApi.Names(host).Where(name => Regex.IsMatch(name, @"^e2e-\d{3}$")))
-        {
-            await LabApi.DownAsync(host, name, CancellationToken.None);
-        }
-    }
-
-    public async ValueTask InitializeAsync()
-    {
-        if (!Prerequisites.AreMet)
-        {
-            return;
-        }
-
         try
         {
             Lab = await LabApi.UpAsync(
@@ -74,9 +58,9 @@ public class LabFixture : IAsyncLifetime
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        if (Prerequisites.AreMet && LabApi.Names(Host).Contains(Name))
+        if (IsUsed && LabApi.Names(Host).Contains(Name))
         {
             await LabApi.DownAsync(Host, Name, CancellationToken.None);
         }

@@ -103,7 +103,7 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
         await labs.UntilAsync("new doctor --all | grep 'w1 .*connects to m1' && ! new node ls | grep Down");
     }
 
-    public sealed class Labs : IAsyncLifetime
+    public sealed class Labs : SharedFixture
     {
         public const string Old = "e2e-old",
             New = "e2e-new";
@@ -122,13 +122,8 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
         private readonly LabHost _host = LabHost.Default(TimeProvider.System);
         private (string, string)[] _addresses = [];
 
-        public async ValueTask InitializeAsync()
+        protected override async ValueTask StartAsync()
         {
-            if (!Prerequisites.AreMet)
-            {
-                return;
-            }
-
             await DownAsync();
             await Task.WhenAll(UpAsync(Old, workers: 0), UpAsync(New, workers: 1));
             Script("local/ssh", Ssh);
@@ -137,9 +132,9 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
             _addresses = [("ADDRESS_w1", await OkAsync("swarm -H $W1 info --format {{.Swarm.NodeAddr}}"))];
         }
 
-        public async ValueTask DisposeAsync()
+        public override async ValueTask DisposeAsync()
         {
-            if (Prerequisites.AreMet)
+            if (IsUsed)
             {
                 await DownAsync();
             }

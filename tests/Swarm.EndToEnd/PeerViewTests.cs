@@ -209,7 +209,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
     }
 
     /// <summary>Two idle tasks on two nodes. The tests open their sockets in the networks of these tasks.</summary>
-    public sealed class Peers : IAsyncLifetime
+    public sealed class Peers : SharedFixture
     {
         private TemporaryLab _test = null!;
 
@@ -222,13 +222,8 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
         /// <summary>The virtual address of the server.</summary>
         internal IPAddress Service { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync()
+        protected override async ValueTask StartAsync()
         {
-            if (!Prerequisites.AreMet)
-            {
-                return;
-            }
-
             _test = await TemporaryLab.StartAsync(options => options with { Workers = 1 });
             await SwarmAsync("m1", "network create -d overlay --subnet 10.9.0.0/24 inner");
             Server = await StartAsync("w1", "--name server -p 8080:80 -p 8080:80/udp -p mode=host,published=8081,target=80");
@@ -237,7 +232,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
             Service = IPAddress.Parse(addresses.Split('/').Single(part => part.StartsWith("10.9.", StringComparison.Ordinal)));
         }
 
-        public ValueTask DisposeAsync() => _test?.DisposeAsync() ?? ValueTask.CompletedTask;
+        public override ValueTask DisposeAsync() => _test?.DisposeAsync() ?? ValueTask.CompletedTask;
 
         private async Task<int> StartAsync(string node, string options)
         {

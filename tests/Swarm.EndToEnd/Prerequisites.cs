@@ -1,8 +1,9 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Swarm.Lab;
 using Swarm.Testing;
-using Xunit.Sdk;
 using Xunit.v3;
+using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
 
@@ -15,22 +16,8 @@ internal static class Prerequisites
     /// <summary>Also keeps the exception that says what is missing.</summary>
     private static readonly Lazy<string> Binary = new(Check);
 
-    /// <summary>A skip in a class fixture fails its tests, so a fixture asks this, and does nothing if it is false.</summary>
-    public static bool AreMet
-    {
-        get
-        {
-            try
-            {
-                Require();
-                return true;
-            }
-            catch (SkipException)
-            {
-                return false;
-            }
-        }
-    }
+    /// <summary>Is locked until this process ends, because all runs give their labs the same names.</summary>
+    private static readonly Lazy<FileStream> Claim = new(ClaimLabs);
 
     private static string NamedBinary => Environment.GetEnvironmentVariable("SWARM_BINARY") ?? "";
 
@@ -56,7 +43,6 @@ internal static class Prerequisites
         Requires.Root();
         Requires.Programs("crun", "nft", "ip", "busybox");
         Requires.Programs("docker", "docker-registry", "curl", "python3", "skopeo", "slirp4netns", "newuidmap", "xz");
-        LabFixture.RemoveEarlierLabsAsync().GetAwaiter().GetResult();
         return NamedBinary;
     }
 
@@ -68,6 +54,35 @@ internal static class Prerequisites
         foreach (var variable in result.Output.Split('\n').Select(line => line.Split('=', 2)))
         {
             Environment.SetEnvironmentVariable(variable[0], variable[1]);
+        }
+    }
+
+    /// <summary>Also removes the labs that a killed run has left.</summary>
+    /// <exception cref="IOException">Another run of these tests has the lock.</exception>
+    private static FileStream ClaimLabs()
+    {
+        var claim = File.Open("/run/swarm-end-to-end-tests.lock", FileMode.Create, FileAccess.Write, FileShare.None);
+        var host = LabHost.Default(TimeProvider.System);
+        foreach (var name in LabApi.Names(host).Where(name => name.StartsWith("e2e-", StringComparison.Ordinal)))
+        {
+            LabApi.DownAsync(host, name, CancellationToken.None).GetAwaiter().GetResult();
+        }
+
+        return claim;
+    }
+
+    /// <summary>Runs before each test, and starts its fixtures.</summary>
+    private static void Prepare(Type testClass, IEnumerable<SharedFixture> fixtures)
+    {
+        Require();
+        if (testClass != typeof(BinaryTests))
+        {
+            _ = Claim.Value;
+        }
+
+        foreach (var fixture in fixtures)
+        {
+            fixture.UseAsync().GetAwaiter().GetResult();
         }
     }
 
@@ -83,7 +98,7 @@ internal static class Prerequisites
             // Fixtures are created here, too.
             if (constructor.DeclaringType!.Name.EndsWith("Tests", StringComparison.Ordinal))
             {
-                Require();
+                Prepare(constructor.DeclaringType, arguments?.OfType<SharedFixture>() ?? []);
             }
 
             return usual.CreateInstance(constructor, arguments, missingArgumentMessageFormatter);

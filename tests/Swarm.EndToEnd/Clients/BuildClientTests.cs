@@ -305,7 +305,7 @@ public sealed class BuildClientTests(BuildDaemon builder) : IClassFixture<BuildD
 }
 
 /// <summary>A daemon with the image "box", for all tests of a class.</summary>
-public sealed class BuildDaemon : IAsyncLifetime
+public sealed class BuildDaemon : SharedFixture
 {
     public const string Password = "secret-word";
 
@@ -316,21 +316,16 @@ public sealed class BuildDaemon : IAsyncLifetime
 
     internal DaemonProcess Daemon { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync()
+    protected override async ValueTask StartAsync()
     {
-        if (!Prerequisites.AreMet)
-        {
-            return;
-        }
-
         Environment = await DaemonEnvironment.OpenAsync();
         Daemon = await DaemonProcess.RunAsync(Environment, "b");
         await Daemon.DockerOkAsync("import", Environment.Image, "box");
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        if (!Prerequisites.AreMet)
+        if (!IsUsed)
         {
             return;
         }

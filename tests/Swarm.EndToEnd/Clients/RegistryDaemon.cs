@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Swarm.EndToEnd.Clients;
 
 /// <summary>A cluster of one node, and Debian's docker-registry on its loopback. The node has the image `box`.</summary>
-public sealed class RegistryDaemon : IAsyncLifetime
+public sealed class RegistryDaemon : SharedFixture
 {
     public const string Address = "127.0.0.1:5000";
 
@@ -12,13 +12,8 @@ public sealed class RegistryDaemon : IAsyncLifetime
     internal DaemonEnvironment Environment { get; private set; } = null!;
     internal DaemonProcess Daemon { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync()
+    protected override async ValueTask StartAsync()
     {
-        if (!Prerequisites.AreMet)
-        {
-            return;
-        }
-
         Environment = await DaemonEnvironment.OpenAsync();
         _registry = await Environment.StartRegistryAsync();
         Environment.Prefix = ["env", "--unset=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"];
@@ -28,9 +23,9 @@ public sealed class RegistryDaemon : IAsyncLifetime
         await Daemon.DockerOkAsync("import", Environment.Image, "box");
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        if (!Prerequisites.AreMet)
+        if (!IsUsed)
         {
             return;
         }
