@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Files;
 using Swarm.Engine.Images;
@@ -11,8 +10,6 @@ namespace Swarm.Engine.Containers;
 
 public sealed partial class ContainerEngine
 {
-    private const int IdBytes = 32;
-
     internal BindSources BindSources => new(_options.BindFolders, _options.DockerPaths);
 
     /// <summary>
@@ -94,7 +91,7 @@ public sealed partial class ContainerEngine
             );
         }
 
-        var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
+        var id = ContainerIds.New();
         var (config, command) = ImageDefaults.Apply(request, imageVolumes ? image.Config : image.Config with { Volumes = [] }, id[..12]);
         PortRequests.Of(config, host);
         ContainerLinks.Check(host, _index);
