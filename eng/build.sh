@@ -161,7 +161,7 @@ publish_quick() {
 
 # publish_native FOLDER [FLAG...]
 publish_native() {
-    say "building the native binary (about eight minutes on two cores)"
+    say "building the native binary (about ten minutes on two cores)"
     # The values are hexadecimal. The compiler's heap reaches gigabytes, and the threads match its --parallelism in Swarm.csproj.
     gen0_size=10000000 DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@" -p:StripSymbols=false
     [ ! -e "$1/swarm" ] || split_symbols "$1/swarm"
