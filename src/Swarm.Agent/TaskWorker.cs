@@ -302,9 +302,8 @@ internal sealed partial class TaskWorker
                 _context.Conditions.Clear("task", _task.Id);
                 return;
             }
-            catch (Exception error)
+            catch (Exception error) when (!daemonStopping.IsCancellationRequested)
             {
-                daemonStopping.ThrowIfCancellationRequested();
                 LogRetrying(what, _task.Id, error);
                 var message = $"cannot {what} task {_task.Name}: {error.Message}";
                 _context.Conditions.Raise(Condition.Failure("task", _task.Id, message, "remove the cause; the node keeps trying"));
