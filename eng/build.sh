@@ -39,6 +39,9 @@ prepare_compilation() {
     if [ -e "$last" ]; then
         [ "$(stat -c %Y "$last")" -le "$(date +%s)" ] || rm -rf "$root"/{src/*,chaos/Swarm.Chaos}/obj/Release
         find_sources -cnewer "$last" -exec touch {} +
+    else
+        # An IDE may have compiled anything.
+        find_sources -exec touch {} +
     fi
     touch "$last"
 }
@@ -138,7 +141,7 @@ compile_binary() {
     *) publish_cross "$2" "$1" ;;
     esac
     # A build that is told to stop says that it succeeded.
-    [ -x "$2/swarm" ] || die "the build was broken off"
+    [[ -x $2/swarm && ($1 == quick || -x $2/swarm-shim) ]] || die "the build was broken off"
     say "built in $((SECONDS - started)) s"
 }
 

@@ -64,9 +64,18 @@ public sealed class BuildCacheTests
             "swarm: a source has changed during the build: run this again"
         );
 
+    /// <summary>This SDK reports success for the shim, too, but makes only the main program.</summary>
+    [Fact]
+    public Task Native_build_without_its_shim_is_not_kept() =>
+        ExpectAsync(
+            "fake objcopy true; clone/swarm native 2>&1 | tail -n 1; test ! -e cache/swarm; ls clone/artifacts/builds",
+            "swarm: the build was broken off"
+        );
+
     /// <summary>MSBuild would otherwise keep its older output, and the cache would give that to all clones.</summary>
     [Theory]
     [InlineData("echo b > Program.cs; touch -d yesterday Program.cs", "Program.cs")]
+    [InlineData("echo b > Program.cs; touch -d yesterday Program.cs; rm -r ../artifacts", "Program.cs\ninit.c")]
     [InlineData("echo b > Program.cs; (cd ../..; fake ld 'echo another linker')", "Program.cs\ninit.c")]
     public Task What_must_be_compiled_again_is_newer_than_the_last_build(string change, string newer) =>
         ExpectAsync(
