@@ -198,6 +198,8 @@ public sealed class DockerCliTests
     [Fact]
     public async Task Service_create_waits_until_the_tasks_are_running()
     {
+        // The command is awaited last, which would be too late to skip the test.
+        Testing.Requires.Programs("docker");
         await using var host = await ClusterHost.StartManagerAsync();
         var create = DockerCli.RunAsync(
             host.Http.SocketPath,

@@ -1,13 +1,14 @@
 namespace Swarm.Cli.Tests;
 
 /// <summary>`docker buildx` without the plugin.</summary>
-public sealed class BuildxTests
+public sealed class BuildxTests : IDisposable
 {
-    public BuildxTests() =>
-        Assert.SkipWhen(
-            PluginCommand.SystemFolders.Any(folder => File.Exists(Path.Combine(folder, "docker-buildx"))),
-            "docker's buildx plugin is installed"
-        );
+    private readonly DirectoryInfo _configuration = Directory.CreateTempSubdirectory("buildx-");
+
+    /// <summary>A broken plugin counts as absent, and hides the one that this machine may have.</summary>
+    public BuildxTests() => File.WriteAllText(Path.Combine(_configuration.CreateSubdirectory("cli-plugins").FullName, "docker-buildx"), "");
+
+    public void Dispose() => _configuration.Delete(recursive: true);
 
     [Fact]
     public async Task Buildx_build_has_the_flags_of_build()
@@ -23,15 +24,15 @@ public sealed class BuildxTests
     [Fact]
     public async Task Other_buildx_commands_report_the_missing_plugin()
     {
-        var run = await ClientRun.OfAsync("docker", ["--config", "/nonexistent", "buildx", "bake", "--print"]);
+        var run = await ClientRun.OfAsync("docker", ["--config", _configuration.FullName, "buildx", "bake", "--print"]);
         Assert.Equal((1, ""), (run.Status, run.Output));
-        Assert.StartsWith(
-            "docker: 'docker buildx bake' needs docker's buildx plugin, which is not installed.",
+        Assert.Contains(
+            "\ndocker: 'docker buildx bake' needs docker's buildx plugin, which is not installed.",
             run.Error,
             StringComparison.Ordinal
         );
     }
 
-    private static async Task<string> HelpAsync(params string[] words) =>
-        (await ClientRun.OfAsync("docker", ["--config", "/nonexistent", .. words, "--help"])).Output;
+    private async Task<string> HelpAsync(params string[] words) =>
+        (await ClientRun.OfAsync("docker", ["--config", _configuration.FullName, .. words, "--help"])).Output;
 }

@@ -11,7 +11,7 @@ internal sealed class PluginCommand(Session session, string path)
     private const int MaxSignals = 3;
 
     /// <summary>Where packages install plugins.</summary>
-    public static readonly string[] SystemFolders =
+    private static readonly string[] SystemFolders =
     [
         "/usr/local/lib/docker/cli-plugins",
         "/usr/local/libexec/docker/cli-plugins",
