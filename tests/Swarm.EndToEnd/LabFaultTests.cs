@@ -12,43 +12,6 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
 
-/// <summary>A small lab with a separate disk per node. Each test repairs the faults that it caused.</summary>
-public sealed class FaultLab : SharedFixture
-{
-    public const string Name = "faults";
-
-    public LabHost Host { get; } = LabHost.Default(TimeProvider.System);
-
-    public LabApi Lab { get; private set; } = null!;
-
-    public static LabOptions Options(string name, int workers) =>
-        new()
-        {
-            Name = name,
-            Managers = 1,
-            Workers = workers,
-            Binary = LabFixture.Binary,
-            Offline = true,
-            DiskBytes = 128L << 20,
-        };
-
-    protected override async ValueTask StartAsync()
-    {
-        await DownAsync(Name);
-        Lab = await LabApi.UpAsync(Host, Options(Name, workers: 1), _ => { }, CancellationToken.None);
-    }
-
-    public override async ValueTask DisposeAsync() => await DownAsync(Name);
-
-    public async Task DownAsync(string name)
-    {
-        if (IsUsed && LabApi.Names(Host).Contains(name))
-        {
-            await LabApi.DownAsync(Host, name, CancellationToken.None);
-        }
-    }
-}
-
 /// <summary>Checks the effect of each fault that a lab can simulate.</summary>
 [Trait(Needs.Name, Needs.Native)]
 public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
@@ -289,9 +252,9 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
     {
         const string Name = "faults-down";
         await faults.DownAsync(Name);
-        var before = Leftovers(Name);
+        var before = FaultLab.Leftovers(Name);
         var lab = await LabApi.UpAsync(faults.Host, FaultLab.Options(Name, workers: 1), _ => { }, CancellationToken.None);
-        var loops = Loops(Name);
+        var loops = FaultLab.Loops(Name);
         await lab.FillDiskAsync("m1", CancellationToken.None);
         await lab.BreakDiskAsync("w1", CancellationToken.None);
         await lab.CutAsync([("m1", "w1")], CancellationToken.None);
@@ -301,51 +264,8 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
         await LabApi.DownAsync(faults.Host, Name, CancellationToken.None);
         Assert.Equal(2, loops.Count);
         Assert.Equal("", before);
-        Assert.Equal("", Leftovers(Name));
+        Assert.Equal("", FaultLab.Leftovers(Name));
         Assert.Null(ProcFs.Find(relay));
-    }
-
-    /// <summary>Lists what exists of a lab: loop devices, mounts, namespaces, directories, processes.</summary>
-    private static string Leftovers(string lab) =>
-        string.Join(
-            '\n',
-            [
-                .. Loops(lab),
-                .. MountTable
-                    .Read()
-                    .Where(m =>
-                        m.Target.Contains($"/{lab}/", StringComparison.Ordinal)
-                        || m.Target.Contains($"swarm-{lab}-", StringComparison.Ordinal)
-                    )
-                    .Select(m => m.Target),
-                .. Directory.EnumerateFileSystemEntries(MountTable.NamespaceFolder, $"swarm-{lab}-*"),
-                .. new[] { $"/var/lib/swarm/labs/{lab}", $"/run/swarm/labs/{lab}" }.Where(Directory.Exists),
-                .. ProcFs
-                    .All()
-                    .Where(p => !p.Dead && ProcFs.Cgroups(p.Identity.Pid).Any(c => c.Contains($"swarm-{lab}/", StringComparison.Ordinal)))
-                    .Select(p => p.ToString()),
-            ]
-        );
-
-    private static List<string> Loops(string lab) =>
-        [
-            .. Directory
-                .EnumerateDirectories("/sys/block", "loop*")
-                .Select(d => Path.Combine(d, "loop", "backing_file"))
-                .Select(ReadIfPresent)
-                .Where(file => file.Contains($"/labs/{lab}/", StringComparison.Ordinal)),
-        ];
-
-    private static string ReadIfPresent(string file)
-    {
-        try
-        {
-            return File.ReadAllText(file);
-        }
-        catch (IOException)
-        {
-            return ""; // the device is free, or another test has just released it
-        }
     }
 
     private static string Quota(LabPaths paths)

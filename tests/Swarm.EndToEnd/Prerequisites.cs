@@ -27,7 +27,7 @@ internal static class Prerequisites
     [ModuleInitializer]
     internal static void Install()
     {
-        TypeActivator.Current = new SkippingActivator(TypeActivator.Current);
+        TypeActivator.Current = new PreparingActivator(TypeActivator.Current);
         ThreadPool.GetMinThreads(out var workers, out var completions);
         ThreadPool.SetMinThreads(Math.Max(workers, MinThreads), completions);
     }
@@ -57,13 +57,14 @@ internal static class Prerequisites
         }
     }
 
-    /// <summary>Also removes the labs that a killed run has left.</summary>
+    /// <summary>Also removes the labs that a killed run has left. A user's lab of such a name has the real thresholds.</summary>
     /// <exception cref="IOException">Another run of these tests has the lock.</exception>
     private static FileStream ClaimLabs()
     {
         var claim = File.Open("/run/swarm-end-to-end-tests.lock", FileMode.Create, FileAccess.Write, FileShare.None);
         var host = LabHost.Default(TimeProvider.System);
-        foreach (var name in LabApi.Names(host).Where(name => name.StartsWith("e2e-", StringComparison.Ordinal)))
+        var names = LabApi.Names(host).Where(name => name.StartsWith("e2e-", StringComparison.Ordinal));
+        foreach (var name in names.Where(name => LabApi.Open(host, name).Record.TinyThresholds is not null))
         {
             LabApi.DownAsync(host, name, CancellationToken.None).GetAwaiter().GetResult();
         }
@@ -86,8 +87,8 @@ internal static class Prerequisites
         }
     }
 
-    /// <summary>Skips a test before its class is created. After that, xUnit would dispose of things that were never started.</summary>
-    private sealed class SkippingActivator(ITypeActivator usual) : ITypeActivator
+    /// <summary>Prepares a test before its class is created. After a later skip, xUnit would dispose of what never started.</summary>
+    private sealed class PreparingActivator(ITypeActivator usual) : ITypeActivator
     {
         public object CreateInstance(
             ConstructorInfo constructor,
