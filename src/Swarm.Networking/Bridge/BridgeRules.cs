@@ -122,11 +122,12 @@ internal sealed class BridgeRules(string link, bool direct)
             return;
         }
 
+        // These protocols are keywords of nft. It would look up ipv6-icmp in /etc/protocols, which a minimal system lacks.
         foreach (
             var (family, address, icmp, map, mode) in ((string, string, string, string, GatewayMode)[])
                 [
                     ("ipv4", "ip", "icmp", "published", network.Settings.Mode4),
-                    ("ipv6", "ip6", "ipv6-icmp", "published6", network.Settings.Mode6),
+                    ("ipv6", "ip6", "icmpv6", "published6", network.Settings.Mode6),
                 ]
         )
         {

@@ -68,7 +68,9 @@ public sealed class OverlayLifeTests : IAsyncLifetime
     {
         await WebAsync();
         var rules = Cluster.Shell(_net.Hosts["h1"], "nft list table inet swarm_ingress_swarm0");
-        Assert.Contains($"tcp . {Port} : goto choose_1", rules, StringComparison.Ordinal);
+
+        // Without /etc/protocols, nft prints the protocol's number.
+        Assert.Matches($@"\b(tcp|6) \. {Port} : goto choose_1", rules);
         Assert.Matches("(?s)maxseg size set \\d+.*ip saddr 127.0.0.0/8 masquerade.*numgen random mod 1 map @backends", rules);
         Assert.DoesNotMatch("(?i)error|invalid|unknown", rules);
     }
