@@ -76,7 +76,8 @@ internal static class ExecCommand
             return 0;
         }
 
-        return (await engine.ExecAsync(exec, cancellation)).ExitCode ?? 0;
+        return (await engine.ExecAsync(exec, cancellation)).ExitCode
+            ?? throw new CommandException("the connection ended before the command did, so it may or may not have run");
 
         Task Resize(int rows, int columns) => engine.ResizeExecAsync(exec, rows, columns, cancellation);
     }
