@@ -34,6 +34,11 @@ internal static partial class NodeDaemon
             LogLimitations(logger, options);
             await Checkups.OldestVersions.RequireAsync(stop);
             DockerRoot.Refuse(options.DataRoot);
+            if (FirstProcess.HandOver(options.DataRoot) is { } reason)
+            {
+                LogNoInit(logger, reason);
+            }
+
             using var pid = options.PidFile is { } pidFile ? PidFile.Write(pidFile) : null;
             using var claim = DataRootClaim.Take(options.DataRoot);
             var dataRoot = RealDirectory.Create(options.DataRoot);
@@ -315,4 +320,7 @@ internal static partial class NodeDaemon
 
     [LoggerMessage(10, LogLevel.Error, "Could not write the state dump: {Reason}")]
     private static partial void LogNotDumped(ILogger logger, string reason);
+
+    [LoggerMessage(199, LogLevel.Warning, "Cannot start an init, so orphans stay zombies; run this container with --init: {Reason}")]
+    private static partial void LogNoInit(ILogger logger, string reason);
 }

@@ -35,6 +35,16 @@ public static unsafe partial class ChildProcess
         IReadOnlyList<string> environment,
         ReadOnlySpan<ChildDescriptor> descriptors,
         bool newSession
+    ) => Start(path, arguments, environment, descriptors, newSession, blocked: 0);
+
+    /// <param name="blocked">The signals that stay blocked in the child, with signal 1 as the lowest bit.</param>
+    internal static int Start(
+        string path,
+        IReadOnlyList<string> arguments,
+        IReadOnlyList<string> environment,
+        ReadOnlySpan<ChildDescriptor> descriptors,
+        bool newSession,
+        ulong blocked
     )
     {
         var actions = stackalloc byte[OpaqueSize];
@@ -60,6 +70,7 @@ public static unsafe partial class ChildProcess
             }
 
             sigemptyset(signals);
+            *(ulong*)signals = blocked;
             posix_spawnattr_setsigmask(attributes, signals);
             sigfillset(signals);
             posix_spawnattr_setsigdefault(attributes, signals);
@@ -217,6 +228,20 @@ public static unsafe partial class ChildProcess
         }
     }
 
+    /// <summary>Replaces this process with a command: execve(2). Returns only if that fails, with the reason.</summary>
+    internal static string Replace(IReadOnlyList<string> command)
+    {
+        // .NET ignores SIGPIPE, and ignored signals stay ignored.
+        RestoreDefault(Linux.Signal.BrokenPipe);
+        var variables = Environment.GetEnvironmentVariables().Cast<System.Collections.DictionaryEntry>();
+        using var argv = new StringVector(command);
+        using var envp = new StringVector([.. variables.Select(variable => $"{variable.Key}={variable.Value}")]);
+        _ = execve(command[0], argv.Pointer, envp.Pointer);
+        var reason = Marshal.GetLastPInvokeErrorMessage();
+        Ignore(Linux.Signal.BrokenPipe);
+        return reason;
+    }
+
     /// <summary>Ignores a signal: signal(2) with SIG_IGN.</summary>
     public static void Ignore(int signalNumber) => signal(signalNumber, 1);
 
@@ -228,6 +253,9 @@ public static unsafe partial class ChildProcess
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int posix_spawn(int* pid, string path, byte* actions, byte* attributes, byte** argv, byte** envp);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int execve(string path, byte** argv, byte** envp);
 
     [LibraryImport("libc")]
     private static partial int posix_spawn_file_actions_init(byte* actions);

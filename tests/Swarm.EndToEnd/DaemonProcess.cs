@@ -20,6 +20,8 @@ internal sealed class DaemonProcess : IAsyncDisposable
 
     public string Folder { get; }
 
+    public int Pid => _process.Id;
+
     public string Host => "unix://" + Path.Combine(Folder, "d.sock");
 
     public string PidFile => Path.Combine(Folder, "docker.pid");

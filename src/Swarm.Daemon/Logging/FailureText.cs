@@ -11,7 +11,11 @@ internal static class FailureText
     /// <summary>EROFS. After an error, ext4 mounts itself read-only.</summary>
     private const int ReadOnlyFileSystem = 30;
 
-    /// <summary>Returns only the messages for a failing disk, a port in use, and a handled failure with an outside cause.</summary>
+    /// <summary>ENFILE and EMFILE.</summary>
+    private const int SystemFileLimit = 23,
+        ProcessFileLimit = 24;
+
+    /// <summary>Returns only the messages for a fault of the machine, such as a failing disk, and a handled failure with an outside cause.</summary>
     internal static string Of(Exception failure, LogLevel level)
     {
         var isHandled = level is LogLevel.Information or LogLevel.Warning;
@@ -26,8 +30,8 @@ internal static class FailureText
 
     private static bool IsOfMachine(Exception cause) =>
         LinuxError.IsNoSpace(cause)
-        || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem }
-        || cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
+        || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem or SystemFileLimit or ProcessFileLimit }
+        || cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse or SocketError.TooManyOpenSockets };
 
     private static bool IsOrdinary(Exception failure) =>
         failure

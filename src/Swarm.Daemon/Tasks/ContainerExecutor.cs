@@ -225,7 +225,7 @@ internal sealed class ContainerExecutor(
     {
         if (Find(taskId) is { } container)
         {
-            var mayHaveData = container.State.FinishedAt - container.State.StartedAt >= UsefulRun;
+            var mayHaveData = container.State is { StartedAt: not null, RunTime: null } || container.State.RunTime >= UsefulRun;
             await engine.RemoveAsync(container, force: true, removeVolumes: !mayHaveData, cancellation);
         }
     }

@@ -98,7 +98,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
 
         // Starting, supervising and removing containers.
         var states = new ContainerStates(_store, options.Conditions, time, logger, _ended.Token);
-        var health = new ContainerHealth(Execs, _events, time, _ended.Token);
+        var health = new ContainerHealth(Execs, _events, options.Conditions, time, _ended.Token);
         _teardown = new ContainerTeardown(_store, _index, _runtime, resources, rootfs, _imageMounts, VolumeUsers, logger);
         _removal = new ContainerRemoval(_store, _index, _teardown, Logs, _events);
         var starter = new ContainerStarter(
@@ -120,7 +120,18 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var delays = new RestartDelays(_index, time, _ended.Token);
         Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, VolumeUsers, _events, time, logger);
         VolumeMoments = new VolumeMoments(Volumes, VolumeArchives, Freezer, time);
-        var supervisor = new ContainerSupervisor(runs, monitor, resources, delays, Freezer.Volumes, states, _removal, _events, logger);
+        var supervisor = new ContainerSupervisor(
+            runs,
+            monitor,
+            resources,
+            delays,
+            Freezer.Volumes,
+            states,
+            _removal,
+            _events,
+            time,
+            logger
+        );
         Lifecycle = new ContainerLifecycle(supervisor, Freezer, states, _events, time, logger);
         var adoption = new RunAdoption(_store, _teardown, resources, Freezer, supervisor, states, _events, time, logger);
         _recovery = new ContainerRecovery(

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Health;
@@ -6,8 +7,16 @@ namespace Swarm.Engine.Containers;
 
 /// <summary>Probes the health of running containers.</summary>
 /// <param name="ended">Cancelled when the daemon ends.</param>
-internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, TimeProvider time, CancellationToken ended)
+internal sealed class ContainerHealth(
+    ExecEngine execs,
+    ContainerEvents events,
+    Model.ConditionBoard conditions,
+    TimeProvider time,
+    CancellationToken ended
+)
 {
+    internal const string Topic = "health check";
+
     /// <summary>Bytes of a probe's output that are kept.</summary>
     private const int MaximumProbeOutput = 4096;
 
@@ -33,7 +42,7 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
 
         var cancel = CancellationTokenSource.CreateLinkedTokenSource(ended);
         container.HealthChecks = cancel;
-        _ = ProbeAsync(container, plan, container.State.StartedAt ?? time.GetUtcNow(), cancel);
+        _ = ProbeAsync(container, plan, isAdopted: isNewRun && container.Run is { ShimPid: 0 }, cancel);
     }
 
     /// <summary>
@@ -52,43 +61,50 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
     private static TaskCompletionSource Unfinished(TaskCompletionSource source) =>
         source.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : source;
 
-    private async Task ProbeAsync(Container container, HealthPlan plan, DateTimeOffset started, CancellationTokenSource cancel)
+    /// <param name="isAdopted">The health is unknown, so an additional probe comes at once. Only its success counts.</param>
+    private async Task ProbeAsync(Container container, HealthPlan plan, bool isAdopted, CancellationTokenSource cancel)
     {
-        using (cancel)
+        var (started, excused) = (container.State.StartTimestamp ?? time.GetTimestamp(), TimeSpan.Zero);
+        var section = conditions.OpenSection();
+        try
         {
-            try
+            for (var isAdditional = isAdopted; ; isAdditional = false)
             {
-                while (true)
+                var pause = plan.Next(time.GetElapsedTime(started) - excused, container.Health?.Status ?? "");
+                await Task.Delay(isAdditional ? TimeSpan.Zero : pause, time, cancel.Token);
+
+                // A frozen container cannot answer. That neither counts against it nor uses up its start period.
+                var (before, due) = (container.FrozenTime, time.GetTimestamp());
+                var probe = await ProbeOnceAsync(container, plan, section, cancel.Token);
+                var frozen = container.FrozenTime - before;
+                excused += frozen;
+
+                // Short freezes do not excuse a probe that hangs.
+                if (probe is null || (probe.ExitCode != 0 && 2 * frozen > time.GetElapsedTime(due)))
                 {
-                    await Task.Delay(plan.Next(time.GetUtcNow() - started, container.Health?.Status ?? ""), time, cancel.Token);
+                    continue;
+                }
 
-                    // A frozen container cannot answer. That neither counts against it nor uses up its start period.
-                    var (before, due) = (container.FrozenTime, time.GetTimestamp());
-                    var probe = await ProbeOnceAsync(container, plan, cancel.Token);
-                    var frozen = container.FrozenTime - before;
-                    started += frozen;
-
-                    // Short freezes do not excuse a probe that hangs.
-                    if (probe.ExitCode != 0 && 2 * frozen > time.GetElapsedTime(due))
+                var isForgiving = isAdditional || time.GetElapsedTime(started, due) - excused < plan.StartPeriod;
+                await container.Mailbox.RunAsync(() =>
+                {
+                    if (container.HealthChecks == cancel && container.Health is { } health)
                     {
-                        continue;
+                        Update(container, health.After(probe, plan.Retries, isForgiving));
                     }
 
-                    await container.Mailbox.RunAsync(() =>
-                    {
-                        if (container.HealthChecks == cancel && container.Health is { } health)
-                        {
-                            Update(container, health.After(probe, plan.Retries, forgiving: probe.Start - started < plan.StartPeriod));
-                        }
-
-                        return Task.CompletedTask;
-                    });
-                }
+                    return Task.CompletedTask;
+                });
             }
-            catch (Exception e) when (e is OperationCanceledException or EngineException { Status: 404 })
-            {
-                // The run is over, the container was removed, or the daemon ends.
-            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or EngineException { Status: 404 })
+        {
+            // The run is over, the container was removed, or the daemon ends.
+        }
+        finally
+        {
+            section.Close();
+            cancel.Dispose();
         }
     }
 
@@ -112,7 +128,13 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
         }
     }
 
-    private async Task<HealthProbe> ProbeOnceAsync(Container container, HealthPlan plan, CancellationToken cancellation)
+    /// <summary>Returns `null` if this node could not run the probe, which says nothing about the container.</summary>
+    private async Task<HealthProbe?> ProbeOnceAsync(
+        Container container,
+        HealthPlan plan,
+        Model.ConditionBoard section,
+        CancellationToken cancellation
+    )
     {
         var start = time.GetUtcNow();
         var request = new ExecCreateRequest
@@ -127,11 +149,20 @@ internal sealed class ContainerHealth(ExecEngine execs, ContainerEvents events, 
             var text = code is null
                 ? $"Health check exceeded timeout ({Duration(plan.Timeout)})" + (output.Length > 0 ? ": " + output : "")
                 : output;
+            section.Clear(Topic, container.Id);
             return new HealthProbe(start, time.GetUtcNow(), code ?? -1, text);
         }
-        catch (Exception e) when (e is EngineException or IOException)
+        catch (EngineException e) when (e.Status < 500 || e.InnerException is StartFailedException)
         {
+            // The runtime has refused the command, for example because the image lacks it or the container has too many processes.
+            section.Clear(Topic, container.Id);
             return new HealthProbe(start, time.GetUtcNow(), -1, e.Message);
+        }
+        catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException or SocketException)
+        {
+            var message = $"cannot run the health check of container {container.Record.Name}: {e.Message}";
+            section.Raise(Model.Condition.Failure(Topic, container.Id, message, "remove the cause; the container keeps its last health"));
+            return null;
         }
     }
 

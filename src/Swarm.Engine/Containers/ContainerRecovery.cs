@@ -35,13 +35,15 @@ internal sealed partial class ContainerRecovery(
 
         await CompleteInterruptedAsync(cancellation);
         CopyUp.Recover(volumes, VolumeNotFilled);
+
+        // The probes of adopted containers make new ones.
+        store.RemoveBundles(id => index.Find(id) is null);
         foreach (var container in found)
         {
             await RecoverAsync(container, cancellation);
         }
 
         volumeMounts.ReleaseUnused();
-        store.RemoveBundles(id => index.Find(id) is null);
     }
 
     /// <summary>Starts the containers that their restart policies want running.</summary>

@@ -66,6 +66,7 @@ internal sealed class ContainerRuns(
                 Status = ContainerStatus.Running,
                 Pid = pid,
                 StartedAt = time.GetUtcNow(),
+                StartTimestamp = time.GetTimestamp(),
                 FinishedAt = container.State.FinishedAt,
                 RestartCount = restartCount,
                 AppArmorProfile = run.AppArmorProfile,

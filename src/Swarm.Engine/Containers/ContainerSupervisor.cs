@@ -18,6 +18,7 @@ internal sealed partial class ContainerSupervisor(
     ContainerStates states,
     ContainerRemoval removal,
     ContainerEvents events,
+    TimeProvider time,
     ILogger logger
 )
 {
@@ -141,6 +142,7 @@ internal sealed partial class ContainerSupervisor(
             OomKilled = exit.OomKilled || container.State.OomKilled,
             EndUnseen = exit.IsLost,
             FinishedAt = exit.FinishedAt,
+            RunTime = container.State.StartTimestamp is { } start ? time.GetElapsedTime(start) : null,
         };
 
         // Shims of older versions report kills only at the exit.

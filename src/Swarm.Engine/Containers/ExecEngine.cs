@@ -17,9 +17,10 @@ namespace Swarm.Engine.Containers;
 /// Runs additional processes in running containers (`docker exec`), each under its own shim. Execs are kept in memory
 /// only. Like Docker's, they are unknown after a restart of the daemon, and their shims end with the processes.
 /// </summary>
-public sealed class ExecEngine
+public sealed partial class ExecEngine
 {
-    private const int IdBytes = 32;
+    private const int IdBytes = 32,
+        CannotStart = 126;
 
     /// <summary>Maximum wait of a resize for a process that is being started.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
@@ -27,6 +28,7 @@ public sealed class ExecEngine
     private readonly ContainerStore _store;
     private readonly ContainerIndex _containers;
     private readonly ExecTable _table;
+    private readonly SpentBundles _bundles = new();
     private readonly IRootfsStore _rootfs;
     private readonly ContainerNamespaces _namespaces;
     private readonly SpecWriter _specs;
@@ -147,51 +149,6 @@ public sealed class ExecEngine
     public Task<AttachSession?> StartAsync(ExecProcess exec, ExecStartRequest start, CancellationToken cancellation) =>
         StartAsync(exec, start, start.Tty, cancellation);
 
-    /// <summary>Runs a command to its end and collects its output.</summary>
-    /// <param name="maximumOutput">Bytes of output to keep. Longer output is cut and ends with "...".</param>
-    /// <returns>The output and the exit code, which is `null` if the command was killed after
-    /// <paramref name="timeout"/>.</returns>
-    internal async Task<(int? ExitCode, string Output)> RunAsync(
-        Container container,
-        ExecCreateRequest request,
-        TimeSpan timeout,
-        int maximumOutput,
-        CancellationToken cancellation
-    )
-    {
-        var exec = Create(container, request);
-        var session = await StartAsync(exec, new ExecStartRequest(), raw: true, cancellation);
-        using var output = new OutputHead(maximumOutput);
-        var reading = session!.RunAsync(output, CancellationToken.None);
-        try
-        {
-            await exec.Gone.WaitAsync(timeout, _time, cancellation);
-        }
-        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
-        {
-            await KillAsync(exec);
-            await exec.Gone;
-            await reading;
-            cancellation.ThrowIfCancellationRequested();
-            return (null, output.Text);
-        }
-
-        await reading;
-        return (exec.ExitCode, output.Text);
-    }
-
-    private static async Task KillAsync(ExecProcess exec)
-    {
-        try
-        {
-            await exec.Control!.SendAsync(ShimFrameKind.Signal, new[] { (byte)Signal.Kill }, CancellationToken.None);
-        }
-        catch (Exception e) when (e is System.Net.Sockets.SocketException or ObjectDisposedException)
-        {
-            // The process is ending.
-        }
-    }
-
     private async Task<AttachSession?> StartAsync(ExecProcess exec, ExecStartRequest start, bool raw, CancellationToken cancellation)
     {
         var container = _containers.Find(exec.ContainerId) ?? throw EngineException.NotFound($"No such container: {exec.ContainerId}");
@@ -202,32 +159,44 @@ public sealed class ExecEngine
         }
 
         var bundle = _store.Bundle(exec.Id);
-        Directory.CreateDirectory(bundle);
         try
         {
             while (true)
             {
+                Directory.CreateDirectory(bundle);
                 var thawed = container.Thawed;
                 await thawed.WaitAsync(cancellation);
                 var (shimPid, control) = await LaunchAsync(exec, container, start, bundle, cancellation);
 
                 // The shim exists. The exec starts even if the client disconnects now, so that MonitorAsync reaps the shim.
-                var streams = await ConnectAsync(exec, start, bundle);
-                await control.SendAsync(ShimFrameKind.Start, default, CancellationToken.None);
-                var first = await control.ReadAsync(CancellationToken.None);
-                if (first is { Kind: ShimFrameKind.Started } started)
+                ShimConnection? streams = null;
+                string log;
+                try
                 {
-                    _shims.Prepare();
-                    exec.Started(int.Parse(started.Payload.Span, NumberStyles.None, CultureInfo.InvariantCulture), control);
-                    _events.Publish(container, "exec_start: " + string.Join(' ', exec.Request.Cmd!), ("execID", exec.Id));
-                    _ = MonitorAsync(exec, container, shimPid, bundle);
-                    return start.Detach ? null : SessionOf(exec, streams, raw);
-                }
+                    streams = await ConnectAsync(exec, start, bundle);
+                    await control.SendAsync(ShimFrameKind.Start, default, CancellationToken.None);
+                    var first = await control.ReadAsync(CancellationToken.None)
+                        ?? throw new EngineException(500, $"the shim ended: {_shims.ErrorOutputOf(bundle)}");
+                    if (first.Kind == ShimFrameKind.Started)
+                    {
+                        _shims.Prepare();
+                        exec.Started(int.Parse(first.Payload.Span, NumberStyles.None, CultureInfo.InvariantCulture), control);
+                        _events.Publish(container, "exec_start: " + string.Join(' ', exec.Request.Cmd!), ("execID", exec.Id));
+                        _ = MonitorAsync(exec, container, shimPid, bundle);
+                        return start.Detach ? null : SessionOf(exec, streams, raw);
+                    }
 
-                var log = first is { Kind: ShimFrameKind.Failed } failed ? Encoding.UTF8.GetString(failed.Payload.Span) : "the shim ended";
-                streams?.Dispose();
-                control.Dispose();
-                ChildProcess.Wait(shimPid);
+                    log = Encoding.UTF8.GetString(first.Payload.Span);
+                }
+                finally
+                {
+                    if (exec.Control is null)
+                    {
+                        streams?.Dispose();
+                        control.Dispose();
+                        ChildProcess.Wait(shimPid);
+                    }
+                }
 
                 // The runtime also refuses if a freeze has begun meanwhile. The command has not run, so it can be tried again.
                 if (container.Thawed == thawed)
@@ -236,13 +205,13 @@ public sealed class ExecEngine
                 }
 
                 Directory.Delete(bundle, recursive: true);
-                Directory.CreateDirectory(bundle);
             }
         }
         catch
         {
+            exec.Ended(exec.ExitCode ?? CannotStart);
             _table.Retire(exec);
-            Directory.Delete(bundle, recursive: true);
+            _bundles.Delete(bundle);
             throw;
         }
     }
@@ -335,7 +304,7 @@ public sealed class ExecEngine
     {
         var failure = RuntimeFailure.Explain(log, exec.Request.Cmd![0], isExec: true);
         exec.Ended(failure.ExitCode);
-        return new EngineException(failure.Status, failure.Message);
+        return new EngineException(failure.Status, failure.Message, new StartFailedException(failure));
     }
 
     private async Task MonitorAsync(ExecProcess exec, Container container, int shimPid, string bundle)
@@ -351,12 +320,13 @@ public sealed class ExecEngine
 
         if (exec.ExitCode is null)
         {
+            exec.IsLost = true;
             exec.Ended(unknown);
         }
 
         exec.Control.Dispose();
         ChildProcess.Wait(shimPid);
-        Directory.Delete(bundle, recursive: true);
+        _bundles.Delete(bundle);
         _events.Publish(container, "exec_die", ("execID", exec.Id), ("exitCode", $"{exec.ExitCode}"));
         _table.Retire(exec);
         exec.CompleteGone();

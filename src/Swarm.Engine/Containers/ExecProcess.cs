@@ -28,6 +28,9 @@ public sealed class ExecProcess(string id, string containerId, DateTimeOffset? c
     public int? ExitCode => _exitCode < 0 ? null : _exitCode;
     internal ShimConnection? Control => _control;
 
+    /// <summary>Whether its shim was killed, so that the exit code says nothing. Read it after <see cref="Gone"/>.</summary>
+    internal bool IsLost { get; set; }
+
     /// <summary>Whether a client has started it.</summary>
     internal bool IsClaimed => Volatile.Read(ref _claimed) != 0;
 

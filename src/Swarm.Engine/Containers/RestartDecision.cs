@@ -22,7 +22,7 @@ internal static class RestartDecision
             return null;
         }
 
-        if (last == TimeSpan.Zero || ended.FinishedAt - ended.StartedAt >= Stable)
+        if (last == TimeSpan.Zero || ended.RunTime >= Stable)
         {
             return First;
         }

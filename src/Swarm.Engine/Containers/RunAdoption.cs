@@ -45,13 +45,15 @@ internal sealed partial class RunAdoption(
         var run = new ContainerRun(control!, ShimPid: 0);
         container.Run = run;
         store.SaveSpare(container.Id);
+        var start = container.State.IsRunning ? container.State : new() { StartedAt = PidFileTime(container.Id) };
         states.Save(
             container,
             container.State with
             {
                 Status = await freezer.ReconcileAsync(container) ? ContainerStatus.Paused : ContainerStatus.Running,
                 Pid = pid,
-                StartedAt = container.State.IsRunning ? container.State.StartedAt : PidFileTime(container.Id),
+                StartedAt = start.StartedAt,
+                StartTimestamp = start.StartTimestamp ?? TimestampOf(start.StartedAt),
             }
         );
         container.Network = await resources.AdoptAsync(container.Record, pid, cancellation);
@@ -101,10 +103,15 @@ internal sealed partial class RunAdoption(
                 EndUnseen = exit.IsLost,
                 StartedAt = container.State.StartedAt ?? PidFileTime(container.Id),
                 FinishedAt = exit.FinishedAt,
+                RunTime = null,
             }
         );
         events.Publish(container, "die", ("exitCode", exit.ExitCode.ToString(CultureInfo.InvariantCulture)));
     }
+
+    /// <summary>An older version, or a daemon that was killed during the start, has left only the time of day.</summary>
+    private long TimestampOf(DateTimeOffset? past) =>
+        time.GetTimestamp() - (long)(Math.Max(0, (time.GetUtcNow() - past)?.TotalSeconds ?? 0) * time.TimestampFrequency);
 
     /// <summary>Returns when the runtime wrote the pid file, which is when it started the process.</summary>
     private DateTimeOffset PidFileTime(string id)

@@ -36,6 +36,12 @@ public sealed record ContainerState
     public DateTimeOffset? StartedAt { get; init; }
     public DateTimeOffset? FinishedAt { get; init; }
 
+    /// <summary>The machine's monotonic clock at the start. Each daemon reads the same one, and no run survives a reboot.</summary>
+    public long? StartTimestamp { get; init; }
+
+    /// <summary>How long the run has lasted; `null` if no daemon has measured it.</summary>
+    public TimeSpan? RunTime { get; init; }
+
     /// <summary>Number of restarts by the restart policy since the user last started the container.</summary>
     public int RestartCount { get; init; }
 

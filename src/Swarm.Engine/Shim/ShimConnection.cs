@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Shim;
@@ -28,6 +29,7 @@ public sealed class ShimConnection(Socket socket) : IDisposable
 
         // The path of a socket is limited to 107 bytes. A path through the folder's descriptor is always short enough.
         var folder = FileDescriptors.Open(bundle, FileDescriptors.PathOnly | FileDescriptors.Directory);
+        using var closing = new SafeFileHandle(folder, ownsHandle: true);
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
@@ -40,10 +42,6 @@ public sealed class ShimConnection(Socket socket) : IDisposable
         {
             socket.Dispose();
             return null;
-        }
-        finally
-        {
-            FileDescriptors.Close(folder);
         }
     }
 

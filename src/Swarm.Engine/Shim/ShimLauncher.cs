@@ -58,7 +58,7 @@ public sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : 
         }
 
         return await TryConfigureAsync(idle, shim, cancellation)
-            ?? throw new EngineException(500, $"failed to start shim: {ErrorOutputOf(shim)}");
+            ?? throw new EngineException(500, $"failed to start shim: {ErrorOutputOf(shim.Bundle)}");
     }
 
     /// <summary>Starts an idle shim for the next container, unless there is one.</summary>
@@ -179,7 +179,8 @@ public sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : 
                     options.ShimCommand,
                     Environment,
                     copy is null ? descriptors[..^1] : descriptors,
-                    newSession: true
+                    newSession: true,
+                    blocked: ChildExits.Mask
                 ),
                 copy is not null
             );
@@ -193,8 +194,8 @@ public sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : 
     /// <summary>
     /// Returns the error output of a shim, which it writes to its bundle as soon as it has received its options.
     /// </summary>
-    private string ErrorOutputOf(ShimOptions shim) =>
-        new[] { shim.Bundle, options.ExecRoot }
+    internal string ErrorOutputOf(string bundle) =>
+        new[] { bundle, options.ExecRoot }
             .Select(folder => Path.Combine(folder, ErrorsName))
             .Where(File.Exists)
             .Select(file => File.ReadAllText(file).Trim())

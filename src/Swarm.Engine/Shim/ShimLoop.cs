@@ -102,7 +102,11 @@ internal sealed class ShimLoop : IDisposable
         return _result;
     }
 
-    public void Dispose() => _epoll.Dispose();
+    public void Dispose()
+    {
+        _epoll.Dispose();
+        _processes.Exits.Dispose();
+    }
 
     private void Handle(int fd, uint events)
     {
@@ -113,6 +117,10 @@ internal sealed class ShimLoop : IDisposable
         else if (fd == _processes.Watched)
         {
             Reap();
+        }
+        else if (fd == _processes.Exits.Descriptor)
+        {
+            _processes.ReapOrphans();
         }
         else if (fd == _oomKills.Watched)
         {
@@ -196,7 +204,7 @@ internal sealed class ShimLoop : IDisposable
                 StartContainer();
                 return true;
             case ShimFrameKind.Signal when payload.Length == 1:
-                _processes.Signal(payload[0]);
+                _processes.Signal(payload[0], _options.IsExec);
                 return true;
             case ShimFrameKind.Resize when payload.Length == 4 && _options.Tty && _stdio.Output >= 0:
                 Terminal.Resize(
@@ -237,8 +245,9 @@ internal sealed class ShimLoop : IDisposable
             _log?.Open();
             _processes.StartRuntime(_stdio);
         }
-        catch (IOException e)
+        catch (IOException e) when (!_options.IsExec)
         {
+            // The shim of an exec ends instead, so that a health check can tell this from a command that was refused.
             Fail(Encoding.UTF8.GetBytes(e.Message));
             return;
         }
@@ -402,6 +411,7 @@ internal sealed class ShimLoop : IDisposable
         var flowing = _processes.Pid > 0 && !_clients.AnyPending && _exit is null;
         _epoll.Watch(_listener, IsFull ? 0 : Epoll.In);
         _epoll.Watch(_processes.Watched, Epoll.In);
+        _epoll.Watch(_processes.Exits.Descriptor, Epoll.In);
         _epoll.Watch(_stdio.Error, flowing ? Epoll.In : 0);
         var blocked = _input.IsBlocked ? Epoll.Out : 0;
         if (_stdio.Input == _stdio.Output)

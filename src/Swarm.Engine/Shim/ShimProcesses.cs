@@ -20,6 +20,11 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
     /// <summary>How the container's process ended; <c>null</c> before.</summary>
     public WaitStatus? Status { get; private set; }
 
+    public bool IsRunning => Pid > 0 && Status is null;
+
+    /// <summary>Tells when to call <see cref="ReapOrphans"/>.</summary>
+    public ChildExits Exits { get; } = new();
+
     public bool IsDeleting => _deletePid != 0;
 
     /// <summary>A descriptor that is readable once the current process has ended; -1 if there is none.</summary>
@@ -30,12 +35,26 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
 
     public void WatchRuntime() => Watch(_runtimePid);
 
-    /// <summary>Sends a signal to the container's process while it runs.</summary>
-    public void Signal(int signal)
+    /// <summary>Sends a signal to the container's process while it runs. An exec is killed with its children.</summary>
+    public void Signal(int signal, bool isExec)
     {
-        if (Pid > 0 && Status is null)
+        if (IsRunning && isExec && signal == Linux.Signal.Kill)
+        {
+            ProcessFamily.Kill(Pid);
+        }
+        else if (IsRunning)
         {
             ChildProcess.Signal(Pid, signal);
+        }
+    }
+
+    /// <summary>Reaps adopted processes, such as the orphans of a container in the machine's PID namespace.</summary>
+    public void ReapOrphans()
+    {
+        Exits.Reset();
+        if (IsRunning)
+        {
+            Reap();
         }
     }
 
@@ -66,7 +85,7 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
             }
         }
 
-        if (Pid > 0 && Status is null)
+        if (IsRunning)
         {
             Watch(Pid);
         }

@@ -39,35 +39,12 @@ public static unsafe partial class NodeShell
     /// <summary>Replaces this process with a command. Returns only by throwing.</summary>
     public static void Replace(IReadOnlyList<string> command)
     {
-        // .NET ignores SIGPIPE, and ignored signals stay ignored after execve.
-        _ = signal(Signal.BrokenPipe, 0);
-        var arguments = (nint*)NativeMemory.AllocZeroed((nuint)command.Count + 1, (nuint)sizeof(nint));
-        for (var i = 0; i < command.Count; i++)
-        {
-            arguments[i] = Marshal.StringToCoTaskMemUTF8(command[i]);
-        }
-
-        var variables = Environment.GetEnvironmentVariables();
-        var environment = (nint*)NativeMemory.AllocZeroed((nuint)variables.Count + 1, (nuint)sizeof(nint));
-        var next = 0;
-        foreach (System.Collections.DictionaryEntry variable in variables)
-        {
-            environment[next++] = Marshal.StringToCoTaskMemUTF8($"{variable.Key}={variable.Value}");
-        }
-
-        _ = execve(command[0], arguments, environment);
-        throw new LabException($"cannot run {command[0]}: {Marshal.GetLastPInvokeErrorMessage()}");
+        throw new LabException($"cannot run {command[0]}: {ChildProcess.Replace(command)}");
     }
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int execve(string path, nint* arguments, nint* environment);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int unshare(int flags);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int sethostname(string name, nuint length);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial nint signal(int number, nint handler);
 }

@@ -54,7 +54,7 @@ public sealed class RestartDecisionTests
                 Ended(1) with
                 {
                     RestartCount = 500,
-                    FinishedAt = Start.AddSeconds(11),
+                    RunTime = TimeSpan.FromSeconds(11),
                 },
                 TimeSpan.FromMinutes(1)
             )
@@ -97,6 +97,6 @@ public sealed class RestartDecisionTests
             Status = ContainerStatus.Exited,
             ExitCode = exitCode,
             StartedAt = Start,
-            FinishedAt = Start.AddSeconds(1),
+            RunTime = TimeSpan.FromSeconds(1),
         };
 }

@@ -1,0 +1,35 @@
+using Swarm.Engine.Runtime;
+using Swarm.Linux;
+
+namespace Swarm.Daemon;
+
+/// <summary>
+/// As process 1 of a container, the daemon would adopt all orphans, and could not tell them from the children that it waits for. So it
+/// hands that place to the init of containers, which starts it again, forwards signals and reaps.
+/// </summary>
+internal static class FirstProcess
+{
+    /// <summary>Returns <c>null</c> for any other process, and the reason if the init cannot run.</summary>
+    internal static string? HandOver(string dataRoot)
+    {
+        if (Environment.ProcessId != 1)
+        {
+            return null;
+        }
+
+        if (Environment.GetEnvironmentVariable("LISTEN_PID") is not null)
+        {
+            return "the inherited sockets belong to this process";
+        }
+
+        try
+        {
+            var command = File.ReadAllText("/proc/self/cmdline")[..^1].Split('\0');
+            return ChildProcess.Replace([InitProgram.Find(configured: "", dataRoot), "--", .. command]);
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
+    }
+}
