@@ -21,12 +21,16 @@ internal sealed partial class TaskWorker
     private RecoveredTask? _found;
     private volatile SwarmTask _task;
 
+    /// <summary>The task's uptime at the last report, and that report's timestamp. The uptime of an adopted task is unknown.</summary>
+    private (TimeSpan? Uptime, long At) _reported;
+
     /// <param name="task">The task as assigned, with the status known to this agent.</param>
     /// <param name="found">What already exists on the node.</param>
     internal TaskWorker(SwarmTask task, RecoveredTask? found, TaskWorkerContext context)
     {
         (_task, _found, _context, _logger) = (task, found, context, context.Logger);
         _recoveries = RecoveriesOf(task);
+        _reported.Uptime = task.Status.State < TaskState.Starting ? TimeSpan.Zero : null;
         SetDesiredState(task.DesiredState);
         if (found is { Running: true })
         {
@@ -339,6 +343,8 @@ internal sealed partial class TaskWorker
             return;
         }
 
+        var sinceLast = before.IsUp ? _context.Time.GetElapsedTime(_reported.At) : TimeSpan.Zero;
+        _reported = (_reported.Uptime + sinceLast, _context.Time.GetTimestamp());
         _task = _task with
         {
             Recoveries = _recoveries,
@@ -353,6 +359,7 @@ internal sealed partial class TaskWorker
                 IsExitUnknown = isExitUnknown,
                 Output = output,
                 Obstacle = obstacle,
+                Uptime = _reported.Uptime,
             },
         };
         _context.Reporter.Report(_task);

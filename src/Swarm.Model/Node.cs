@@ -178,6 +178,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node sends alerts when it is the leader.</summary>
     [Key(17)]
     public bool SendsAlerts { get; init; }
+
+    /// <summary>Whether its version knows the store's time. Older managers store the time of day.</summary>
+    [Key(18)]
+    public bool HasStoreTime { get; init; }
 }
 
 [MessagePackObject]

@@ -17,11 +17,12 @@ public enum TableKind : byte
     RegistryManifest = 10,
     RegistryTag = 11,
     Alerting = 12,
+    ClockHistory = 13,
 }
 
 /// <summary>
 /// The metadata that the store assigns to every object. <see cref="Version"/> is the index of the log entry that last
-/// wrote it.
+/// wrote it. The times are the store's, which grow with that index, and are not the time of day.
 /// </summary>
 [MessagePackObject]
 public sealed record Meta : VersionedRecord

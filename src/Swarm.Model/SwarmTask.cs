@@ -116,7 +116,7 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(19)]
     public bool IsWithdrawn { get; init; }
 
-    /// <summary>How long the task had been running at its last report, by its node's clock.</summary>
+    /// <summary>How long the task had been running at its last report.</summary>
     [Key(20)]
     public TimeSpan Uptime { get; init; }
 

@@ -9,6 +9,7 @@ public sealed record TaskStatus : VersionedRecord
     [Key(0)]
     public TaskState State { get; init; }
 
+    /// <summary>The time of day on the node that wrote the status. It is only displayed.</summary>
     [Key(1)]
     public DateTimeOffset Timestamp { get; init; }
 
@@ -40,6 +41,14 @@ public sealed record TaskStatus : VersionedRecord
     /// <summary>What <see cref="Error"/> or <see cref="Message"/> says, as far as a decision depends on it.</summary>
     [Key(8)]
     public TaskObstacle Obstacle { get; init; }
+
+    /// <summary>How long the task has been up, or <c>null</c> if the reporting daemon has not seen all of that.</summary>
+    [Key(9)]
+    public TimeSpan? Uptime { get; init; }
+
+    /// <summary>The store's time at which the node's report was recorded, or <c>null</c> if an older version did that.</summary>
+    [Key(10)]
+    public DateTimeOffset? ReportedAt { get; init; }
 
     /// <summary>Whether the task runs, and has not failed its health check.</summary>
     [IgnoreMember]

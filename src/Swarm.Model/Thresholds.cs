@@ -57,6 +57,10 @@ internal sealed class Thresholds(long? seed)
     internal int RemovedServices { get; } = Choose(seed, 200, tiny: 8..12);
     internal int RemovedVolumeCopies { get; } = Choose(seed, 1000, tiny: 8..12);
     internal int ReplacedVolumeCopies { get; } = Choose(seed, 16, tiny: 4..6);
+    internal int ClockSteps { get; } = Choose(seed, 1000, tiny: 16..32);
+
+    /// <summary>How far a new store's time is behind the time of day. A real one falls behind while all managers are off.</summary>
+    internal TimeSpan StoreLag { get; } = TimeSpan.FromHours(Choose(seed, 0, tiny: 200..400));
 
     // These caches are emptied when they are full.
     internal int CachedTableChanges { get; } = Choose(seed, 256, tiny: 2..4);

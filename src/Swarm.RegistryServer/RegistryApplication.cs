@@ -61,7 +61,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         var catalog = new RegistryCatalog(store, time);
         var reader = new ContentReader(store, storage);
         var writer = new BlobWriter(store, nodeId, catalog, storage, time);
-        _mirrors = new Mirrors(store, nodeId, catalog, storage, writer, time, loggers.CreateLogger<Mirrors>());
+        _mirrors = new Mirrors(store, nodeId, catalog, storage, writer, loggers.CreateLogger<Mirrors>());
         var audit = storage.Member?.Audit ?? AuditTrail.None;
         _uploads = new Uploads(storage, time);
         _tokens = new TokenEndpoint(Settings, audit, time);

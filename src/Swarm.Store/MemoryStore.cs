@@ -8,11 +8,15 @@ namespace Swarm.Store;
 /// </summary>
 public sealed class MemoryStore(TimeProvider time) : IObjectStore
 {
-    private readonly ObjectTables _tables = new();
+    private readonly ObjectTables _tables = new(time);
     private readonly Lock _commit = new();
 
     internal MemoryStore(TimeProvider time, StoreView start)
-        : this(time) => _tables.Restore(start);
+        : this(time)
+    {
+        _tables.Restore(start);
+        View.Clock.Set(start.Now);
+    }
 
     public StoreView View => _tables.View;
 
@@ -29,7 +33,13 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
 
         lock (_commit)
         {
-            return Task.FromResult(_tables.Apply(View.Index + 1, time.GetUtcNow(), transaction.Changes));
+            var (now, step) = View.NextEntry();
+            if (step is not null)
+            {
+                _tables.Apply(View.Index + 1, now, step.Changes);
+            }
+
+            return Task.FromResult(_tables.Apply(View.Index + 1, now, transaction.Changes));
         }
     }
 

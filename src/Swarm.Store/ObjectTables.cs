@@ -7,18 +7,18 @@ namespace Swarm.Store;
 /// The tables and their watchers. Applies transactions in order, each atomically and with the same result on every
 /// replica. The consensus determines the order.
 /// </summary>
-internal sealed class ObjectTables
+internal sealed class ObjectTables(TimeProvider machineTime)
 {
     private readonly Lock _watchersLock = new();
     private ImmutableArray<StoreWatch> _watchers = [];
-    private volatile StoreView _view = StoreView.Empty;
+    private volatile StoreView _view = StoreView.Empty with { Clock = new(machineTime) };
 
     internal StoreView View => _view;
 
     /// <summary>Applies one transaction. The index only advances if it commits. Not thread-safe.</summary>
     internal CommitResult Apply(long index, DateTimeOffset time, IReadOnlyList<StoredChange> changes)
     {
-        var (result, commit) = Apply(_view, index, time, changes);
+        var (result, commit) = Apply(At(time), index, time, changes);
         if (commit is not null)
         {
             Publish(commit.View, [commit]);
@@ -33,7 +33,7 @@ internal sealed class ObjectTables
     /// </summary>
     internal CommitResult[] Apply(long index, DateTimeOffset time, ImmutableArray<LogTransaction> transactions)
     {
-        var view = _view;
+        var view = At(time);
         var results = new CommitResult[transactions.Length];
         var commits = new List<StoreCommit>(transactions.Length);
         for (var i = 0; i < results.Length; i++)
@@ -49,6 +49,13 @@ internal sealed class ObjectTables
         // Advance the index even if the entry changed nothing.
         Publish(view.Index < index ? view with { Index = index } : view, commits);
         return results;
+    }
+
+    /// <summary>Leaders of older versions stamp entries with the time of day, which can run backwards.</summary>
+    private StoreView At(DateTimeOffset time)
+    {
+        _view.Clock.Reach(time);
+        return time > _view.Time ? _view with { Time = time } : _view;
     }
 
     private static (CommitResult Result, StoreCommit? Commit) Apply(
@@ -88,9 +95,10 @@ internal sealed class ObjectTables
 
     internal void Restore(StoreView view)
     {
+        _view.Clock.Reach(view.Time);
         lock (_watchersLock)
         {
-            _view = view;
+            _view = view with { Clock = _view.Clock };
             foreach (var watcher in _watchers)
             {
                 watcher.Lag();

@@ -54,6 +54,7 @@ internal static class Records
             RegistryManifest r => Codec.Serialize(r),
             RegistryTag r => Codec.Serialize(r),
             Alerting r => Codec.Serialize(r),
+            ClockHistory r => Codec.Serialize(r),
             _ => throw new InvalidOperationException($"no table for {record.GetType().Name}"),
         };
 
@@ -104,6 +105,7 @@ internal static class Records
             TableKind.RegistryManifest => Codec.Deserialize<RegistryManifest>(row.Body),
             TableKind.RegistryTag => Codec.Deserialize<RegistryTag>(row.Body),
             TableKind.Alerting => Codec.Deserialize<Alerting>(row.Body),
+            TableKind.ClockHistory => Codec.Deserialize<ClockHistory>(row.Body),
             _ => new OpaqueRecord
             {
                 Id = row.Id,

@@ -22,11 +22,14 @@ public sealed partial record StoreView
         private readonly Table<RegistryManifest>.Builder _registryManifests = new(Table<RegistryManifest>.Empty);
         private readonly Table<RegistryTag>.Builder _registryTags = new(Table<RegistryTag>.Empty);
         private readonly Table<Alerting>.Builder _alertings = new(Table<Alerting>.Empty);
+        private readonly Table<ClockHistory>.Builder _clockHistories = new(Table<ClockHistory>.Empty);
         private readonly SortedDictionary<TableKind, Table<OpaqueRecord>.Builder> _others = [];
+        private DateTimeOffset _time;
 
         internal void Add(DecodedRow decoded)
         {
             var row = decoded.Row;
+            _time = new[] { _time, row.CreatedAt, row.UpdatedAt }.Max();
             switch (decoded.Record)
             {
                 case Cluster r:
@@ -65,6 +68,9 @@ public sealed partial record StoreView
                 case Alerting r:
                     _alertings.Set(new(r, row.Name, decoded.Body));
                     break;
+                case ClockHistory r:
+                    _clockHistories.Set(new(r, row.Name, decoded.Body));
+                    break;
                 case OpaqueRecord r:
                     if (!_others.TryGetValue(r.Table, out var other))
                     {
@@ -94,6 +100,7 @@ public sealed partial record StoreView
             new()
             {
                 Index = index,
+                Time = _time,
                 Clusters = _clusters.Build(),
                 Nodes = _nodes.Build(),
                 Services = _services.Build(),
@@ -106,6 +113,7 @@ public sealed partial record StoreView
                 RegistryManifests = _registryManifests.Build(),
                 RegistryTags = _registryTags.Build(),
                 Alertings = _alertings.Build(),
+                ClockHistories = _clockHistories.Build(),
                 ByService = byService,
                 ByNode = byNode,
                 Others = _others.ToImmutableSortedDictionary(other => other.Key, other => other.Value.Build()),

@@ -25,6 +25,7 @@ public sealed partial record StoreView
     public Table<RegistryManifest> RegistryManifests { get; private init; } = Table<RegistryManifest>.Empty;
     public Table<RegistryTag> RegistryTags { get; private init; } = Table<RegistryTag>.Empty;
     private Table<Alerting> Alertings { get; init; } = Table<Alerting>.Empty;
+    private Table<ClockHistory> ClockHistories { get; init; } = Table<ClockHistory>.Empty;
     private IdsByKey ByService { get; init; } = IdsByKey.Empty;
     private IdsByKey ByNode { get; init; } = IdsByKey.Empty;
 
@@ -60,6 +61,7 @@ public sealed partial record StoreView
             TableKind.RegistryManifest => RegistryManifests.Find(id),
             TableKind.RegistryTag => RegistryTags.Find(id),
             TableKind.Alerting => Alertings.Find(id),
+            TableKind.ClockHistory => ClockHistories.Find(id),
             _ => Other(table).Find(id),
         };
 
@@ -78,6 +80,7 @@ public sealed partial record StoreView
             TableKind.RegistryManifest => RegistryManifests.FindByName(name),
             TableKind.RegistryTag => RegistryTags.FindByName(name),
             TableKind.Alerting => Alertings.FindByName(name),
+            TableKind.ClockHistory => ClockHistories.FindByName(name),
             _ => Other(table).FindByName(name),
         };
 
@@ -97,6 +100,7 @@ public sealed partial record StoreView
             .Concat(Rows(RegistryTags))
             .Concat(Rows(Volumes))
             .Concat(Rows(Alertings))
+            .Concat(Rows(ClockHistories))
             .Concat(Others.Values.SelectMany(Rows));
 
     private StoreView With(IStoreObject record, string? name, byte[]? body) =>
@@ -113,6 +117,7 @@ public sealed partial record StoreView
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Set(new(r, name, body)) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Set(new(r, name, body)) },
             Alerting r => this with { Alertings = Alertings.Set(new(r, name, body)) },
+            ClockHistory r => this with { ClockHistories = ClockHistories.Set(new(r, name, body)) },
             OpaqueRecord r => this with { Others = Others.SetItem(r.Table, Other(r.Table).Set(new(r, name, body))) },
             _ => throw new InvalidOperationException($"no table for {record.GetType().Name}"),
         };
@@ -131,6 +136,7 @@ public sealed partial record StoreView
             RegistryManifest r => this with { RegistryManifests = RegistryManifests.Remove(r.Id) },
             RegistryTag r => this with { RegistryTags = RegistryTags.Remove(r.Id) },
             Alerting r => this with { Alertings = Alertings.Remove(r.Id) },
+            ClockHistory r => this with { ClockHistories = ClockHistories.Remove(r.Id) },
             OpaqueRecord r => this with
             {
                 Others = Other(r.Table).Remove(r.Id) is { Count: > 0 } rest ? Others.SetItem(r.Table, rest) : Others.Remove(r.Table),

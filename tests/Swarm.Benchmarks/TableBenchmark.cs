@@ -64,7 +64,7 @@ internal static class TableBenchmark
 
     private static ObjectTables Fill(out TimeSpan elapsed)
     {
-        var tables = new ObjectTables();
+        var tables = new ObjectTables(TimeProvider.System);
         List<StoreTransaction> transactions = [.. SampleTasks.Creating(SampleTasks.Create(Objects))];
         var bytes = transactions
             .Select(transaction => Model.Codec.Serialize(new LogTransaction { Changes = [.. transaction.Changes] }))

@@ -24,7 +24,7 @@ internal sealed class LabelledCluster
             new AllocationLoop(random),
             new SchedulingLoop(),
             new ReapingLoop(),
-            new CronLoop()
+            new CronLoop(time)
         );
         Control = new ServiceControl(Loops.Store, new IdSource(random), new ServiceValidation(_ => null), Loops.Time);
         Loops.Node("node0");

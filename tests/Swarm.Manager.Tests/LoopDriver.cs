@@ -110,7 +110,7 @@ internal sealed class LoopDriver
             }
 
             var batch = new ChangeBatch(StoreTransaction.MaxChanges);
-            loop.Decide(View, batch, Time.GetUtcNow(), Time.GetUtcNow() - Time.Start);
+            loop.Decide(View, batch, View.Now, Time.GetUtcNow() - Time.Start);
             if (!batch.IsEmpty)
             {
                 Assert.True(Store.CommitAsync(batch.Transaction, CancellationToken.None).Result.IsCommitted);

@@ -154,6 +154,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     {
         var world = new SimulatedCluster(seed, machines: 3 + (seed % 3), scenario);
         world.Checks.Trace = trace;
+        world.Clocks.Jump = true;
         if (scenario == Scenario.Mishaps)
         {
             return SimulateMishaps(world);

@@ -276,10 +276,7 @@ public sealed partial class VolumeTests
         _world.Run(TimeSpan.FromMinutes(1));
 
         var (map, volume) = (new VolumeMap(View), View.Volumes.First());
-        var problem = new StandbyPlan(map, _world.Time.GetUtcNow()).ProblemOf(
-            volume,
-            StandbySettings.Of(map, VolumeGroup.Of(map, volume))!
-        );
+        var problem = new StandbyPlan(map, _world.Store.View.Now).ProblemOf(volume, StandbySettings.Of(map, VolumeGroup.Of(map, volume))!);
         Assert.Matches("is late, and from .*: no space left on device", problem?.Message);
         Assert.Equal(2, _world.Machines.Sum(machine => machine.Volumes.Copies.Count(copy => copy.State == CopyState.SetAside)));
     }

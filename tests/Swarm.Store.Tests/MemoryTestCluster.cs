@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Store.Consensus.Memory;
 using Swarm.Store.Replication;
@@ -15,6 +16,10 @@ internal sealed class MemoryTestCluster : TestCluster
         _cluster = new MemoryCluster(_time, new Random(1), new MemoryClusterOptions { SnapshotEvery = snapshotEvery });
 
     internal override IReadOnlyDictionary<string, ReplicatedStore> Up => new Dictionary<string, ReplicatedStore>(_stores);
+
+    internal FakeTimeProvider Time => _time;
+
+    internal ConcurrentDictionary<string, TimeSpan> ClockErrors { get; } = [];
 
     internal static async Task<MemoryTestCluster> FoundAsync(string id, int snapshotEvery)
     {
@@ -62,7 +67,8 @@ internal sealed class MemoryTestCluster : TestCluster
 
     private async Task StartAsync(string id, bool isFounder)
     {
-        var store = new ReplicatedStore(id, state => _cluster.CreateNode(id, state, isFounder), _cluster.TransportOf(id), _time);
+        var clock = new Testing.WrongClock(_time, () => ClockErrors.GetValueOrDefault(id));
+        var store = new ReplicatedStore(id, state => _cluster.CreateNode(id, state, isFounder), _cluster.TransportOf(id), clock);
         _stores[id] = store;
         await store.StartAsync(CancellationToken.None);
         _cluster.Attach(id, store);

@@ -12,7 +12,7 @@ public sealed class MixedVersionTests
 {
     private const TableKind UnknownTable = (TableKind)200;
     private static readonly DateTimeOffset Time = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
-    private readonly StoreState _state = new("n1", 0);
+    private readonly StoreState _state = new("n1", 0, TimeProvider.System);
     private long _index;
 
     private StoreView View => _state.Tables.View;

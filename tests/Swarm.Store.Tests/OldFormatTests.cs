@@ -18,7 +18,7 @@ public sealed class OldFormatTests
     [Fact]
     public void A_log_entry_of_the_first_version_can_be_applied()
     {
-        var state = new StoreState("node1", 0);
+        var state = new StoreState("node1", 0, TimeProvider.System);
         state.Apply(Index, 1, Golden("first.batch"));
 
         Assert.True(Assert.Single(state.TakeResults(Index)!).IsCommitted);
@@ -28,7 +28,7 @@ public sealed class OldFormatTests
     [Fact]
     public void The_log_and_the_snapshot_of_the_first_version_yield_the_same_replica()
     {
-        var state = new StoreState("node1", 0);
+        var state = new StoreState("node1", 0, TimeProvider.System);
         state.Apply(Index, 1, Golden("first.batch"));
 
         Assert.Equal(StoreDigest.Of(state.Tables.View), StoreDigest.Of(StoreSnapshot.Read(new MemoryStream(Golden("first.snapshot")))));
@@ -84,6 +84,10 @@ public sealed class OldFormatTests
     [Fact]
     public void Records_of_the_first_alerts_can_be_loaded() =>
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("alerts.snapshot"))), GoldenAlerts.All);
+
+    [Fact]
+    public void Records_of_the_first_store_time_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("clock.snapshot"))), GoldenClock.All);
 
     [Fact]
     public void A_truncated_snapshot_is_rejected()

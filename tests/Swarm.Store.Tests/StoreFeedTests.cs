@@ -35,7 +35,7 @@ public sealed class StoreFeedTests
     [Fact]
     public async Task Snapshot_wakes_a_waiting_reader_without_an_exception()
     {
-        var tables = new ObjectTables();
+        var tables = new ObjectTables(TimeProvider.System);
         using var watch = tables.Watch();
         var waiting = watch.WaitForAsync(_ => false, default);
 

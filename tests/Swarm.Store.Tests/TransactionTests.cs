@@ -7,7 +7,7 @@ namespace Swarm.Store.Tests;
 public sealed class TransactionTests
 {
     private static readonly DateTimeOffset Time = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
-    private readonly ObjectTables _tables = new();
+    private readonly ObjectTables _tables = new(TimeProvider.System);
     private long _index;
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class TransactionTests
             .Sample(
                 steps =>
                 {
-                    var tables = new ObjectTables();
+                    var tables = new ObjectTables(TimeProvider.System);
                     long index = 0;
                     foreach (var (id, service, node, kind) in steps)
                     {

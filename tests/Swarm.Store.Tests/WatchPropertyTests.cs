@@ -24,7 +24,7 @@ public sealed class WatchPropertyTests
             .Sample(
                 steps =>
                 {
-                    var tables = new ObjectTables();
+                    var tables = new ObjectTables(TimeProvider.System);
                     var mirror = new Mirror(tables);
                     foreach (var (what, id, count) in steps)
                     {
@@ -58,7 +58,7 @@ public sealed class WatchPropertyTests
             .Sample(
                 (steps, readers) =>
                 {
-                    var tables = new ObjectTables();
+                    var tables = new ObjectTables(TimeProvider.System);
                     Mirror[] mirrors = [.. Enumerable.Range(0, readers).Select(_ => new Mirror(tables))];
                     foreach (var (what, id, count) in steps)
                     {
@@ -181,7 +181,7 @@ public sealed class WatchPropertyTests
     /// </summary>
     private static void Replace(ObjectTables tables, int id)
     {
-        var ahead = new ObjectTables();
+        var ahead = new ObjectTables(TimeProvider.System);
         ahead.Restore(tables.View);
         Write(ahead, id, 0);
         Write(ahead, (id + 1) % 10, 2);

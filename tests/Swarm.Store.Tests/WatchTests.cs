@@ -47,7 +47,7 @@ public sealed class WatchTests
     [Fact]
     public void The_transactions_of_one_entry_become_visible_together_and_are_delivered_one_by_one()
     {
-        var tables = new ObjectTables();
+        var tables = new ObjectTables(TimeProvider.System);
         using var watch = tables.Watch();
         var results = tables.Apply(7, DateTimeOffset.UnixEpoch, [Creating("n1"), Creating("n1"), Creating("n2")]);
         Assert.Equal([CommitStatus.Committed, CommitStatus.Exists, CommitStatus.Committed], results.Select(result => result.Status));

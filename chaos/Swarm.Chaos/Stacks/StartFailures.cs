@@ -46,7 +46,7 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
         var found = new List<string>();
         foreach (var (id, service) in stack.Incomplete)
         {
-            var tasks = (await TasksAsync(id, cancellation)).OrderByDescending(t => t.CreatedAt).ToList();
+            var tasks = (await TasksAsync(id, cancellation)).OrderByDescending(task => (task.Sequence, task.CreatedAt)).ToList();
             var output = new StringBuilder();
             var logs = cluster
                 .Client(cluster.Managers[0])
@@ -72,7 +72,7 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
     internal static bool HasFailedInARow(IEnumerable<TaskInspect> tasks) =>
         tasks
             .GroupBy(t => t.Slot is > 0 ? $"{t.Slot}" : t.NodeID)
-            .Select(slot => slot.OrderByDescending(t => t.CreatedAt).SkipWhile(IsComing).Take(Limit).ToList())
+            .Select(slot => slot.OrderByDescending(task => (task.Sequence, task.CreatedAt)).SkipWhile(IsComing).Take(Limit).ToList())
             .Any(last => last.Count == Limit && last.TrueForAll(t => t.Status?.State is "failed" or "rejected" or "complete"));
 
     /// <summary>Whether the task has yet to show whether it runs.</summary>

@@ -76,7 +76,7 @@ internal sealed class AlertEndpoints(ManagerAccess access, IWebProxy? proxy, Tim
         var open = record
             .Alerts.Where(alert => alert.IsOpen())
             .Select(alert => new OpenAlert(alert.Topic, alert.Subject, alert.Notice!.Text, alert.Notice.Remedy, alert.Notice.Since));
-        var mutedUntil = record.MutedUntil > time.GetUtcNow() ? record.MutedUntil : null;
+        var mutedUntil = record.MutedUntil > view.Now ? view.TimeOfDay(record.MutedUntil) : null;
         return new([.. receivers], [.. open], mutedUntil, view.Cluster!.MaxBackupAge.Ticks * TimeSpan.NanosecondsPerTick);
     }
 }

@@ -156,7 +156,7 @@ internal static class ClusterRegistryEndpoints
                                 {
                                     Name = tag.Name,
                                     Digest = tag.Digest,
-                                    Updated = tag.Meta.UpdatedAt,
+                                    Updated = view.TimeOfDay(tag.Meta.UpdatedAt),
                                 }),
                         ],
                     }),

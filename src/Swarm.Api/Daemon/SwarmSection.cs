@@ -41,7 +41,7 @@ internal static class SwarmSection
         {
             Nodes = view.Nodes.Count,
             Managers = managers,
-            Cluster = view.Cluster is { } cluster ? ClusterMapping.Info(cluster) : null,
+            Cluster = view.Cluster is { } cluster ? ClusterMapping.Info(view, cluster) : null,
             Error = info.Error.Length == 0 && store.Leadership.LeaderId is null ? new NoLeaderException(store.Fault).Message : info.Error,
             Warnings = managers == 2 ? [TwoManagers] : null,
         };

@@ -10,15 +10,15 @@ namespace Swarm.Api.Http;
 /// Keeps the JSON of records for lists that clients poll. A record is immutable, and a change of the store replaces it, so its
 /// JSON is valid for as long as the record lives.
 /// </summary>
-/// <param name="describe">Must depend on the record alone.</param>
-internal sealed class JsonCache<TRecord, TWire>(Func<TRecord, TWire> describe, JsonTypeInfo<TWire> type)
+internal sealed class JsonCache<TRecord, TWire>(JsonTypeInfo<TWire> type)
     where TRecord : class
 {
     private readonly ConditionalWeakTable<TRecord, byte[]> _json = [];
 
-    public Task WriteListAsync(HttpContext context, IEnumerable<TRecord> records)
+    /// <param name="describe">Must always give the same result for a record.</param>
+    public Task WriteListAsync(HttpContext context, IEnumerable<TRecord> records, Func<TRecord, TWire> describe)
     {
-        var items = records.Select(record => _json.GetValue(record, Serialize)).ToList();
+        var items = records.Select(record => _json.GetValue(record, missing => Serialize(describe(missing)))).ToList();
         var body = context.Response.BodyWriter;
         context.Response.ContentType = "application/json";
         context.Response.ContentLength = "[]\n".Length + items.Sum(item => (long)item.Length) + Math.Max(0, items.Count - 1);
@@ -33,12 +33,12 @@ internal sealed class JsonCache<TRecord, TWire>(Func<TRecord, TWire> describe, J
         return body.FlushAsync(context.RequestAborted).AsTask();
     }
 
-    private byte[] Serialize(TRecord record)
+    private byte[] Serialize(TWire wire)
     {
         var json = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(json, JsonResponses.Plain))
         {
-            JsonSerializer.Serialize(writer, describe(record), type);
+            JsonSerializer.Serialize(writer, wire, type);
         }
 
         return json.WrittenSpan.ToArray();

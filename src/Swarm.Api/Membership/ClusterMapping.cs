@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Swarm.Engine;
 using Swarm.Manager.Certificates;
 using Swarm.Model;
+using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;
 
 namespace Swarm.Api.Membership;
@@ -51,13 +52,13 @@ internal static class ClusterMapping
     /// </summary>
     internal static ProvidedRoot ReadRoot(Wire.Spec? spec) => new(spec?.CAConfig?.SigningCACert ?? "", spec?.CAConfig?.SigningCAKey ?? "");
 
-    internal static Wire.ClusterInspect Inspect(Cluster cluster) =>
+    internal static Wire.ClusterInspect Inspect(StoreView view, Cluster cluster) =>
         new()
         {
             ID = cluster.Id,
             Version = Version(cluster.Meta.Version),
-            CreatedAt = cluster.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = cluster.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(cluster.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(cluster.Meta.UpdatedAt).UtcDateTime,
             Spec = Write(cluster.Spec),
             TLSInfo = Tls(cluster.RootCa),
             RootRotationInProgress = cluster.RootCa.Rotation is not null,
@@ -68,9 +69,9 @@ internal static class ClusterMapping
         };
 
     /// <summary>Returns the cluster for <c>docker info</c>, without join tokens.</summary>
-    internal static Wire.ClusterInfo Info(Cluster cluster)
+    internal static Wire.ClusterInfo Info(StoreView view, Cluster cluster)
     {
-        var inspect = Inspect(cluster);
+        var inspect = Inspect(view, cluster);
         return new Wire.ClusterInfo
         {
             ID = inspect.ID,

@@ -56,20 +56,20 @@ public sealed class ManagerAccess(
     /// <exception cref="EngineException">503: this node is not a manager.</exception>
     public ImageFollower Follower => node.Follower ?? throw new EngineException(503, NoManagerText(node.State));
 
-    public BackupControl Backups => new(Store, time);
+    public BackupControl Backups => new(Store);
 
-    public NetworkControl Networks => new(Store, ids, time);
+    public NetworkControl Networks => new(Store, ids);
 
     public ServiceControl Services => new(Store, ids, validation, time);
 
     /// <summary>Returns the control for secrets or configs.</summary>
     public PayloadControl Payloads(PayloadKind kind) => new(Store, ids, kind);
 
-    public NodeControl Nodes => new(Store, time);
+    public NodeControl Nodes => new(Store);
 
     public RegistryControl Registry => new(Store, time);
 
-    public RegistryCatalog RegistryCatalog => new(Store, time);
+    public RegistryCatalog RegistryCatalog => new(Store);
 
     public ClusterControl Cluster => new(Store, newToken, roots);
 
@@ -103,7 +103,7 @@ public sealed class ManagerAccess(
             _ => Worker,
         };
 
-    internal string? TroubleOf(StoreView view, Service service) => Manager.Checkups.ServiceTrouble.TextOf(view, service, time.GetUtcNow());
+    internal string? TroubleOf(StoreView view, Service service) => Manager.Checkups.ServiceTrouble.TextOf(view, service, view.Now);
 
     /// <inheritdoc cref="Manager.Images.ClusterImages.PinAsync"/>
     internal Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>

@@ -31,7 +31,7 @@ public static class SwarmEndpoints
     {
         var view = await access.ReadAsync(context.RequestAborted);
         var cluster = view.Cluster ?? throw new NoLeaderException();
-        await context.WriteJsonAsync(ClusterMapping.Inspect(cluster), SwarmJson.Default.ClusterInspect);
+        await context.WriteJsonAsync(ClusterMapping.Inspect(view, cluster), SwarmJson.Default.ClusterInspect);
     }
 
     private static async Task InitAsync(HttpContext context, INodeLifecycle node)

@@ -11,12 +11,12 @@ namespace Swarm.Api.Networks;
 /// <summary>Writes a network of the cluster as Docker's JSON.</summary>
 internal static class ClusterNetworkWriter
 {
-    internal static NetworkResource Write(Network network) =>
+    internal static NetworkResource Write(StoreView view, Network network) =>
         new()
         {
             Name = network.Annotations.Name,
             Id = network.Id,
-            Created = network.Meta.CreatedAt.UtcDateTime,
+            Created = view.TimeOfDay(network.Meta.CreatedAt).UtcDateTime,
             Scope = "swarm",
             Driver = network.DriverName,
             EnableIPv4 = true,
@@ -54,7 +54,7 @@ internal static class ClusterNetworkWriter
         var nodes = network.Ingress
             ? view.Nodes.ToList()
             : [.. tasks.Select(task => task.NodeId).Distinct().Order(StringComparer.Ordinal).Select(view.Nodes.Find).OfType<Model.Node>()];
-        return Write(network) with
+        return Write(view, network) with
         {
             Containers = tasks
                 .Where(task => task.NodeId == nodeId && ContainerOf(task).Length > 0)

@@ -186,7 +186,7 @@ public static class NetworkEndpoints
             :
             [
                 .. catalog.List().Where(one => one.Scope != ClusterScope),
-                .. view.Networks.OrderBy(one => one.Meta.CreatedAt).Select(ClusterNetworkWriter.Write),
+                .. view.Networks.OrderBy(one => one.Meta.CreatedAt).Select(network => ClusterNetworkWriter.Write(view, network)),
             ];
 
     private static NetworkResource Find(List<NetworkResource> all, string input)

@@ -71,7 +71,7 @@ public static class NodeEndpoints
                 && (roles.Count == 0 || roles.Contains(one.Role))
                 && (members.Count == 0 || members.Contains(true))
             )
-            .Select(one => NodeMapping.Write(one, store.Leadership, managers));
+            .Select(one => NodeMapping.Write(view, one, store.Leadership, managers));
         await context.WriteJsonAsync<IReadOnlyList<Node>>([.. nodes], SwarmJson.Default.IReadOnlyListNode);
     }
 
@@ -79,7 +79,7 @@ public static class NodeEndpoints
     {
         var view = await access.ReadAsync(context.RequestAborted);
         var managers = await access.Store.MembersAsync(context.RequestAborted);
-        var node = NodeMapping.Write(view.Node(context.RouteString("id")), access.Store.Leadership, managers);
+        var node = NodeMapping.Write(view, view.Node(context.RouteString("id")), access.Store.Leadership, managers);
         await context.WriteJsonAsync(node, SwarmJson.Default.Node);
     }
 

@@ -29,13 +29,13 @@ internal static class NodeMapping
 
     /// <param name="managers">The managers and whether the leader reaches them. If a manager is missing, the state of its
     /// node is used instead.</param>
-    internal static Wire.Node Write(Node node, Leadership leadership, IReadOnlyList<ConsensusMember> managers) =>
+    internal static Wire.Node Write(StoreView view, Node node, Leadership leadership, IReadOnlyList<ConsensusMember> managers) =>
         new()
         {
             ID = node.Id,
             Version = Version(node.Meta.Version),
-            CreatedAt = node.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = node.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(node.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(node.Meta.UpdatedAt).UtcDateTime,
             Spec = new Wire.NodeSpec
             {
                 Name = NullIfEmpty(node.Spec.Annotations.Name),

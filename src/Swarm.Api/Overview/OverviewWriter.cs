@@ -113,7 +113,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     private string? ScaleNote(Service service) =>
         service.Spec.Replicas == 0 ? "scaling is suspended"
         : ScaleRule.WaitsForUpdate(service) ? "scaling waits for the update"
-        : service.Scale is { } scale && now - scale.At < Recent ? $"scaled from {scale.From} to {scale.To}: {scale.Reason}"
+        : service.Scale is { } scale && now - view.TimeOfDay(scale.At) < Recent ? $"scaled from {scale.From} to {scale.To}: {scale.Reason}"
         : null;
 
     /// <summary>Returns the tasks that run or should, and those that failed and were not replaced.</summary>

@@ -9,6 +9,7 @@ using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Requests;
 using Swarm.Model;
+using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;
 
 namespace Swarm.Api.Secrets;
@@ -49,7 +50,7 @@ public static class SecretEndpoints
         PayloadKind kind,
         JsonTypeInfo<TSpec> specType,
         Func<TSpec, PayloadRequest> read,
-        Func<IPayload, TInspect> write,
+        Func<StoreView, IPayload, TInspect> write,
         JsonTypeInfo<TInspect> inspectType,
         JsonTypeInfo<IReadOnlyList<TInspect>> listType
     )
@@ -59,7 +60,7 @@ public static class SecretEndpoints
         {
             var filters = Filters.Read(context, "id", "label", "name", "names");
             var view = await access.ReadAsync(context.RequestAborted);
-            var found = kind.All(view).Where(one => Matches(one, filters)).Select(write);
+            var found = kind.All(view).Where(one => Matches(one, filters)).Select(payload => write(view, payload));
             await context.WriteJsonAsync<IReadOnlyList<TInspect>>([.. found], listType);
         });
         routes.MapPost(path + "/create", async context =>
@@ -71,7 +72,7 @@ public static class SecretEndpoints
         routes.MapGet(path + "/{id}", async context =>
         {
             var view = await access.ReadAsync(context.RequestAborted);
-            await context.WriteJsonAsync(write(view.Payload(kind, context.RouteString("id"))), inspectType);
+            await context.WriteJsonAsync(write(view, view.Payload(kind, context.RouteString("id"))), inspectType);
         });
         routes.MapDelete(path + "/{id}", async context =>
         {
@@ -121,13 +122,13 @@ public static class SecretEndpoints
             TaskSpecReader.Driver(spec.Templating)
         );
 
-    private static SecretInspect WriteSecret(IPayload secret) =>
+    private static SecretInspect WriteSecret(StoreView view, IPayload secret) =>
         new()
         {
             ID = secret.Id,
             Version = Version(secret.Meta.Version),
-            CreatedAt = secret.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = secret.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(secret.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(secret.Meta.UpdatedAt).UtcDateTime,
             Spec = new SecretSpec
             {
                 Name = secret.Annotations.Name,
@@ -136,13 +137,13 @@ public static class SecretEndpoints
             },
         };
 
-    private static ConfigInspect WriteConfig(IPayload config) =>
+    private static ConfigInspect WriteConfig(StoreView view, IPayload config) =>
         new()
         {
             ID = config.Id,
             Version = Version(config.Meta.Version),
-            CreatedAt = config.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = config.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(config.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(config.Meta.UpdatedAt).UtcDateTime,
             Spec = new ConfigSpec
             {
                 Name = config.Annotations.Name,

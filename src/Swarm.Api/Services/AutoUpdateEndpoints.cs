@@ -20,8 +20,9 @@ internal static class AutoUpdateEndpoints
         routes.MapGet("/autoupdates", context => ListAsync(context, access));
         routes.MapGet("/services/{id}/autoupdate", async context =>
         {
-            var service = (await access.ReadAsync(context.RequestAborted)).Service(context.RouteString("id"));
-            await context.WriteJsonAsync(Write(service, access.Follower), AutomationJson.Default.AutoUpdateInfo);
+            var view = await access.ReadAsync(context.RequestAborted);
+            var service = view.Service(context.RouteString("id"));
+            await context.WriteJsonAsync(Write(view, service, access.Follower), AutomationJson.Default.AutoUpdateInfo);
         });
         routes.MapPost("/services/{id}/autoupdate/check", async context =>
         {
@@ -50,7 +51,7 @@ internal static class AutoUpdateEndpoints
         var view = await access.ReadAsync(context.RequestAborted);
         var services = view.Services.Where(one => !one.PendingDelete && UpdateSettings.IsUsed(one.Spec));
         await context.WriteJsonAsync<IReadOnlyList<AutoUpdateInfo>>(
-            [.. services.Select(one => Write(one, access.Follower))],
+            [.. services.Select(one => Write(view, one, access.Follower))],
             AutomationJson.Default.IReadOnlyListAutoUpdateInfo
         );
     }
@@ -64,7 +65,7 @@ internal static class AutoUpdateEndpoints
         await context.WriteJsonAsync(Write(check), AutomationJson.Default.TagCheckResult, UpdateHooks.StatusOf(check));
     }
 
-    private static AutoUpdateInfo Write(Model.Service service, ImageFollower follower) =>
+    private static AutoUpdateInfo Write(Store.StoreView view, Model.Service service, ImageFollower follower) =>
         new()
         {
             ServiceID = service.Id,
@@ -72,7 +73,7 @@ internal static class AutoUpdateEndpoints
             Image = service.Spec.Task.Container.Image,
             Check = Write(follower.StateOf(service)),
             HasWebhook = service.ImageUpdates?.HookHash.Length > 0,
-            History = [.. (service.ImageUpdates?.History ?? []).Select(Write)],
+            History = [.. (service.ImageUpdates?.History ?? []).Select(update => Write(view, update))],
         };
 
     private static TagCheckResult Write(TagCheck check) =>
@@ -83,13 +84,13 @@ internal static class AutoUpdateEndpoints
             Reason = check.Reason.Length > 0 ? check.Reason : null,
         };
 
-    private static AutoUpdateEntry Write(Model.ImageUpdate update) =>
+    private static AutoUpdateEntry Write(Store.StoreView view, Model.ImageUpdate update) =>
         new()
         {
             From = update.From,
             To = update.To,
-            StartedAt = update.StartedAt,
-            EndedAt = update.EndedAt,
+            StartedAt = view.TimeOfDay(update.StartedAt),
+            EndedAt = view.TimeOfDay(update.EndedAt),
             State = update.State == Model.ImageUpdateState.RolledBack ? "rolled_back" : update.State.ToString().ToLowerInvariant(),
             Message = update.Message.Length > 0 ? update.Message : null,
         };

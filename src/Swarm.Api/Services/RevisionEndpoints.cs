@@ -23,7 +23,7 @@ internal static class RevisionEndpoints
     }
 
     /// <summary>Returns the revisions, oldest first.</summary>
-    internal static IReadOnlyList<ServiceRevision> HistoryOf(Model.Service service)
+    internal static IReadOnlyList<ServiceRevision> HistoryOf(Store.StoreView view, Model.Service service)
     {
         var history = OlderServices.Adopted(service).History;
         return
@@ -31,7 +31,7 @@ internal static class RevisionEndpoints
             .. history.Revisions.Select(revision => new ServiceRevision
             {
                 Revision = revision.Number,
-                CreatedAt = revision.CreatedAt.UtcDateTime,
+                CreatedAt = view.TimeOfDay(revision.CreatedAt).UtcDateTime,
                 Author = revision.Author,
                 Changes = revision.Changes.Split(' ', StringSplitOptions.RemoveEmptyEntries),
                 Outcome = service.Job is null ? OutcomeOf(revision.State) : "",
@@ -63,7 +63,10 @@ internal static class RevisionEndpoints
     private static async Task HistoryAsync(HttpContext context, ManagerAccess access)
     {
         var view = await access.ReadAsync(context.RequestAborted);
-        await context.WriteJsonAsync(HistoryOf(view.Service(context.RouteString("id"))), SwarmJson.Default.IReadOnlyListServiceRevision);
+        await context.WriteJsonAsync(
+            HistoryOf(view, view.Service(context.RouteString("id"))),
+            SwarmJson.Default.IReadOnlyListServiceRevision
+        );
     }
 
     private static async Task RollBackAsync(HttpContext context, ManagerAccess access)

@@ -17,7 +17,7 @@ namespace Swarm.Api.Services;
 /// <summary>The /services endpoints.</summary>
 public static class ServiceEndpoints
 {
-    private static readonly JsonCache<Model.Service, Service> Listed = new(one => ServiceWriter.Write(one), SwarmJson.Default.Service);
+    private static readonly JsonCache<Model.Service, Service> Listed = new(SwarmJson.Default.Service);
 
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks)
     {
@@ -43,12 +43,12 @@ public static class ServiceEndpoints
         var found = Candidates(view, filters).Where(one => !one.PendingDelete && Matches(one, filters));
         if (!withStatus)
         {
-            await Listed.WriteListAsync(context, found);
+            await Listed.WriteListAsync(context, found, service => ServiceWriter.Write(view, service));
             return;
         }
 
         var services = found.Select(one =>
-            ServiceWriter.Write(one, status: ServiceStatuses.Count(view, one) with { Problem = access.TroubleOf(view, one) })
+            ServiceWriter.Write(view, one, status: ServiceStatuses.Count(view, one) with { Problem = access.TroubleOf(view, one) })
         );
         await context.WriteJsonAsync<IReadOnlyList<Service>>([.. services], SwarmJson.Default.IReadOnlyListService);
     }
@@ -207,7 +207,10 @@ public static class ServiceEndpoints
     {
         var defaults = context.QueryParsedBool("insertDefaults");
         var view = await access.ReadAsync(context.RequestAborted);
-        await context.WriteJsonAsync(ServiceWriter.Write(view.Service(context.RouteString("id")), defaults), SwarmJson.Default.Service);
+        await context.WriteJsonAsync(
+            ServiceWriter.Write(view, view.Service(context.RouteString("id")), defaults),
+            SwarmJson.Default.Service
+        );
     }
 
     private static async Task RemoveAsync(HttpContext context, ManagerAccess access)

@@ -1,5 +1,6 @@
 using Swarm.Manager.Rollout;
 using Swarm.Model;
+using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;
 
 namespace Swarm.Api.Services;
@@ -8,17 +9,15 @@ namespace Swarm.Api.Services;
 internal static class ServiceWriter
 {
     /// <param name="defaults">Whether to include the default values of settings that the user omitted.</param>
-    internal static Wire.Service Write(Service service, bool defaults = false, Wire.ServiceStatus? status = null) =>
+    internal static Wire.Service Write(StoreView view, Service service, bool defaults = false, Wire.ServiceStatus? status = null) =>
         new()
         {
             ID = service.Id,
             Version = Version(service.Meta.Version),
-            CreatedAt = service.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = service.Meta.UpdatedAt.UtcDateTime,
-            Spec = FineDurations.Restore(Spec(service.Spec, defaults), service.Spec.FineDurations),
-            PreviousSpec = service.PreviousSpec is { } previous
-                ? FineDurations.Restore(Spec(previous, defaults: false), previous.FineDurations)
-                : null,
+            CreatedAt = view.TimeOfDay(service.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(service.Meta.UpdatedAt).UtcDateTime,
+            Spec = Write(service.Spec, defaults),
+            PreviousSpec = service.PreviousSpec is { } previous ? Write(previous) : null,
             Endpoint = new Wire.Endpoint
             {
                 Spec = Endpoint(
@@ -31,18 +30,21 @@ internal static class ServiceWriter
                     Addr = ip.Address,
                 }),
             },
-            UpdateStatus = Update(service.UpdateStatus, OlderServices.Adopted(service).Update ?? new()),
+            UpdateStatus = Update(view, service.UpdateStatus, OlderServices.Adopted(service).Update ?? new()),
             Revision = NullIfDefault(service.History.Current),
             ServiceStatus = status,
             JobStatus = service.Job is { } job
                 ? new Wire.JobStatus
                 {
                     JobIteration = Version(job.Iteration),
-                    LastExecution = job.LastExecution.UtcDateTime,
+                    LastExecution = view.TimeOfDay(job.LastExecution).UtcDateTime,
                     Held = job.IsHeld ? true : null,
                 }
                 : null,
         };
+
+    internal static Wire.ServiceSpec Write(ServiceSpec spec, bool defaults = false) =>
+        FineDurations.Restore(Spec(spec, defaults), spec.FineDurations);
 
     internal static Wire.PortConfig Port(PortConfig port) =>
         new()
@@ -109,7 +111,7 @@ internal static class ServiceWriter
                 Order = config.Order == UpdateOrder.StartFirst ? "start-first" : "stop-first",
             };
 
-    private static Wire.UpdateStatus? Update(UpdateStatus? status, ServiceUpdate record) =>
+    private static Wire.UpdateStatus? Update(StoreView view, UpdateStatus? status, ServiceUpdate record) =>
         status is null or { State: UpdateState.Unknown }
             ? null
             : new Wire.UpdateStatus
@@ -123,8 +125,8 @@ internal static class ServiceWriter
                     UpdateState.RollbackPaused => "rollback_paused",
                     _ => "rollback_completed",
                 },
-                StartedAt = status.StartedAt?.UtcDateTime,
-                CompletedAt = status.CompletedAt?.UtcDateTime,
+                StartedAt = view.TimeOfDay(status.StartedAt)?.UtcDateTime,
+                CompletedAt = view.TimeOfDay(status.CompletedAt)?.UtcDateTime,
                 Message = status.Message,
                 FromRevision = NullIfDefault(record.From),
                 ToRevision = NullIfDefault(record.To),

@@ -34,7 +34,7 @@ internal sealed class StackInventory(StoreView view, string stack)
             select new Wire.PlacedService(task.ServiceName, NameOf(task.NodeId));
         var open = view.Nodes.Where(NodeHealth.TakesTasks).OrderBy(node => (node.Id != ownNodeId, node.Role != NodeRole.Manager));
         return new Wire.StackRecords(
-            [.. removed.Select(service => ServiceWriter.Write(service).Spec!)],
+            [.. removed.Select(service => ServiceWriter.Write(service.Spec))],
             [.. data.DistinctBy(one => one.Source).Select(one => Find(one.Source, one.Service)).OfType<Wire.StoredSource>()],
             [.. deployed.SelectMany(AnonymousOf)],
             [.. placed.Distinct()],

@@ -115,7 +115,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
     }
 
     private static JsonNode? JsonOf(Model.Service service) =>
-        JsonSerializer.SerializeToNode(ServiceWriter.Write(service).Spec!, SwarmJson.Default.ServiceSpec);
+        JsonSerializer.SerializeToNode(ServiceWriter.Write(service.Spec), SwarmJson.Default.ServiceSpec);
 
     /// <summary>Names the fields that differ. Any value could be a password, so variables are named without theirs.</summary>
     private static IEnumerable<string> Differences(JsonNode? before, JsonNode? after, string path)

@@ -23,8 +23,8 @@ internal sealed class ServiceRunEndpoint(ManagerAccess access, ConcurrentDiction
     internal async Task RunAsync(HttpContext context)
     {
         var command = CommandOf(await context.ReadJsonAsync(RunJson.Default.ServiceRunRequest) ?? new());
-        var (store, now) = (access.Store, access.Time.GetUtcNow());
-        var task = await ServiceRun.CreateAsync(store, context.RouteString("id"), command, access.Ids, now, context.RequestAborted);
+        var store = access.Store;
+        var task = await ServiceRun.CreateAsync(store, context.RouteString("id"), command, access.Ids, context.RequestAborted);
         var run = new ServiceRun(store, access.Tasks.Execs, task);
         JsonLines lines;
         ServiceRunEvent last;

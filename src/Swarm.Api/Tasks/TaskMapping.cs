@@ -14,13 +14,14 @@ internal static class TaskMapping
         {
             ID = task.Id,
             Version = Version(task.Meta.Version),
-            CreatedAt = task.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = task.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(task.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(task.Meta.UpdatedAt).UtcDateTime,
             Name = NullIfEmpty(task.Name),
             Labels = new Dictionary<string, string>(),
             Spec = TaskSpecWriter.Write(task.Spec, defaults: false),
             ServiceID = task.ServiceId,
             Revision = NullIfDefault(task.Revision),
+            Sequence = (task.Meta.CreatedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
             Slot = NullIfDefault(SlotOf(task)),
             NodeID = NullIfEmpty(task.NodeId),
             Status = Status(SilentTasks.StatusOf(view, task)),
@@ -66,18 +67,18 @@ internal static class TaskMapping
         new()
         {
             Network = view.Networks.Find(attachment.NetworkId) is { } network
-                ? Network(network)
+                ? Network(view, network)
                 : new Wire.ClusterNetwork { ID = attachment.NetworkId },
             Addresses = NullIfEmpty(attachment.Addresses),
         };
 
-    private static Wire.ClusterNetwork Network(Network network) =>
+    private static Wire.ClusterNetwork Network(StoreView view, Network network) =>
         new()
         {
             ID = network.Id,
             Version = Version(network.Meta.Version),
-            CreatedAt = network.Meta.CreatedAt.UtcDateTime,
-            UpdatedAt = network.Meta.UpdatedAt.UtcDateTime,
+            CreatedAt = view.TimeOfDay(network.Meta.CreatedAt).UtcDateTime,
+            UpdatedAt = view.TimeOfDay(network.Meta.UpdatedAt).UtcDateTime,
             Spec = new Wire.ClusterNetworkSpec
             {
                 Name = network.Annotations.Name,

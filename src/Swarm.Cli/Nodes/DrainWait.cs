@@ -39,7 +39,7 @@ internal sealed class DrainWait(Session session, string nodeId)
                 throw new CommandException($"node {node.Description?.Hostname} is no longer being drained");
             }
 
-            var slots = (await TasksAsync(cancellation)).OrderByDescending(task => task.CreatedAt).ToLookup(SlotOf);
+            var slots = (await TasksAsync(cancellation)).OrderByDescending(task => (task.Sequence, task.CreatedAt)).ToLookup(SlotOf);
             var staying = slots.Where(slot => node.Status?.State != "down" && slot.Any(IsOnNode)).ToList();
             var missing = slots.Except(staying).Where(slot => _moved.Contains(slot.Key) && IsMissing(slot)).ToList();
             if (staying.Count + missing.Count > 0)

@@ -167,7 +167,7 @@ internal sealed class Convergence(Session session)
     private async Task<string?> LastErrorAsync(string id, CancellationToken cancellation) =>
         (await _client.TasksAsync(cancellation, new KeyValuePair<string, string>("service", id)))
             .Where(task => task.Status is { State: "failed" or "rejected", Err.Length: > 0 })
-            .OrderBy(task => task.Status!.Timestamp)
+            .OrderBy(task => (task.Sequence, task.Status!.Timestamp))
             .Select(TaskErrors.Of)
             .LastOrDefault();
 

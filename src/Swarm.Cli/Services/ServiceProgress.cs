@@ -37,7 +37,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var isPerNode = service.Spec?.Mode is { Global: not null } or { GlobalJob: not null };
         var slots = tasks
             .GroupBy(task => isPerNode ? task.NodeID : $"{task.Slot}")
-            .Select(slot => slot.OrderByDescending(IsMeantToRun).ThenByDescending(task => task.CreatedAt).ToList())
+            .Select(slot => slot.OrderByDescending(IsMeantToRun).ThenByDescending(task => (task.Sequence, task.CreatedAt)).ToList())
             .Where(slot => !Abandoned.Contains(slot[0].Status?.State))
             .ToList();
 

@@ -30,7 +30,7 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
             .OrderBy(row => row.Name.Split('.')[0], StringComparer.Ordinal)
             .ThenBy(row => row.Task.Slot)
             .ThenBy(row => row.Name, StringComparer.Ordinal)
-            .ThenByDescending(row => row.Task.CreatedAt)
+            .ThenByDescending(row => (row.Task.Sequence, row.Task.CreatedAt))
             .ToList();
 
         // Only the default table nests older tasks below the newest of their slot.

@@ -65,7 +65,7 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
     /// <summary>Removes a network, which remains in use until its last task has stopped.</summary>
     private async Task RemoveNetworkAsync(string id, CancellationToken cancellation)
     {
-        var deadline = time.GetUtcNow() + MaxWait;
+        var started = time.GetTimestamp();
         while (true)
         {
             try
@@ -77,7 +77,7 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
             {
                 return;
             }
-            catch (EngineClientException) when (time.GetUtcNow() < deadline)
+            catch (EngineClientException) when (time.GetElapsedTime(started) < MaxWait)
             {
                 await Task.Delay(RetryDelay, time, cancellation);
             }

@@ -28,6 +28,7 @@ internal static class EngineDescription
             ReportsVolumes = true,
             KnowsKinds = true,
             SendsAlerts = true,
+            HasStoreTime = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -137,6 +137,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         }
 
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
+        loops.Run("store time", store.Timekeeper.RunAsync);
         loops.Run("state comparison", new StateWatch(store, conditions, parts.Time).RunAsync);
         var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
         {

@@ -60,7 +60,7 @@ internal sealed partial class AllocationLoop
                     Status = task.Status with
                     {
                         State = TaskState.Pending,
-                        Timestamp = now,
+                        Timestamp = view.TimeOfDay(now),
                         Message = "pending task scheduling",
                         Error = "",
                         Obstacle = TaskObstacle.None,
@@ -96,7 +96,7 @@ internal sealed partial class AllocationLoop
                 Status = task.Status with
                 {
                     State = attachments is null ? TaskState.Rejected : TaskState.Running,
-                    Timestamp = now,
+                    Timestamp = view.TimeOfDay(now),
                     Message = attachments is null ? "not attached" : "attached",
                     Error = problem,
                 },

@@ -11,8 +11,12 @@ namespace Swarm.Manager.Control;
 /// Implements user requests that change the cluster's networks. Each call is one transaction; errors use Docker's
 /// texts.
 /// </summary>
-public sealed class NetworkControl(IObjectStore store, IdSource ids, TimeProvider time)
+public sealed class NetworkControl(IObjectStore store, IdSource ids)
 {
+    /// <summary>For older programs. The time comes from the store.</summary>
+    public NetworkControl(IObjectStore store, IdSource ids, TimeProvider time)
+        : this(store, ids) { }
+
     /// <summary>Driver option that requests a VXLAN identifier, and that shows it.</summary>
     public const string VniOption = "com.docker.network.driver.overlay.vxlanid_list";
 
@@ -46,7 +50,7 @@ public sealed class NetworkControl(IObjectStore store, IdSource ids, TimeProvide
                     requested with
                     {
                         Id = ids.NextId(),
-                        Keys = KeyRotation.IsEncrypted(requested) ? KeyRotation.First(time.GetUtcNow()) : null,
+                        Keys = KeyRotation.IsEncrypted(requested) ? KeyRotation.First(store.View.Now) : null,
                     },
                     cluster,
                     view,

@@ -7,9 +7,12 @@ using Swarm.Store;
 namespace Swarm.Manager.Control;
 
 /// <summary>Implements user requests that change nodes.</summary>
-/// <param name="time">Defaults to the system clock.</param>
-public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
+public sealed class NodeControl(IObjectStore store)
 {
+    /// <summary>For older programs. The time comes from the store.</summary>
+    public NodeControl(IObjectStore store, TimeProvider? time = null)
+        : this(store) { }
+
     /// <param name="version">The node version on which the user based the request.</param>
     /// <exception cref="ControlException">
     /// The request was rejected: the version is out of date, or the managers would lose their quorum.
@@ -30,8 +33,7 @@ public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
                 }
 
                 Commits.EnsureVersion(node.Meta.Version, version);
-                var drainedAt =
-                    node.Spec.Availability == NodeAvailability.Drain ? node.DrainedAt : (time ?? TimeProvider.System).GetUtcNow();
+                var drainedAt = node.Spec.Availability == NodeAvailability.Drain ? node.DrainedAt : view.Now;
                 var updated = node with { Spec = spec, DrainedAt = spec.Availability == NodeAvailability.Drain ? drainedAt : null };
                 return (transaction.Update(updated), updated);
             },
@@ -77,7 +79,7 @@ public sealed class NodeControl(IObjectStore store, TimeProvider? time = null)
                 var transaction = new StoreTransaction().Delete(node);
                 if (view.Cluster is { } cluster)
                 {
-                    transaction.Update(RemovedNodes.Add(cluster, node.Id, (time ?? TimeProvider.System).GetUtcNow()));
+                    transaction.Update(RemovedNodes.Add(cluster, node.Id, view.Now));
                 }
 
                 return (transaction, node);

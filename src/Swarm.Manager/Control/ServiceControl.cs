@@ -61,10 +61,10 @@ public sealed class ServiceControl(
                     Id = ids.NextId(),
                     Spec = ScaleRule.WithReplicas(resolved, current: null),
                     Job = spec.Mode.IsJob()
-                        ? new JobStatus { LastExecution = time.GetUtcNow(), IsHeld = CronSettings.IsScheduled(spec) }
+                        ? new JobStatus { LastExecution = store.View.Now, IsHeld = CronSettings.IsScheduled(spec) }
                         : null,
                 };
-                service = Revisions.Change(service, service.Spec, Author, time.GetUtcNow());
+                service = Revisions.Change(service, service.Spec, Author, store.View.Now);
                 return (new StoreTransaction().Create(service), service);
             },
             () => NameTaken(spec),
@@ -102,11 +102,11 @@ public sealed class ServiceControl(
                 EnsureVersion(service, version);
                 References.Check(view, spec, service.Id);
                 VolumeSharing.Check(view, spec, service);
-                var updated = Revisions.Change(service, ScaleRule.WithReplicas(spec, service.Spec), Author, time.GetUtcNow()) with
+                var updated = Revisions.Change(service, ScaleRule.WithReplicas(spec, service.Spec), Author, store.View.Now) with
                 {
                     Job = NextIteration(service, spec),
                 };
-                updated = ImageHistory.Updated(updated, service.Spec.Task.Container.Image, time.GetUtcNow());
+                updated = ImageHistory.Updated(updated, service.Spec.Task.Container.Image, store.View.Now);
                 return (new StoreTransaction().Update(updated), updated);
             },
             nameTaken: null,
@@ -129,7 +129,7 @@ public sealed class ServiceControl(
             {
                 var spec = RollbackTarget.Of(service, revision);
                 RollbackTarget.Check(view, service, spec);
-                return Revisions.Return(service, spec, new() { To = revision ?? service.History.Previous }, time.GetUtcNow());
+                return Revisions.Return(service, spec, new() { To = revision ?? service.History.Previous }, store.View.Now);
             },
             cancellation
         );
@@ -149,7 +149,7 @@ public sealed class ServiceControl(
                     );
                 }
 
-                return service.With(Canary.Released(service.Update, time.GetUtcNow()) with { IsPromoted = true });
+                return service.With(Canary.Released(service.Update, store.View.Now) with { IsPromoted = true });
             },
             cancellation
         );
@@ -200,7 +200,7 @@ public sealed class ServiceControl(
                     throw ControlException.FailedPrecondition($"service {service.Id} must be updated or rolled back first: {pause}");
                 }
 
-                var moves = RebalancePlan.Of(view, service, budget, time.GetUtcNow(), withVolumes);
+                var moves = RebalancePlan.Of(view, service, budget, store.View.Now, withVolumes);
                 var transaction = new StoreTransaction();
                 var volumes = new VolumeMap(view);
                 foreach (var record in moves.Where(_ => !dryRun).SelectMany(move => Begin(move, volumes)).DistinctBy(record => record.Id))
@@ -247,14 +247,14 @@ public sealed class ServiceControl(
             ? job with
             {
                 Iteration = job.Iteration + 1,
-                LastExecution = time.GetUtcNow(),
+                LastExecution = store.View.Now,
                 IsHeld = false,
             }
             : service.Job;
 
     private IEnumerable<IStoreObject> Begin(TaskMove move, VolumeMap volumes) =>
         volumes.Of(move.Task) is [var volume, ..]
-            ? VolumeControl.Move(volumes, volume, move.ToNodeId, time.GetUtcNow())
+            ? VolumeControl.Move(volumes, volume, move.ToNodeId, store.View.Now)
             : new[] { move.Task with { IsRelocating = true, IsProvisional = false } };
 
     private Task<Service> ChangeAsync(

@@ -56,7 +56,12 @@ internal sealed class AssignmentSet(string nodeId, NetworkTables tables, DrainTr
             Tasks = [.. tasks.Where(task => !_tasks.TryGetValue(task.Id, out var desired) || desired != task.DesiredState)],
             RemovedTasks = [.. _tasks.Keys.Where(id => !nextTasks.ContainsKey(id)).Order(StringComparer.Ordinal)],
             // Only labels can change, not the value.
-            Secrets = [.. secrets.Where(one => !_secrets.Contains(one.Id))],
+            Secrets =
+            [
+                .. secrets
+                    .Where(one => !_secrets.Contains(one.Id))
+                    .Select(secret => secret with { Meta = secret.Meta.WithTimes(view.TimeOfDay) }),
+            ],
             RemovedSecrets = [.. _secrets.Where(id => !nextSecrets.Contains(id)).Order(StringComparer.Ordinal)],
             Configs = [.. configs.Where(one => !_configs.Contains(one.Id))],
             RemovedConfigs = [.. _configs.Where(id => !nextConfigs.Contains(id)).Order(StringComparer.Ordinal)],

@@ -54,7 +54,7 @@ internal sealed class DispatcherTerm
         _drains = new DrainTracker(_sessions, time);
         _proxy = new ProxyFeed(store.View);
         _images = new ImageFeed(store.View);
-        _volumes = new VolumeFeed(store.View, time);
+        _volumes = new VolumeFeed(store.View);
         _clones = new CloneGuard(supervisor.Conditions, time);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
@@ -256,7 +256,7 @@ internal sealed class DispatcherTerm
                         RpcAddress = request.Address,
                         DataPathAddress = request.DataPathAddress,
                         Conditions = Checked(request.Conditions),
-                        Since = node.Status.State == NodeState.Down ? _time.GetUtcNow() : node.Status.Since,
+                        Since = node.Status.State == NodeState.Down ? _store.View.Now : node.Status.Since,
                         IsFlapping = node.Status.IsFlapping,
                         WasAwaited = node.Status.State == NodeState.Down ? node.Status.IsAwaited : node.Status.WasAwaited,
                         EndedContainers = EndedContainers(node, request),

@@ -84,7 +84,8 @@ internal sealed class NetworkTablesBuilder
 
     private void Add(StoreView view, Network network)
     {
-        var parts = new NetworkTableParts(network, (view.Cluster ?? new Cluster()).DataPathPort);
+        var displayed = network with { Meta = network.Meta.WithTimes(view.TimeOfDay) };
+        var parts = new NetworkTableParts(displayed, (view.Cluster ?? new Cluster()).DataPathPort);
         _networks[network.Id] = parts;
         if (network.Ingress)
         {

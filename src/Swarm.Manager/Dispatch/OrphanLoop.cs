@@ -69,7 +69,7 @@ internal sealed class OrphanLoop : ControlLoop
                     Status = task.Status with
                     {
                         State = TaskState.Orphaned,
-                        Timestamp = now,
+                        Timestamp = view.TimeOfDay(now),
                         Message = "orphaned",
                         Error = "the node is lost",
                         Obstacle = TaskObstacle.None,

@@ -13,7 +13,7 @@ internal static class StatusRules
     /// Returns the task with the reported status, or <c>null</c> if the report does not concern a task of the caller,
     /// is outdated or contains nothing new.
     /// </summary>
-    internal static SwarmTask? Apply(SwarmTask? task, string nodeId, TaskStatus reported)
+    internal static SwarmTask? Apply(SwarmTask? task, string nodeId, TaskStatus reported, DateTimeOffset now)
     {
         if (
             task is null
@@ -29,6 +29,7 @@ internal static class StatusRules
 
         var status = reported with
         {
+            ReportedAt = now,
             Message = Cut(reported.Message),
             Output = Cut(reported.Output),
             Obstacle = OlderTexts.ObstacleOf(reported),
@@ -44,8 +45,8 @@ internal static class StatusRules
             || status.Error != task.Status.Error
             || status.Obstacle != task.Status.Obstacle
             || status.Container != task.Status.Container;
-        var uptime = task.Status.IsUp ? task.Uptime + (status.Timestamp - task.Status.Timestamp) : task.Uptime;
-        return isNew ? task with { Status = status, Uptime = uptime } : null;
+        var sinceLast = task.Status.IsUp ? now - (task.Status.ReportedAt ?? task.Meta.UpdatedAt) : TimeSpan.Zero;
+        return isNew ? task with { Status = status, Uptime = status.Uptime ?? task.Uptime + sinceLast } : null;
     }
 
     private static bool IsReportedByAgents(TaskState state) =>

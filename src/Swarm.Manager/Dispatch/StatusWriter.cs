@@ -140,7 +140,7 @@ internal sealed partial class StatusWriter(IObjectStore store, ILogger logger)
             foreach (var update in report.Updates)
             {
                 var known = tasks.GetValueOrDefault(update.TaskId) ?? view.Tasks.Find(update.TaskId);
-                if (StatusRules.Apply(known, report.NodeId, update.Status) is { } updated)
+                if (StatusRules.Apply(known, report.NodeId, update.Status, view.Now) is { } updated)
                 {
                     tasks[update.TaskId] = updated;
                 }

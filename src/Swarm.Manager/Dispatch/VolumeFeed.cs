@@ -7,12 +7,12 @@ using Swarm.Store;
 namespace Swarm.Manager.Dispatch;
 
 /// <summary>Keeps the list of volumes that no node may prune, for all sessions of a term. One loop updates it.</summary>
-internal sealed class VolumeFeed(StoreView start, TimeProvider time)
+internal sealed class VolumeFeed(StoreView start)
 {
     private VolumeInputs _inputs = VolumeInputs.Of(start);
 
     /// <summary>The list. It keeps its instance while nothing changes.</summary>
-    internal ImmutableArray<UsedVolume> Current { get; private set; } = Departures.UsedVolumes(new DataInventory(start), time.GetUtcNow());
+    internal ImmutableArray<UsedVolume> Current { get; private set; } = Departures.UsedVolumes(new DataInventory(start), start.Now);
 
     /// <returns>Whether the list has changed.</returns>
     internal bool Update(StoreView view)
@@ -25,7 +25,7 @@ internal sealed class VolumeFeed(StoreView start, TimeProvider time)
         }
 
         _inputs = inputs;
-        var next = Departures.UsedVolumes(new DataInventory(view), time.GetUtcNow());
+        var next = Departures.UsedVolumes(new DataInventory(view), view.Now);
         var hasChanged = !next.SequenceEqual(Current);
         Current = hasChanged ? next : Current;
         return hasChanged;

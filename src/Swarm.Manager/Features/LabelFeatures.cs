@@ -29,7 +29,7 @@ public static class LabelFeatures
         new(spec => CronSettings.Of(spec))
         {
             Warn = (spec, before) => before is null ? CronSettings.WarningOf(spec) : null,
-            Lead = term => term.RunAsync(new CronLoop()),
+            Lead = term => term.RunAsync(new CronLoop(term.Time)),
         },
         new(spec => ScaleLabels.Parse(spec))
         {

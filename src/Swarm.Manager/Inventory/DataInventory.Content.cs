@@ -120,7 +120,7 @@ internal sealed partial class DataInventory
     private ImmutableArray<string> HoldersOf(string digest) => view.RegistryBlobs.Find(digest)?.Holders ?? [];
 
     private DateTimeOffset? BackupOf(IStoreObject record) =>
-        record.Meta.CreatedAt <= view.Cluster?.BackedUpAt ? view.Cluster.BackedUpAt : null;
+        view.TimeOfDay(record.Meta.CreatedAt) <= view.Cluster?.BackedUpAt ? view.Cluster.BackedUpAt : null;
 
     private IEnumerable<TaskSpec?> RunningSpecsOf(Service service)
     {

@@ -75,11 +75,11 @@ internal sealed partial class DataInventory(StoreView view)
             ),
         ];
 
-    private static IEnumerable<EarlierCopy> CopiesOf(ServiceVolume volume)
+    private IEnumerable<EarlierCopy> CopiesOf(ServiceVolume volume)
     {
         if (volume.Standby is { TakenAt: { } taken } standby)
         {
-            yield return new("standby", standby.NodeId, taken);
+            yield return new("standby", standby.NodeId, View.TimeOfDay(taken));
         }
 
         foreach (
@@ -88,7 +88,7 @@ internal sealed partial class DataInventory(StoreView view)
             )
         )
         {
-            yield return new("old copy", old.NodeId, old.ModifiedAt ?? old.SetAsideAt!.Value);
+            yield return new("old copy", old.NodeId, old.ModifiedAt ?? View.TimeOfDay(old.SetAsideAt!.Value));
         }
     }
 

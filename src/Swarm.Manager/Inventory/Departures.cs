@@ -51,7 +51,7 @@ internal static class Departures
         await store.WaitUntilAsync(IsFree, RemovalPatience, time, cancellation);
 
         bool IsFree(StoreView view) =>
-            UsedVolumes(new DataInventory(view), time.GetUtcNow()).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);
+            UsedVolumes(new DataInventory(view), view.Now).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);
     }
 
     /// <summary>Waits until a node that was just demoted has left the Raft group. If it was the leader, that takes an election.</summary>

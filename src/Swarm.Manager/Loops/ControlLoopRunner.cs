@@ -46,7 +46,7 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
 
             var batch = new ChangeBatch(limit, term);
             var begun = time.GetElapsedTime(start);
-            loop.Decide(view, batch, time.GetUtcNow(), begun);
+            loop.Decide(view, batch, view.Now, begun);
             if (!batch.IsEmpty)
             {
                 var result = await store.CommitAsync(batch.Transaction, cancellation);

@@ -38,7 +38,9 @@ public static class ClusterRecovery
             .. view.Volumes,
             .. view.RegistryTags,
         ];
-        return records.Where(record => record.Meta.UpdatedAt < before).Max(record => (DateTimeOffset?)record.Meta.UpdatedAt);
+        return view.TimeOfDay(
+            records.Select(record => (DateTimeOffset?)record.Meta.UpdatedAt).Where(at => view.TimeOfDay(at) < before).Max()
+        );
     }
 
     /// <param name="began">A time before the survivor began to lead.</param>

@@ -45,14 +45,12 @@ public static class RemovedNodes
     internal static Cluster Add(Cluster cluster, string nodeId, DateTimeOffset now)
     {
         var retention = cluster.Spec.NodeCertExpiry > MinRetention ? cluster.Spec.NodeCertExpiry : MinRetention;
-        // This manager may have started before its clock was set. The cluster's record cannot be from the future.
-        var from = now > cluster.Meta.UpdatedAt ? now : cluster.Meta.UpdatedAt;
         var kept = cluster.RemovedNodes.Where(removed => removed.Until > now && removed.NodeId != nodeId);
         return cluster with
         {
             RemovedNodes =
             [
-                .. kept.Append(new RemovedNode { NodeId = nodeId, Until = from + retention })
+                .. kept.Append(new RemovedNode { NodeId = nodeId, Until = now + retention })
                     .OrderByDescending(removed => removed.Until)
                     .Take(Thresholds.Current.RemovedNodes),
             ],

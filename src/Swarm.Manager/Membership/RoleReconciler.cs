@@ -221,7 +221,7 @@ public sealed class RoleReconciler(
             return true;
         }
 
-        var revoked = removed.Aggregate(cluster, (record, id) => RemovedNodes.Add(record, id, time.GetUtcNow()));
+        var revoked = removed.Aggregate(cluster, (record, id) => RemovedNodes.Add(record, id, store.View.Now));
         return (await store.CommitAsync(new StoreTransaction().Update(revoked), cancellation)).IsCommitted;
     }
 }

@@ -39,7 +39,7 @@ internal static class SingleRun
     private static string? ReasonToStop(ServicePass pass, SwarmTask task)
     {
         var patience = task.Status.State == TaskState.Ready ? AttachTime : PrepareTime;
-        if (task.DesiredState == TaskState.Ready && pass.HasExpired(task.Meta.UpdatedAt, patience))
+        if (task.DesiredState == TaskState.Ready && pass.HasPassed(task.Meta.UpdatedAt, patience))
         {
             return StopReasons.NotStarted;
         }
@@ -49,10 +49,8 @@ internal static class SingleRun
         {
             _ when task.Status.State < TaskState.Assigned => null,
             _ when MoveGate.Stops(pass, task) => StopReasons.VolumeMove,
-            { Status.State: NodeState.Down } node when pass.HasExpired(node.Meta.UpdatedAt, NodeHealth.Patience) => StopReasons.Silent(
-                node
-            ),
-            { Status.State: not NodeState.Disconnected, DrainedAt: { } since } when !pass.HasExpired(since, drainTime) => null,
+            { Status.State: NodeState.Down } node when pass.HasPassed(node.Meta.UpdatedAt, NodeHealth.Patience) => StopReasons.Silent(node),
+            { Status.State: not NodeState.Disconnected, DrainedAt: { } since } when !pass.HasPassed(since, drainTime) => null,
             var node => StopReasons.Of(node),
         };
     }

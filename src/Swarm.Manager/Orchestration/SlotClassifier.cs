@@ -118,10 +118,10 @@ internal static class SlotClassifier
     }
 
     private static bool IsOverdue(ServicePass pass, Node node) =>
-        pass.HasExpired(NodeHealth.UnsuitableSince(node), Deadlines.OfDrain(pass.Service.Spec));
+        pass.HasPassed(NodeHealth.UnsuitableSince(node), Deadlines.OfDrain(pass.Service.Spec));
 
     private static bool HasSearched(ServicePass pass, Node node, SwarmTask successor) =>
-        pass.HasExpired(NodeHealth.UnsuitableSince(node), SearchTime) && pass.HasPassed(successor.Meta.CreatedAt, SearchTime);
+        pass.HasPassed(NodeHealth.UnsuitableSince(node), SearchTime) && pass.HasPassed(successor.Meta.CreatedAt, SearchTime);
 
     private static (SlotCondition, string) BySpec(ServicePass pass, Slot slot, SwarmTask holder)
     {

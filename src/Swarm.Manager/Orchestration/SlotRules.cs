@@ -126,7 +126,7 @@ internal static class SlotRules
         }
     }
 
-    /// <summary>The restart delay counts from the first replacement, by the managers' clock: those of nodes may differ.</summary>
+    /// <summary>The restart delay counts from the first replacement.</summary>
     private static bool HasWaited(ServicePass pass, Slot slot, SwarmTask waiting)
     {
         var earlier = slot.Holders.Where(task => task.DesiredState > TaskState.Running);

@@ -10,8 +10,12 @@ namespace Swarm.Manager.Registry;
 /// The repositories of the cluster's registry: which blobs, manifests and tags each contains. Every change is one
 /// transaction.
 /// </summary>
-public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
+public sealed class RegistryCatalog(IObjectStore store)
 {
+    /// <summary>For older programs. The time comes from the store.</summary>
+    public RegistryCatalog(IObjectStore store, TimeProvider time)
+        : this(store) { }
+
     /// <summary>
     /// How long a repository keeps a blob that no manifest uses, because the push that needs it may still be running.
     /// </summary>
@@ -152,7 +156,7 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         view.RegistryBlobs.Find(digest)?.LinkOf(repository) is { } link && IsOld(link);
 
     /// <summary>Returns whether a push that relies on the manifest must renew it with <see cref="TryRenewAsync"/>.</summary>
-    public bool IsOld(RegistryManifest manifest) => time.GetUtcNow() - manifest.Meta.UpdatedAt > RegistryGarbage.UntaggedLifetime / 2;
+    public bool IsOld(RegistryManifest manifest) => store.View.Now - manifest.Meta.UpdatedAt > RegistryGarbage.UntaggedLifetime / 2;
 
     /// <summary>Restarts the time for which a manifest is kept. Returns false if it has been removed.</summary>
     public Task<bool> TryRenewAsync(RegistryManifest manifest, CancellationToken cancellation) =>
@@ -384,12 +388,9 @@ public sealed class RegistryCatalog(IObjectStore store, TimeProvider time)
         var others = blob.Repositories.RemoveAll(one => one.Repository == link.Repository);
         return blob with
         {
-            Repositories =
-            [
-                .. others.Add(link with { LinkedAt = time.GetUtcNow() }).OrderBy(one => one.Repository, StringComparer.Ordinal),
-            ],
+            Repositories = [.. others.Add(link with { LinkedAt = store.View.Now }).OrderBy(one => one.Repository, StringComparer.Ordinal)],
         };
     }
 
-    private bool IsOld(RepositoryLink link) => time.GetUtcNow() - link.LinkedAt > UnusedLifetime / 2;
+    private bool IsOld(RepositoryLink link) => store.View.Now - link.LinkedAt > UnusedLifetime / 2;
 }

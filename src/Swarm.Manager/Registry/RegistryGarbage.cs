@@ -30,7 +30,7 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
     /// <param name="view">The state to decide on. A deletion fails if its object has changed since.</param>
     internal async Task CollectAsync(StoreView view, CancellationToken cancellation)
     {
-        var now = time.GetUtcNow();
+        var now = view.Now;
         var inUse = new DataInventory(view).NeededManifests();
         var unneeded = UnneededManifests(view, inUse, now)
             .Concat(MirrorEviction.Choose(view, inUse, now))

@@ -47,7 +47,7 @@ internal sealed partial class SchedulingLoop
                     InheritedVolumes = anonymous?.Node.Id == node.Id ? anonymous.Volumes.Mounts : "",
                     NeedsItsFiles = service?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
                 };
-                Assign(bound, node, batch, now);
+                Assign(bound, node, batch, view.TimeOfDay(now));
                 foreach (var volume in volumes)
                 {
                     batch.Transaction.Update(volume);

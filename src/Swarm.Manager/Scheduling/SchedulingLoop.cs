@@ -141,13 +141,13 @@ internal sealed partial class SchedulingLoop : ControlLoop
 
             if (placed < unused.Count)
             {
-                Assign(task, unused[placed++], batch, now);
+                Assign(task, unused[placed++], batch, view.TimeOfDay(now));
                 continue;
             }
 
             if (explanation is null && Next(spread ??= new Spread(first, BranchesFor(first), filters, now), filters) is { } node)
             {
-                spread.Take(_ => Assign(task, node, batch, now));
+                spread.Take(_ => Assign(task, node, batch, view.TimeOfDay(now)));
                 continue;
             }
 
@@ -192,7 +192,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         return null;
     }
 
-    private void Assign(SwarmTask task, NodeInfo node, ChangeBatch batch, DateTimeOffset now)
+    private void Assign(SwarmTask task, NodeInfo node, ChangeBatch batch, DateTimeOffset timeOfDay)
     {
         var assigned = task with
         {
@@ -201,7 +201,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
             Status = task.Status with
             {
                 State = TaskState.Assigned,
-                Timestamp = now,
+                Timestamp = timeOfDay,
                 Message = "scheduler assigned task to node",
                 Error = "",
                 Obstacle = TaskObstacle.None,

@@ -22,7 +22,6 @@ internal sealed partial class Mirrors(
     RegistryCatalog catalog,
     RegistryStorage storage,
     BlobWriter writer,
-    TimeProvider time,
     ILogger<Mirrors> logger
 ) : IDisposable
 {
@@ -138,7 +137,7 @@ internal sealed partial class Mirrors(
         var checkedAt = RegistryCatalog.IsDigest(reference)
             ? RegistryCatalog.FindManifest(view, repository, reference)?.Meta.UpdatedAt
             : view.RegistryTags.Find(RegistryTag.IdOf(repository, reference))?.Meta.UpdatedAt;
-        return time.GetUtcNow() - checkedAt < TagLifetime;
+        return view.Now - checkedAt < TagLifetime;
     }
 
     private async Task<RegistryRepository> ConnectAsync(string repository, CancellationToken cancellation)

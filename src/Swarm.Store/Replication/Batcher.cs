@@ -67,17 +67,9 @@ internal sealed class Batcher : IAsyncDisposable
             CommitResult[]? results = null;
             try
             {
-                var entry = Codec.Serialize(
-                    new LogBatch
-                    {
-                        Time = _time.GetUtcNow(),
-                        Proposer = _consensus.NodeId,
-                        Transactions = [.. batch.Select(queued => queued.Transaction)],
-                        Owners = [.. batch.Select(queued => queued.Owner)],
-                    }
-                );
+                var entry = Codec.Serialize(EntryOf(batch));
                 outcome = await _consensus.ProposeAsync(entry, batch[0].Term, _lifetime.Token);
-                results = outcome.Status == ProposeStatus.Committed ? _state.TakeResults(outcome.Index) : null;
+                results = outcome.Status == ProposeStatus.Committed ? _state.TakeResults(outcome.Index)?[^batch.Count..] : null;
                 Latency.Record(_time.GetElapsedTime(begun));
             }
             finally
@@ -86,6 +78,19 @@ internal sealed class Batcher : IAsyncDisposable
                 Complete(batch, outcome, results);
             }
         }
+    }
+
+    private LogBatch EntryOf(List<Queued> batch)
+    {
+        var (now, step) = _state.Tables.View.NextEntry();
+        LogTransaction[] own = step is null ? [] : [new() { Changes = [.. step.Changes] }];
+        return new LogBatch
+        {
+            Time = now,
+            Proposer = _consensus.NodeId,
+            Transactions = [.. own, .. batch.Select(queued => queued.Transaction)],
+            Owners = [.. own.Select(_ => TransactionOwner.None), .. batch.Select(queued => queued.Owner)],
+        };
     }
 
     /// <summary>Completes all transactions of a batch, even if their callers no longer wait.</summary>

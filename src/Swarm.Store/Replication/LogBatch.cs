@@ -8,7 +8,7 @@ namespace Swarm.Store.Replication;
 [MessagePackObject]
 public sealed record LogBatch : VersionedRecord
 {
-    /// <summary>The proposer's clock. Every replica stamps the records with this time.</summary>
+    /// <summary>The store's time, as the proposer knows it. Every replica stamps the records with it.</summary>
     [Key(0)]
     public DateTimeOffset Time { get; init; }
 

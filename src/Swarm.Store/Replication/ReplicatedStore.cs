@@ -44,13 +44,14 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
     /// <param name="createConsensus">Creates the consensus for the given state. The store owns and disposes it.</param>
     public ReplicatedStore(string nodeId, Func<IReplicatedState, IConsensus> createConsensus, IPeerTransport transport, TimeProvider time)
     {
-        _state = new StoreState(nodeId, time.GetUtcNow().Ticks);
+        _state = new StoreState(nodeId, time.GetUtcNow().Ticks, time);
         _transport = transport;
         _consensus = createConsensus(_state);
         _time = time;
         _batcher = new Batcher(_consensus, _state, time);
         _forwarder = new Forwarder(_consensus, transport, time);
         Comparison = new StateComparison(_state, _consensus, transport, time);
+        Timekeeper = new Timekeeper(this, time);
         _consensus.LeadershipChanged += OnLeadershipChanged;
     }
 
@@ -62,6 +63,8 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
     public IConsensus Consensus => _consensus;
 
     internal StateComparison Comparison { get; }
+
+    internal Timekeeper Timekeeper { get; }
 
     public string? Fault => _consensus.Fault;
 
@@ -80,6 +83,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
             try
             {
                 await _consensus.ReadBarrierAsync(linked.Token);
+                await Timekeeper.FollowAsync(linked.Token);
                 return View;
             }
             catch (NoLeaderException) when (!linked.IsCancellationRequested)
@@ -144,17 +148,23 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
             return _consensus.Members;
         }
 
+        var answer = await AskAsync(leader, cancellation);
+        return answer?.Members.Select(member => member.ToMember()).ToList() ?? _consensus.Members;
+    }
+
+    internal async Task<MembersAnswer?> AskAsync(string leader, CancellationToken cancellation)
+    {
         using var timer = new CancellationTokenSource(_consensus.WithElection(ReadTimeout), _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
             var answer = await _transport.CallAsync(leader, new[] { MembersAnswer.Kind }, linked.Token);
-            return [.. Codec.Deserialize<MembersAnswer>(answer).Members.Select(member => member.ToMember())];
+            return Codec.Deserialize<MembersAnswer>(answer);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             // The leader is unreachable, or runs a version without this request.
-            return _consensus.Members;
+            return null;
         }
     }
 
@@ -199,7 +209,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
 
         if (request.Span[0] == MembersAnswer.Kind)
         {
-            return Codec.Serialize(MembersAnswer.Of(_consensus.Members));
+            return Codec.Serialize(MembersAnswer.Of(_consensus.Members) with { Time = View.Now });
         }
 
         if (request.Span[0] == StateComparison.Kind)
@@ -310,6 +320,11 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         if (leadership.LeaderId is { } leader)
         {
             _forwarder.OnLeaderChanged(leader);
+        }
+
+        if (leadership.IsLeader)
+        {
+            Timekeeper.BeginTerm();
         }
 
         lock (_watchersLock)

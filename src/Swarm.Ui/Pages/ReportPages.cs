@@ -19,7 +19,7 @@ internal static class ReportPages
             [.. snapshot.View.Configs.Where(IsReport).OrderByDescending(report => report.Meta.CreatedAt)],
             $"There are no reports.",
             ("Report", report => Html.Of($"""<a href="reports/{report.Annotations.Name}">{report.Annotations.Name}</a>""")),
-            ("Added", report => Time(report.Meta.CreatedAt)),
+            ("Added", report => Time(snapshot.View.TimeOfDay(report.Meta.CreatedAt))),
             ("Note", report => Text(report.Annotations.Labels[Label]))
         );
         return $"""

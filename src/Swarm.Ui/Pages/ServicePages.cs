@@ -1,6 +1,7 @@
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
 using Swarm.Model;
+using Swarm.Store;
 using static Swarm.Ui.Pages.Parts;
 using static Swarm.Ui.Pages.ServiceSettings;
 using Service = Swarm.Model.Service;
@@ -99,13 +100,13 @@ internal static class ServicePages
             ("Previous image", Text(previous == image ? "" : previous)),
             ("Addresses", Text(SiteLabels.Find(service.Spec) is { } site ? string.Join(", ", site.Addresses) : "")),
             ("Ports", Lines(PortsOf(service.Endpoint.Ports))),
-            ("Last update", service.UpdateStatus is { } update ? UpdateOf(update, service.Update) : Html.Empty)
+            ("Last update", service.UpdateStatus is { } update ? UpdateOf(snapshot.View, update, service.Update) : Html.Empty)
         );
         return $"""
             {facts}
             <p class="actions">{(isReadOnly ? Html.Empty : ClusterActions.LinksOf(service))}</p>
             <h2>Tasks</h2>{TasksOf(snapshot, service, isReadOnly)}
-            <h2>History</h2>{HistoryOf(service, isReadOnly)}
+            <h2>History</h2>{HistoryOf(snapshot.View, service, isReadOnly)}
             <div class="halves">
             <section><h2>Timeline</h2>{Timeline.Of(snapshot.View, service)}</section>
             <section><h2>Settings</h2>{ServiceSettings.Of(snapshot.View, service.Spec, isReadOnly)}</section>
@@ -113,9 +114,9 @@ internal static class ServicePages
             """;
     }
 
-    private static Html HistoryOf(Service service, bool isReadOnly) =>
+    private static Html HistoryOf(StoreView view, Service service, bool isReadOnly) =>
         Table<Api.Wire.ServiceRevision>(
-            [.. Api.Services.RevisionEndpoints.HistoryOf(service).Reverse()],
+            [.. Api.Services.RevisionEndpoints.HistoryOf(view, service).Reverse()],
             Html.Empty,
             ("Revision", revision => Text(revision.Current ? $"{revision.Revision} (current)" : $"{revision.Revision}")),
             ("Created", revision => Time(revision.CreatedAt)),
@@ -177,7 +178,7 @@ internal static class ServicePages
     private static Html Replicas(ServiceOverview service) =>
         $"""<span class="{(service.Running < service.Desired ? "busy" : "good")}">{service.Running}/{service.Desired}</span>""";
 
-    private static Html UpdateOf(Model.UpdateStatus update, ServiceUpdate? record)
+    private static Html UpdateOf(StoreView view, Model.UpdateStatus update, ServiceUpdate? record)
     {
         var tone = update.State switch
         {
@@ -186,7 +187,7 @@ internal static class ServicePages
             UpdateState.RollbackCompleted when record is { Cause: UpdateCause.None, FailedSlots.IsEmpty: true } => "good",
             _ => "bad",
         };
-        return $"""<span class="{tone}">{update.Message}</span> {Time(update.CompletedAt ?? update.StartedAt)}""";
+        return $"""<span class="{tone}">{update.Message}</span> {Time(view.TimeOfDay(update.CompletedAt ?? update.StartedAt))}""";
     }
 
     internal static string NameOf(SwarmTask task) => task.Slot > 0 ? $"{task.ServiceName}.{task.Slot}" : task.ServiceName;

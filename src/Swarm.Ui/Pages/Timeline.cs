@@ -20,7 +20,7 @@ internal static class Timeline
             .OrderBy(entry => entry.At)
             .Reverse()
             .Take(MaxEntries)
-            .Select(entry => Html.Of($"<li><time>{Time(entry.At)}</time><span>{entry.Text}</span></li>"));
+            .Select(entry => Html.Of($"<li><time>{Time(view.TimeOfDay(entry.At))}</time><span>{entry.Text}</span></li>"));
         return $"""<ol class="timeline">{items}</ol>{More(entries.Count - MaxEntries)}""";
     }
 
@@ -53,7 +53,7 @@ internal static class Timeline
             {
                 var place = view.Nodes.Find(task.NodeId) is { } node ? $" on {node.Description.Hostname}" : "";
                 yield return new(
-                    status.Timestamp,
+                    task.Status.ReportedAt ?? task.Meta.UpdatedAt,
                     $"{name} {State(Word(status.State))}{place}{(status.Error.Length > 0 ? ": " + status.Cause : "")}"
                 );
             }

@@ -15,11 +15,11 @@ public sealed class JsonCacheTests
     {
         var records = Enumerable.Range(0, count).Select(index => new Service { ID = $"<é\"{index}>" }).ToList();
         var described = 0;
-        var cache = new JsonCache<Service, Service>(Describe, SwarmJson.Default.Service);
+        var cache = new JsonCache<Service, Service>(SwarmJson.Default.Service);
         var expected = await AnswerAsync(context => context.WriteJsonAsync(records, SwarmJson.Default.IReadOnlyListService));
 
-        Assert.Equal(expected, await AnswerAsync(context => cache.WriteListAsync(context, records)));
-        Assert.Equal(expected, await AnswerAsync(context => cache.WriteListAsync(context, records)));
+        Assert.Equal(expected, await AnswerAsync(context => cache.WriteListAsync(context, records, Describe)));
+        Assert.Equal(expected, await AnswerAsync(context => cache.WriteListAsync(context, records, Describe)));
         Assert.Equal(count, described);
 
         Service Describe(Service record)

@@ -14,6 +14,11 @@ internal sealed class ScriptedLab : IAsyncDisposable
 
     public bool HasRealThresholds { get; init; }
 
+    public bool HasClocks { get; init; }
+
+    /// <summary>The program of the daemons, until they are restarted with another.</summary>
+    public string Daemon { get; init; } = LabFixture.Binary;
+
     public string Folder { get; } = Directory.CreateTempSubdirectory("swarm-data-").FullName;
 
     public LabApi Lab { get; private set; } = null!;
@@ -24,11 +29,17 @@ internal sealed class ScriptedLab : IAsyncDisposable
     /// <summary>Starts new machines, in place of any earlier ones.</summary>
     public async Task UpAsync(int managers, int workers, long? diskBytes = null)
     {
+        if (HasClocks)
+        {
+            Testing.Requires.Programs("faketime");
+        }
+
         await DownAsync();
         var options = new LabOptions
         {
             Name = Name,
-            Binary = LabFixture.Binary,
+            Binary = Daemon,
+            Clocks = HasClocks,
             Managers = managers,
             Workers = workers,
             Offline = true,

@@ -75,7 +75,7 @@ public sealed class SessionTests
             NodeId = "n1",
             Status = new() { State = TaskState.Assigned },
         };
-        var failed = StatusRules.Apply(task, "n1", new() { State = TaskState.Failed, Error = "a\e[2J" });
+        var failed = StatusRules.Apply(task, "n1", new() { State = TaskState.Failed, Error = "a\e[2J" }, default);
         Assert.Equal("a [2J", failed!.Status.Error);
     }
 

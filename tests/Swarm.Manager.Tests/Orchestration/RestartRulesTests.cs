@@ -12,12 +12,12 @@ public sealed class RestartRulesTests
     {
         var first = new SwarmTask
         {
-            Status = new() { State = TaskState.Failed, Timestamp = DateTimeOffset.UnixEpoch },
+            Status = new() { State = TaskState.Failed, ReportedAt = DateTimeOffset.UnixEpoch },
         };
         var second = first with
         {
             Restarts = 1,
-            Status = first.Status with { Timestamp = DateTimeOffset.UnixEpoch.AddSeconds(secondsApart) },
+            Status = first.Status with { ReportedAt = DateTimeOffset.UnixEpoch.AddSeconds(secondsApart) },
         };
         Assert.Equal(isAllowed, RestartRules.Allows(new() { MaxAttempts = 1, Window = TimeSpan.FromMinutes(1) }, second, [first, second]));
     }

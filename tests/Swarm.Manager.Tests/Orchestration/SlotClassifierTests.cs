@@ -75,7 +75,7 @@ public sealed class SlotClassifierTests
         Assert.Equal("rebalance in progress", _cluster.Service.UpdateStatus!.Message);
     }
 
-    private DateTimeOffset Now => _cluster.Loops.Time.GetUtcNow();
+    private DateTimeOffset Now => _cluster.Loops.View.Now;
 
     private SlotState After(ServiceMode mode, string events)
     {

@@ -56,7 +56,8 @@ public sealed class ObstacleTests
                 State = state,
                 Message = message,
                 Error = error,
-            }
+            },
+            default
         );
 
         Assert.Equal(expected, stored!.Status.Obstacle);

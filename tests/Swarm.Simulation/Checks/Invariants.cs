@@ -123,7 +123,7 @@ public sealed class Invariants(SimulatedCluster world)
                     && other.Slot == task.Slot
                     && (task.Slot > 0 || other.NodeId == nodeId)
                     && other.Status.State == TaskState.Complete
-                    && other.Meta.UpdatedAt + Grace < world.Time.GetUtcNow()
+                    && other.Meta.UpdatedAt + Grace < world.Store.View.Now
                 );
             Require(
                 done is null,

@@ -71,7 +71,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
     /// </summary>
     private bool IsDown(StoreView view, Service service, List<SwarmTask> slot)
     {
-        var now = world.Time.GetUtcNow();
+        var now = world.Store.View.Now;
         return !slot.Exists(task => task is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running })
             && !slot.Exists(task =>
                 task.Status.State is TaskState.Failed or TaskState.Rejected or TaskState.Complete or TaskState.Orphaned

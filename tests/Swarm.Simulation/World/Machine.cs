@@ -14,7 +14,7 @@ public sealed class Machine
     {
         _world = world;
         Id = Hostname = id;
-        Conditions = new ConditionBoard(world.Time);
+        Conditions = new ConditionBoard(world.Clocks.Of(() => id));
         Link = new Link(world, id);
         Executor = new ScriptedExecutor(world, id);
         Networks = new ScriptedNetworks(world);
@@ -52,7 +52,7 @@ public sealed class Machine
             Networks,
             Journal,
             () => $"{Id}:2377",
-            _world.Time,
+            _world.Clocks.Of(() => Id),
             _world.Random,
             NullLoggerFactory.Instance
         )

@@ -9,9 +9,14 @@ namespace Swarm.Simulation.World;
 /// <summary>Changes services and nodes through the same code as the API, so that it is refused what a user is refused.</summary>
 internal sealed class Operator(SimulatedCluster world)
 {
-    private readonly ServiceControl _services = new(world.Store, new IdSource(world.Random), new ServiceValidation(_ => null), world.Time);
+    private readonly ServiceControl _services = new(
+        world.Store,
+        new IdSource(world.Random),
+        new ServiceValidation(_ => null),
+        world.RequestClock
+    );
     private readonly PayloadControl _secrets = new(world.Store, new IdSource(world.Random), PayloadKind.Secret);
-    private readonly NodeControl _nodes = new(world.Store, world.Time);
+    private readonly NodeControl _nodes = new(world.Store, world.RequestClock);
 
     internal static ServiceSpec WithImage(ServiceSpec spec, string image) =>
         spec with
@@ -70,7 +75,7 @@ internal sealed class Operator(SimulatedCluster world)
     internal void AddReceiver(string name, string kind) =>
         SetAlerts(alerts => alerts.AddAsync(name, kind, $"http://{name}.invalid/topic", default));
 
-    internal void SetAlerts(Func<AlertControl, Task> request) => Request(() => request(new AlertControl(world.Store, world.Time)));
+    internal void SetAlerts(Func<AlertControl, Task> request) => Request(() => request(new AlertControl(world.Store, world.RequestClock)));
 
     internal void RemoveSecret(string name) => Request(() => _secrets.RemoveAsync(name, default));
 

@@ -28,7 +28,8 @@ public sealed class SimulatedCluster
     public SimulatedCluster(int seed, int machines, Scenario scenario, Func<IObjectStore, TimeProvider, LeaderOutside>? outside = null)
     {
         Random = new Random(seed);
-        Store = new MemoryStore(Time);
+        Clocks = new MachineClocks(Time, seed);
+        Store = new MemoryStore(Clocks.Of(() => LeaderName ?? ""));
         Checks = new Invariants(this);
         for (var i = 0; i < machines; i++)
         {
@@ -63,14 +64,16 @@ public sealed class SimulatedCluster
             for (var i = 0; i < Managers; i++)
             {
                 var store = new SimulatedStore(Store, this, i);
-                var dispatcher = new Dispatcher(store, Time, Random, NullLoggerFactory.Instance);
+                var name = $"manager{i}";
+                var clock = Clocks.Of(() => name);
+                var dispatcher = new Dispatcher(store, clock, Random, NullLoggerFactory.Instance);
                 _dispatchers.Add(dispatcher);
                 Track(
                     $"manager {i}",
-                    new ManagerLoops(store, dispatcher, Time, Random, NullLoggerFactory.Instance)
+                    new ManagerLoops(store, dispatcher, clock, Random, NullLoggerFactory.Instance)
                     {
                         Volumes = Dial,
-                        Outside = outside?.Invoke(store, Time),
+                        Outside = outside?.Invoke(store, clock),
                     }.RunAsync(CancellationToken.None)
                 );
             }
@@ -81,9 +84,14 @@ public sealed class SimulatedCluster
 
     public SimulatedTime Time => _scheduler.Time;
 
+    public MachineClocks Clocks { get; }
+
+    /// <summary>The clock of the manager that gets the users' requests.</summary>
+    public TimeProvider RequestClock => Clocks.Of(() => "manager1");
+
     public MemoryStore Store { get; }
 
-    public VolumeControl Volumes => new(Store, Dial, Time);
+    public VolumeControl Volumes => new(Store, Dial, RequestClock);
 
     public Invariants Checks { get; }
 

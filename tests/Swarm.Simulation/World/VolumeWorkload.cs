@@ -46,7 +46,7 @@ internal sealed class VolumeWorkload(SimulatedCluster world, Action<string, Acti
     internal static void Deploy(SimulatedCluster world, ServiceSpec spec) =>
         world.Write(
             world.Store.View.Services.FindByName(spec.Annotations.Name) is { } old
-                ? new StoreTransaction().Update(Revisions.Change(OlderServices.Adopted(old), spec, author: "", world.Time.GetUtcNow()))
+                ? new StoreTransaction().Update(Revisions.Change(OlderServices.Adopted(old), spec, author: "", world.Store.View.Now))
                 : new StoreTransaction().Create(new Service { Id = Ids.New(world.Random), Spec = spec })
         );
 

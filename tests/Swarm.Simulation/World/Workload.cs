@@ -264,7 +264,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
             }
 
             var asked = change(service);
-            var changed = Revisions.Change(OlderServices.Adopted(service), asked.Spec, author: "", world.Time.GetUtcNow());
+            var changed = Revisions.Change(OlderServices.Adopted(service), asked.Spec, author: "", world.Store.View.Now);
             Do($"{what} {service.Spec.Annotations.Name}", () =>
                 world.Write(new StoreTransaction().Update(changed with { Job = asked.Job }))
             );

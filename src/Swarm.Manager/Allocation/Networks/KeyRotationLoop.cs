@@ -37,13 +37,7 @@ internal sealed class KeyRotationLoop : ControlLoop
             return;
         }
 
-        if (keys.Since > now)
-        {
-            // The clock of the previous writer was ahead. Without this correction, the key would stay in use that much
-            // longer.
-            batch.Update(network with { Keys = keys with { Since = now } });
-        }
-        else if (now - keys.Since >= KeyRotation.Period)
+        if (now - keys.Since >= KeyRotation.Period)
         {
             batch.Update(network with { Keys = KeyRotation.Next(keys, now) });
         }

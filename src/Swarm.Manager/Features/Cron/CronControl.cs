@@ -46,7 +46,7 @@ public sealed class CronControl(IObjectStore store, TimeProvider time)
                 var run = pass.Request(new CronRun { DueAt = now, IsManual = true });
                 return run.State == CronRunState.Skipped
                     ? throw new ControlException(409, $"service {service.Spec.Annotations.Name} cannot run now: {run.Message}")
-                    : (new StoreTransaction().Update(pass.Service), run);
+                    : (new StoreTransaction().Update(pass.Service), run.WithTimes(view.TimeOfDay));
             },
             nameTaken: null,
             cancellation
@@ -89,6 +89,12 @@ public sealed class CronControl(IObjectStore store, TimeProvider time)
                 }
                 : run
         );
-        return new CronReport(service, settings, next, [.. runs.OrderBy(run => run.DueAt)], problem);
+        return new CronReport(
+            service,
+            settings,
+            next,
+            [.. runs.OrderBy(run => run.DueAt).Select(run => run.WithTimes(view.TimeOfDay))],
+            problem
+        );
     }
 }

@@ -9,7 +9,7 @@ namespace Swarm.Manager.Cron;
 /// Starts and ends the runs of services with a schedule. A run, its entry in the history and the time up to which the
 /// schedule is handled are one write to the service, so a new leader neither repeats nor loses a run.
 /// </summary>
-internal sealed class CronLoop : ControlLoop
+internal sealed class CronLoop(TimeProvider time) : ControlLoop
 {
     /// <summary>Maximum time between two looks at the wall clock, which may jump while the monotonic clock does not.</summary>
     internal static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
@@ -65,7 +65,7 @@ internal sealed class CronLoop : ControlLoop
             return;
         }
 
-        var (decided, next) = Decide(view, service, now);
+        var (decided, next) = Decide(view, service);
         if (decided != service && !batch.Update(decided))
         {
             // The batch is full, and the caller marks this key again.
@@ -73,12 +73,12 @@ internal sealed class CronLoop : ControlLoop
             return;
         }
 
-        MarkIn(_wakeUps[id] = $"{id}{Separator}{_wakeUpCount++}", next - now is { } wait && wait < MaxWait ? wait : MaxWait);
+        MarkIn(_wakeUps[id] = $"{id}{Separator}{_wakeUpCount++}", next is { } wait && wait < MaxWait ? wait : MaxWait);
     }
 
     private static bool IsRelevant(Service service) => service.Cron is not null || CronSettings.IsScheduled(service.Spec);
 
-    private static (Service Service, DateTimeOffset? Next) Decide(StoreView view, Service service, DateTimeOffset now)
+    private (Service Service, TimeSpan? Next) Decide(StoreView view, Service service)
     {
         CronSettings? settings;
         try
@@ -96,7 +96,7 @@ internal sealed class CronLoop : ControlLoop
             return (service with { Cron = null }, null);
         }
 
-        var pass = new CronPass(view, service, settings, now);
+        var pass = new CronPass(view, service, settings, time.GetUtcNow());
         pass.FollowSchedule();
         return (pass.Service, pass.NextDecision);
     }

@@ -14,23 +14,26 @@ internal sealed class CronPass
     internal static readonly TimeSpan MaxSetback = TimeSpan.FromHours(3);
 
     private readonly CronSettings _settings;
-    private readonly DateTimeOffset _now;
+
+    /// <summary>Runs are due by the time of day. They start, end and time out by the store's time.</summary>
+    private readonly DateTimeOffset _timeOfDay,
+        _now;
 
     /// <summary>Brings the history up to date with the service and its tasks.</summary>
-    internal CronPass(StoreView view, Service service, CronSettings settings, DateTimeOffset now)
+    internal CronPass(StoreView view, Service service, CronSettings settings, DateTimeOffset timeOfDay)
     {
-        (Service, _settings, _now) = (service, settings, now);
+        (Service, _settings, _timeOfDay, _now) = (service, settings, timeOfDay, view.Now);
         var schedule = $"{settings.Expression} {settings.Zone.Id}";
         if (service.Cron?.Schedule != schedule)
         {
             // A new schedule applies from the request that set it.
-            var since = service.Meta.UpdatedAt < now ? service.Meta.UpdatedAt : now;
+            var since = new[] { view.TimeOfDay(service.Meta.UpdatedAt), timeOfDay }.Min();
             Status = (service.Cron ?? new CronStatus()) with { Schedule = schedule, HandledUntil = since };
         }
 
-        if (Status.HandledUntil - now > MaxSetback)
+        if (Status.HandledUntil - timeOfDay > MaxSetback)
         {
-            Status = Status with { HandledUntil = now };
+            Status = Status with { HandledUntil = timeOfDay };
         }
 
         if (Status.Problem.Length > 0)
@@ -48,7 +51,7 @@ internal sealed class CronPass
             // A forced update has started the job, or it got its schedule later.
             var started = new CronRun
             {
-                DueAt = job.LastExecution,
+                DueAt = view.TimeOfDay(job.LastExecution),
                 StartedAt = job.LastExecution,
                 Iteration = job.Iteration,
             };
@@ -58,8 +61,9 @@ internal sealed class CronPass
 
     internal Service Service { get; private set; }
 
-    /// <summary>When the next run is due or the current one times out.</summary>
-    internal DateTimeOffset? NextDecision => new[] { _settings.After(Status.HandledUntil), Running?.StartedAt + _settings.Timeout }.Min();
+    /// <summary>The time until the next run is due or the current one times out.</summary>
+    internal TimeSpan? NextDecision =>
+        new[] { _settings.After(Status.HandledUntil) - _timeOfDay, Running?.StartedAt + _settings.Timeout - _now }.Min();
 
     private CronStatus Status
     {
@@ -88,13 +92,13 @@ internal sealed class CronPass
             Start(queued);
         }
 
-        if (_settings.After(Status.HandledUntil) is not { } first || first > _now)
+        if (_settings.After(Status.HandledUntil) is not { } first || first > _timeOfDay)
         {
             return;
         }
 
-        var due = _settings.Latest(_now) is { } latest && latest > first ? latest : first;
-        var isLate = _now - due > _settings.Deadline;
+        var due = _settings.Latest(_timeOfDay) is { } latest && latest > first ? latest : first;
+        var isLate = _timeOfDay - due > _settings.Deadline;
         Status = Status with { HandledUntil = due };
         if (due > first || isLate)
         {

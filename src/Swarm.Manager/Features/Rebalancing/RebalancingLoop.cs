@@ -71,8 +71,7 @@ internal sealed class RebalancingLoop : ControlLoop
         var left = view.Nodes.Select(node => node.Meta.UpdatedAt).Append(service.Meta.UpdatedAt).Max() + QuietPeriod - now;
         if (left > TimeSpan.Zero)
         {
-            // A longer wait means that the clock was set back.
-            Schedule(key, left < QuietPeriod ? left : QuietPeriod);
+            Schedule(key, left);
             return;
         }
 

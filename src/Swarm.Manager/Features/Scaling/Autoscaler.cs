@@ -100,7 +100,7 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
             History = service.History with { BaseVersion = 0 },
             Scale = new ScaleStatus
             {
-                At = time.GetUtcNow(),
+                At = store.View.Now,
                 From = service.Spec.Replicas,
                 To = demand.Replicas,
                 Reason = demand.Reason,

@@ -89,7 +89,7 @@ internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)
         }
 
         var (earliest, latest) = (
-            certificate.Secret.Meta.CreatedAt + MinAge,
+            view.TimeOfDay(certificate.Secret.Meta.CreatedAt) + MinAge,
             certificate.NotAfter - ((certificate.NotAfter - certificate.NotBefore) / 10)
         );
         return new[] { advice > earliest ? advice : earliest, latest }.Min();

@@ -192,7 +192,10 @@ public sealed class ImageFollower(IObjectStore store, ClusterImages images, IOut
         var managerTag = found.Platforms is null ? "" : UpdateSettings.TagOf(found.Image);
         service = service with { ImageUpdates = updates with { Available = isNew ? found.Image : "", ManagerTag = managerTag } };
         var check = UpdateRules.Judge(service, settings, found.Image, now, isForced);
-        return (isNew && check.Outcome == TagOutcome.Updating ? UpdateRules.Start(service, settings, found, now) : service, check);
+        return (
+            isNew && check.Outcome == TagOutcome.Updating ? UpdateRules.Start(service, settings, found, store.View.Now) : service,
+            check
+        );
     }
 
     private Task<bool> SetHookAsync(string idOrName, byte[] hash, CancellationToken cancellation) =>

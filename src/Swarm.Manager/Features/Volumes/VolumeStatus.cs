@@ -77,7 +77,7 @@ public sealed record VolumeStatus(
             Add(Of(map, volume), copy =>
                 copy.State == CopyState.Live && copy.Name == volume.Name && (volume.Doubt == VolumeDoubt.None || copy.IsEmpty)
             );
-            if (volume.Standby is { } standby)
+            if (DisplayedStandby(map, volume) is { } standby)
             {
                 var status = new VolumeStatus(
                     volume.Name,
@@ -149,12 +149,15 @@ public sealed record VolumeStatus(
         {
             Id = volume.Id,
             Error = error,
-            Standby = volume.Standby,
+            Standby = DisplayedStandby(map, volume),
             CopyId = volume.Identity?.CopyId ?? "",
             DataId = volume.Identity?.Id ?? "",
             Generation = volume.Identity?.Generation ?? 0,
         };
     }
+
+    private static VolumeStandby? DisplayedStandby(VolumeMap map, ServiceVolume volume) =>
+        volume.Standby is { } standby ? standby with { TakenAt = map.View.TimeOfDay(standby.TakenAt) } : null;
 
     private static VolumeStatus Of(VolumeMap map, ServiceVolume volume, OtherVolumeCopy other)
     {
@@ -165,7 +168,7 @@ public sealed record VolumeStatus(
             { SetAsideAt: null } => ("diverged", $"not the current data; {facts}"),
             { HasDiverged: true } => ("aside", $"kept until you discard it; {facts}"),
             _ when VolumeTexts.TroubleOf(map, volume) is not null => ("aside", facts),
-            _ => ("aside", $"deleted after {other.SetAsideAt + Retention:u}"),
+            _ => ("aside", $"deleted after {map.View.TimeOfDay(other.SetAsideAt + Retention):u}"),
         };
         return Other(map, volume.Name, other.NodeId, state, note) with
         {

@@ -54,7 +54,7 @@ internal static class VolumeTexts
 
         if (volume is { Doubt: not VolumeDoubt.Outdated, Standby.TakenAt: { } taken })
         {
-            ways.Add($"continue from the standby of {taken:u} with {recover} --standby`");
+            ways.Add($"continue from the standby of {map.View.TimeOfDay(taken):u} with {recover} --standby`");
         }
 
         if (!volume.Others.IsEmpty)

@@ -89,7 +89,7 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
                 return new StoreTransaction().Update(
                     record with
                     {
-                        MutedUntil = duration == TimeSpan.Zero ? null : time.GetUtcNow() + Checked(duration),
+                        MutedUntil = duration == TimeSpan.Zero ? null : view.Now + Checked(duration),
                     }
                 );
             },

@@ -30,8 +30,8 @@ internal sealed class AlertLoop(IObjectStore store, AlertSender sender, Conditio
         {
             while (store.View is { Alerting: { } record } view)
             {
-                var now = time.GetUtcNow();
-                var round = new AlertRound(record, [.. ClusterFailures.Of(view, conditions), .. services.Of(view, now)], now);
+                var now = view.Now;
+                var round = new AlertRound(view, record, [.. ClusterFailures.Of(view, conditions), .. services.Of(view, now)], now);
                 var decided = round.Decide(alert => ClusterFailures.IsOutOfSight(view, alert, time.GetElapsedTime(started)));
                 if (!ReferenceEquals(decided, record))
                 {

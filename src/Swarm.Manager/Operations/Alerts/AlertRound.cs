@@ -1,9 +1,10 @@
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Manager.Alerts;
 
 /// <summary>Compares the recorded alerts with the present failures, and decides what is news.</summary>
-internal sealed class AlertRound(Alerting record, IReadOnlyList<Failure> failures, DateTimeOffset now)
+internal sealed class AlertRound(StoreView view, Alerting record, IReadOnlyList<Failure> failures, DateTimeOffset now)
 {
     /// <summary>Limits the size of the record. It applies to each topic, so that many broken services cannot hide a lost node.</summary>
     internal const int MaxPerTopic = 32;
@@ -101,12 +102,6 @@ internal sealed class AlertRound(Alerting record, IReadOnlyList<Failure> failure
 
     private Alert Followed(Alert alert, Predicate<Alert> isOutOfSight)
     {
-        // The clock was set back, or that of the last leader was ahead.
-        if ((alert.GoneAt ?? alert.Since) > now + Moment)
-        {
-            alert = Begun(alert);
-        }
-
         var key = FailureKey.Of(alert);
         if (!_present.TryGetValue(key, out var failure))
         {
@@ -175,17 +170,17 @@ internal sealed class AlertRound(Alerting record, IReadOnlyList<Failure> failure
     {
         if (alert is { GoneAt: not null, Notice: { } open })
         {
-            var end = alert.GoneAt > open.Since ? alert.GoneAt : open.Since;
+            var end = new[] { view.TimeOfDay(alert.GoneAt), open.Since }.Max();
             return alert with { Notice = open with { Serial = record.Serial + 1, EndedAt = end, At = now } };
         }
 
         var failure = _present[FailureKey.Of(alert)];
-        var flaps = IsFlapping(alert) ? $" (flapping: {alert.Occurrences} times since {alert.FirstSince:u})" : "";
+        var flaps = IsFlapping(alert) ? $" (flapping: {alert.Occurrences} times since {view.TimeOfDay(alert.FirstSince):u})" : "";
         var notice = new AlertNotice
         {
             Serial = record.Serial + 1,
 
-            Since = failure.Since ?? alert.Since,
+            Since = view.TimeOfDay(failure.Since ?? alert.Since),
             At = now,
         };
         return alert with { Notice = Described(notice, failure, flaps) };

@@ -13,8 +13,12 @@ public sealed record RestoreReport(int Services, int Networks, int Secrets, int 
 /// Saves the records of a cluster, and creates them in another one (docs/decisions/0087-restore-into-a-new-cluster.md).
 /// A restore takes several transactions. It skips what exists, so a repetition completes an interrupted one.
 /// </summary>
-public sealed class BackupControl(IObjectStore store, TimeProvider time)
+public sealed class BackupControl(IObjectStore store)
 {
+    /// <summary>For older programs. The time comes from the store.</summary>
+    public BackupControl(IObjectStore store, TimeProvider time)
+        : this(store) { }
+
     /// <summary>Maximum size of a backup in bytes. It is held in memory.</summary>
     public const int MaxSize = 1 << 30;
 
@@ -41,10 +45,10 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
                     OmittedReceivers = [.. view.Alerting?.Receivers.Select(receiver => receiver.Name) ?? []],
                 },
                 Nodes = [.. view.Nodes.Select(node => WithUnsavedData(data, node))],
-                Networks = [.. view.Networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow()))],
+                Networks = [.. view.Networks.Select(network => RestoredRecords.WithNewKeys(network, view.Now))],
                 Secrets = [.. view.Secrets],
                 Configs = [.. view.Configs],
-                Services = [.. services],
+                Services = [.. services.Select(service => service.WithTimes(view.TimeOfDay))],
                 Volumes = [.. view.Volumes.Where(volume => volume.HasData() && data.OwnersOf(volume).Any())],
                 Completions = [.. services.Where(service => service.Job is not null).SelectMany(job => CompletionsOf(view, job))],
             }
@@ -88,7 +92,7 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
 
         var hasIngress = store.View.Networks.Any(network => network.Ingress);
         var networks = backup.Networks.Where(network => !network.Ingress || !hasIngress);
-        await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, time.GetUtcNow())), 1, cancellation);
+        await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, view.Now)), 1, cancellation);
         await CreateAsync(backup.Secrets, 1, cancellation);
         await CreateAsync(backup.Configs, 1, cancellation);
         await CreateAsync(
@@ -96,7 +100,11 @@ public sealed class BackupControl(IObjectStore store, TimeProvider time)
             SmallRecords,
             cancellation
         );
-        await CreateAsync(backup.Services.Select(service => RestoredRecords.Service(service, time.GetUtcNow())), 1, cancellation);
+        await CreateAsync(
+            backup.Services.Select(service => RestoredRecords.Service(service.WithTimes(view.StoreTimeOf), view.Now)),
+            1,
+            cancellation
+        );
         await CreateAsync(backup.Completions.Select(RestoredRecords.Completion), SmallRecords, cancellation);
         return report;
     }

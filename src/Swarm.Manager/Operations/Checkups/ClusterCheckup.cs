@@ -60,14 +60,14 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var ofServices = SiteConsent
             .Warnings(view)
             .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
-            .Concat(KeptTasks.Crowded(view, time.GetUtcNow()))
+            .Concat(KeptTasks.Crowded(view, view.Now))
             .ToList();
         var now = store.View;
         var sightings = new TaskSightings(now, answers.ToDictionary(answer => answer.Node.Id, answer => answer.Response), HasLeader);
         var troubles = now
             .Services.Where(service => !service.PendingDelete)
             .OrderBy(service => service.UniqueName, StringComparer.Ordinal)
-            .SelectMany(service => ServiceTrouble.AllOf(now, service, time.GetUtcNow()).Concat(sightings.Of(service)));
+            .SelectMany(service => ServiceTrouble.AllOf(now, service, now.Now).Concat(sightings.Of(service)));
         var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld);
         var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, view.Cluster?.DataPathPort ?? 0);
         var ofPaths = paths.Judge();

@@ -23,7 +23,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
             while (true)
             {
                 var view = store.View;
-                section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, time.GetUtcNow()));
+                section.Replace(WaitingMembers.Topic, WaitingMembers.Of(view, view.Now));
                 section.Replace(LaggingManagers.Topic, lagging.Check(view, await store.MembersAsync(leading)));
                 section.Replace(BackupAge.Topic, BackupAge.Of(view.Cluster, time.GetUtcNow()));
                 if (view.Index != index)

@@ -54,7 +54,7 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
             Revision = job.History.Current,
             JobIteration = 0,
             DesiredState = TaskState.Ready,
-            Status = new() { Timestamp = now, Message = "created" },
+            Status = new() { Timestamp = view.TimeOfDay(now), Message = "created" },
         };
         return new(job, task);
     }

@@ -32,13 +32,12 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
         string service,
         RunCommand command,
         IdSource ids,
-        DateTimeOffset now,
         CancellationToken cancellation
     ) =>
         store.CommitAsync(
             view =>
             {
-                var (job, task) = RunJob.Of(view, view.Service(service), command, ids, now);
+                var (job, task) = RunJob.Of(view, view.Service(service), command, ids, view.Now);
                 return (new StoreTransaction().Create(job).Create(task), task);
             },
             nameTaken: null,

@@ -31,8 +31,7 @@ internal static class OtlpMessage
             Tag(6, Varint),
             KindInternal,
             .. Time(7, span.Start),
-            // The clock of a new leader may be behind that of the previous one.
-            .. Time(8, span.End > span.Start ? span.End : span.Start),
+            .. Time(8, span.End),
             .. Attributes(9, span.Attributes),
             .. span.Error.Length == 0 ? [] : Field(15, [.. Field(2, span.Error), Tag(3, Varint), StatusError]),
         ];

@@ -39,7 +39,8 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
         {
             if (store.Leadership.IsLeader)
             {
-                _queue.Writer.TryWrite(span);
+                var start = store.View.TimeOfDay(span.Start);
+                _queue.Writer.TryWrite(span with { Start = start, End = start + (span.End - span.Start) });
             }
         });
         while (true)
@@ -48,7 +49,7 @@ public sealed partial class TraceExporter(IObjectStore store, OtlpSettings setti
             do
             {
                 await ObserveAsync(feed, traces, cancellation);
-                traces.Expire(store.View, time.GetUtcNow());
+                traces.Expire(store.View, store.View.Now);
             } while (!traces.IsIdle);
         }
     }

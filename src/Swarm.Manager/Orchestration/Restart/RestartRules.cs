@@ -70,5 +70,7 @@ internal static class RestartRules
     }
 
     private static bool InWindow(RestartPolicy policy, SwarmTask task, SwarmTask ended) =>
-        policy.Window <= TimeSpan.Zero || task.Status.Timestamp > ended.Status.Timestamp - policy.Window;
+        policy.Window <= TimeSpan.Zero || EndOf(ended) - EndOf(task) < policy.Window;
+
+    private static DateTimeOffset EndOf(SwarmTask task) => task.Status.ReportedAt ?? task.Meta.UpdatedAt;
 }

@@ -56,7 +56,7 @@ internal static class UpdateFailure
         if (
             wait == UpdateWait.None
             || UpdateWait.IsOpenEnded(wait.Reason)
-            || !pass.HasExpired(stops.Append(since).Max(), timeout + pass.Update.Watch)
+            || !pass.HasPassed(stops.Append(since).Max(), timeout + pass.Update.Watch)
         )
         {
             return null;

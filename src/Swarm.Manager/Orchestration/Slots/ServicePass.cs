@@ -20,11 +20,6 @@ internal sealed class ServicePass(
     Action<TimeSpan> wakeIn
 )
 {
-    /// <summary>
-    /// Clock difference between two leaders that is tolerated. A larger one means that the clock was set back.
-    /// </summary>
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
-
     private readonly HashSet<string> _touched = new(StringComparer.Ordinal);
     private readonly SpecDrift _drift = new(view, service);
     private readonly MisplacedTasks _misplaced = new(view, service, overcommitted);
@@ -121,15 +116,11 @@ internal sealed class ServicePass(
 
     /// <summary>
     /// Returns whether <paramref name="wait"/> has passed since <paramref name="since"/>, a timestamp of the store. If
-    /// not, requests another pass at that time. Timestamps in the future mean that the clock was set back, and are not
-    /// waited for.
+    /// not, requests another pass at that time.
     /// </summary>
-    internal bool HasPassed(DateTimeOffset since, TimeSpan wait) => since > Now + ClockTolerance || HasExpired(since, wait);
-
-    /// <summary>Like <see cref="HasPassed"/>, for a deadline that does harm: a clock that was set back postpones it.</summary>
-    internal bool HasExpired(DateTimeOffset since, TimeSpan timeout)
+    internal bool HasPassed(DateTimeOffset since, TimeSpan wait)
     {
-        var left = since + timeout - Now;
+        var left = since + wait - Now;
         if (left <= TimeSpan.Zero)
         {
             return true;
@@ -210,7 +201,7 @@ internal sealed class ServicePass(
 
     private SwarmTask NewTask(SlotKey slot, TaskState desired, SwarmTask? model)
     {
-        var task = factory.New(Service, slot, desired, Now, model);
+        var task = factory.New(Service, slot, desired, View.TimeOfDay(Now), model);
         if (Slots.GetValueOrDefault(slot)?.LastHolder is not { } last)
         {
             return task;

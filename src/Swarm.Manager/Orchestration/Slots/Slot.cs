@@ -26,7 +26,7 @@ internal sealed class Slot
         (Key, Tasks) = (key, tasks);
         Live = [.. tasks.Where(task => task.DesiredState <= TaskState.Running)];
 
-        // The age decides only for tasks of earlier versions, because a new leader's clock may be behind.
+        // The age decides only for tasks of earlier versions, which name no predecessor.
         Holder = Live.FirstOrDefault(task => !Live.Any(other => other.Id == task.PredecessorId));
         Successor = Live.LastOrDefault(task => task.Id != Holder!.Id);
     }

@@ -22,7 +22,7 @@ internal static class StuckTasks
 
         var grace = GraceOf(task);
         var margin = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
-        return grace >= TimeSpan.Zero && pass.HasExpired(task.Meta.UpdatedAt, grace + margin);
+        return grace >= TimeSpan.Zero && pass.HasPassed(task.Meta.UpdatedAt, grace + margin);
     }
 
     internal static TimeSpan GraceOf(SwarmTask task) =>

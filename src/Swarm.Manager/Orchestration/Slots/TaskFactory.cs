@@ -8,7 +8,7 @@ namespace Swarm.Manager.Slots;
 internal sealed class TaskFactory(Random random)
 {
     /// <param name="model">The task whose spec is copied, or <c>null</c> for the service's current spec.</param>
-    internal SwarmTask New(Service service, SlotKey slot, TaskState desired, DateTimeOffset now, SwarmTask? model = null)
+    internal SwarmTask New(Service service, SlotKey slot, TaskState desired, DateTimeOffset timeOfDay, SwarmTask? model = null)
     {
         string id;
         lock (random)
@@ -34,7 +34,7 @@ internal sealed class TaskFactory(Random random)
             Status = new TaskStatus
             {
                 State = TaskState.New,
-                Timestamp = now,
+                Timestamp = timeOfDay,
                 Message = "created",
                 HostPorts =
                     model is null || HostPorts.Satisfy(model.Status.HostPorts, HostPorts.Of(service.Spec)) ? [] : model.Status.HostPorts,

@@ -49,20 +49,6 @@ public sealed class KeyRotationTests
     }
 
     [Fact]
-    public async Task Clock_of_a_previous_leader_that_was_ahead_does_not_delay_the_rotation()
-    {
-        await CreateAsync("safe", "encrypted");
-        var network = _cluster.View.Networks.FindByName("safe")!;
-        _cluster.Write(transaction =>
-            transaction.Update(network with { Keys = network.Keys! with { Since = _cluster.Time.GetUtcNow().AddDays(30) } })
-        );
-        _cluster.Settle();
-        Assert.Equal((1L, _cluster.Time.GetUtcNow()), (Keys.Current, Keys.Since));
-        Advance(TimeSpan.FromHours(12));
-        Assert.Equal(2, Keys.Current);
-    }
-
-    [Fact]
     public async Task Printed_networks_contain_no_keys()
     {
         var created = await CreateAsync("safe", "encrypted");

@@ -41,7 +41,7 @@ public sealed class CronTests
     public async Task Deposed_leader_cannot_start_a_run_a_second_time()
     {
         await JobAsync(Hourly);
-        var (deposed, batch, stale) = (new CronLoop(), new ChangeBatch(1), _cluster.Loops.View);
+        var (deposed, batch, stale) = (new CronLoop(_cluster.Loops.Time), new ChangeBatch(1), _cluster.Loops.View);
         _cluster.Advance(Hour);
         deposed.Reset(stale, TimeSpan.Zero);
         deposed.Decide(stale, batch, _cluster.Loops.Time.GetUtcNow(), TimeSpan.Zero);
@@ -52,9 +52,10 @@ public sealed class CronTests
     public async Task Run_whose_commit_was_refused_is_decided_again_at_once()
     {
         await JobAsync(Hourly);
-        var (loop, view, now) = (new CronLoop(), _cluster.Loops.View, _cluster.Loops.Time.GetUtcNow());
+        var (loop, view, now) = (new CronLoop(_cluster.Loops.Time), _cluster.Loops.View, _cluster.Loops.Time.GetUtcNow());
         loop.Reset(view, TimeSpan.Zero);
         loop.Decide(view, new ChangeBatch(1), now, TimeSpan.Zero);
+        _cluster.Loops.Time.Advance(TimeSpan.FromHours(1));
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var batch = new ChangeBatch(1);

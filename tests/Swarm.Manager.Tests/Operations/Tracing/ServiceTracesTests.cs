@@ -39,7 +39,7 @@ public sealed class ServiceTracesTests : IDisposable
         _cluster.Pass(TimeSpan.FromSeconds(5));
 
         var update = Assert.Single(Spans(), span => span.Name == "service update");
-        Assert.Equal(TimeSpan.FromSeconds(8), update.End - update.Start);
+        Assert.Equal(8, (update.End - update.Start).TotalSeconds, precision: 3);
         Assert.Equal(2, _spans.Count(span => span.Parent == update.Key));
     }
 
@@ -49,7 +49,7 @@ public sealed class ServiceTracesTests : IDisposable
         _cluster.Create(new ServiceSpec { Task = new TaskSpec { Placement = new Placement { Constraints = ["node.id==other"] } } });
         Assert.Equal(["new"], Spans().Select(span => span.Name));
 
-        _traces.Expire(_cluster.Loops.View, _cluster.Loops.Time.GetUtcNow() + ServiceTraces.MaxDuration);
+        _traces.Expire(_cluster.Loops.View, _cluster.Loops.View.Now + ServiceTraces.MaxDuration);
 
         Assert.Contains("no suitable node", _spans.Single(span => span.Name == "task start").Error, StringComparison.Ordinal);
         Assert.Equal("not running after 10 minutes", _spans.Single(span => span.Name == "service create").Error);

@@ -26,7 +26,7 @@ internal static class CopyRecords
         var isComplete = true;
         foreach (var volume in before.Volumes)
         {
-            var updated = Updated(map, volume, survey, time.GetUtcNow());
+            var updated = Updated(map, volume, survey, map.View.Now);
             var transaction = new StoreTransaction();
             if (
                 updated is { NodeId: "", IsUnbound: false, Doubt: VolumeDoubt.None, Users: [], OutdatedNodeIds: [] }

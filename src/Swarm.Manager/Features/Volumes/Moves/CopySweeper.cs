@@ -151,7 +151,7 @@ internal sealed class CopySweeper(IObjectStore store, VolumeNodes nodes, Conditi
         return copy.State == CopyState.Incoming
             || view.Volumes.Any(volume =>
                 volume.Others.Any(other =>
-                    other.CopyId == copy.Id && !other.HasDiverged && other.SetAsideAt + VolumeStatus.Retention <= time.GetUtcNow()
+                    other.CopyId == copy.Id && !other.HasDiverged && other.SetAsideAt + VolumeStatus.Retention <= store.View.Now
                 ) && (view.PhaseOf(volume) == VolumePhase.New || (view.PhaseOf(volume) == VolumePhase.Ready && IsSeen(volume)))
             );
 

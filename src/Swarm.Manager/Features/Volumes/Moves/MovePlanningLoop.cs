@@ -77,15 +77,12 @@ internal sealed class MovePlanningLoop : ControlLoop
             { Move: { Cause: VolumeMoveCause.Placement, IsStopping: false } } when !isMisplaced => volume with { Move = null },
             { Move: { IsStopping: false, Cause: not VolumeMoveCause.Replacement } move } when !plan.StillSuits(group, move.TargetNodeId) =>
                 MoveSteps.Fail(volume, "that node no longer suits its tasks", now),
-            { Move: null, Failure: { } failure } when !isMisplaced && (now - failure.At).Duration() >= FailureLifetime => volume with
-            {
-                Failure = null,
-            },
+            { Move: null, Failure: { } failure } when !isMisplaced && now - failure.At >= FailureLifetime => volume with { Failure = null },
             _ => null,
         };
 
     private static bool HasPaused(VolumeGroup group, DateTimeOffset now) =>
         group.Volumes.All(volume =>
-            volume.Failure is not { } failure || (now - failure.At).Duration() >= FirstPause * (1 << (failure.TargetNodeIds.Length - 1))
+            volume.Failure is not { } failure || now - failure.At >= FirstPause * (1 << (failure.TargetNodeIds.Length - 1))
         );
 }

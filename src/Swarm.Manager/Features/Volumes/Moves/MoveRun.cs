@@ -73,7 +73,7 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         }
 
         ServiceVolume Fail(ServiceVolume volume, string reason) =>
-            MoveSteps.Fail(usesStandby ? StandbyRun.Failed(volume, reason) : volume, reason, time.GetUtcNow());
+            MoveSteps.Fail(usesStandby ? StandbyRun.Failed(volume, reason) : volume, reason, store.View.Now);
     }
 
     private static string CopyIdOf(ServiceVolume volume, bool usesStandby) => usesStandby ? volume.Standby!.CopyId : volume.Move!.CopyId;
@@ -193,7 +193,7 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         && task.Status.State < TaskState.Running
         && map.Of(task) is [_, ..] volumes
         && volumes.All(volume => volume.NodeId.Length > 0)
-        && !new MovePlan(map, time.GetUtcNow()).IsMisplaced(VolumeGroup.Of(map, volumes));
+        && !new MovePlan(map, store.View.Now).IsMisplaced(VolumeGroup.Of(map, volumes));
 
     private bool HaveTasksStopped(StoreView view)
     {

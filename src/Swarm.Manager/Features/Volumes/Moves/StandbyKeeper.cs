@@ -50,7 +50,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
     /// <summary>Returns whether any volume has a standby, or asks for one.</summary>
     private async Task<bool> TendAsync(VolumeMap map, CancellationToken cancellation)
     {
-        var plan = new StandbyPlan(map, time.GetUtcNow());
+        var plan = new StandbyPlan(map, store.View.Now);
         var groups = (
             from one in VolumeGroup.All(map)
             let settings = StandbySettings.Of(map, one)
@@ -97,7 +97,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
 
         var last = await _passes.GetValueOrDefault(key, Task.FromResult(new Outcome(0, 0)));
         var isDue = group.Volumes.Any(volume =>
-            volume.Standby is not { TakenAt: { } taken } || (time.GetUtcNow() - taken).Duration() >= settings.Interval
+            volume.Standby is not { TakenAt: { } taken } || store.View.Now - taken >= settings.Interval
         );
         var isResting =
             last.Failures > 0 && time.GetElapsedTime(last.EndedAt) < FirstPause * (1 << Math.Min(last.Failures - 1, MaxDoublings));
@@ -116,8 +116,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
     private bool IsComparisonDue(ServiceVolume volume) =>
         volume.Standby!.TakenAt is null
         || (
-            _comparison.IsCompleted
-            && (time.GetUtcNow() - volume.Standby.ComparedAt.GetValueOrDefault()).Duration() >= StandbySettings.ComparisonInterval
+            _comparison.IsCompleted && store.View.Now - volume.Standby.ComparedAt.GetValueOrDefault() >= StandbySettings.ComparisonInterval
         );
 
     private async Task<Outcome> PassAsync(StandbyRun run, StandbySettings settings, int failures, CancellationToken cancellation)

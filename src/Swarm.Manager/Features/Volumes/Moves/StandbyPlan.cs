@@ -67,7 +67,12 @@ internal sealed class StandbyPlan(VolumeMap map, DateTimeOffset now)
                 : "wait for the pass or move that is running, or lengthen swarm.volume.standby";
         return (standby, IsLate(standby, settings)) switch
         {
-            ({ TakenAt: { } taken }, true) => Condition.Failure(Topic, volume.Id, $"{copy} is late, and from {taken:u}{cause}", remedy),
+            ({ TakenAt: { } taken }, true) => Condition.Failure(
+                Topic,
+                volume.Id,
+                $"{copy} is late, and from {map.View.TimeOfDay(taken):u}{cause}",
+                remedy
+            ),
             ({ Error.Length: > 0 }, true) => Condition.Failure(Topic, volume.Id, $"{copy} is not whole yet{cause}", remedy),
             (_, true) => Condition.Warning(Topic, volume.Id, $"{copy} is not whole yet{cause}", remedy),
             ({ Error.Length: > 0 }, _) => Condition.Warning(Topic, volume.Id, $"{copy} has a problem{cause}", remedy),

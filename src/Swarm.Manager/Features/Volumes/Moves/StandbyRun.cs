@@ -9,7 +9,10 @@ namespace Swarm.Manager.Volumes.Moves;
 /// <summary>One pass that brings the standby copies of a group of volumes up to date.</summary>
 internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnlyList<ServiceVolume> volumes, TimeProvider time)
 {
-    private readonly DateTimeOffset _begun = time.GetUtcNow();
+    private readonly DateTimeOffset _begun = store.View.Now;
+
+    /// <summary>The node records it, and knows the pass by it.</summary>
+    private readonly DateTimeOffset _begunByClock = time.GetUtcNow();
 
     /// <inheritdoc cref="StandbyPass.Compares"/>
     internal required bool Compares { get; init; }
@@ -64,7 +67,7 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
             var pass = new StandbyPass
             {
                 Pulls = [.. pulls],
-                BegunAt = _begun,
+                BegunAt = _begunByClock,
                 Compares = Compares,
             };
             var progress = await nodes.Of(first.Standby!.NodeId).RefreshAsync(pass, cancellation);

@@ -182,13 +182,13 @@ public sealed partial class VolumeControl
         }
 
         var (group, wanted) = (VolumeGroup.Of(map, volume), joined?.TargetNodeId ?? node);
-        var target = wanted.Length > 0 ? NodeOf(map.View, wanted) : new MovePlan(map, time.GetUtcNow()).TargetOf(group);
+        var target = wanted.Length > 0 ? NodeOf(map.View, wanted) : new MovePlan(map, map.View.Now).TargetOf(group);
         if (target is null)
         {
             throw Conflict($"no node can take the tasks of volume {volume.Name}: check their constraints, or name a node to learn why");
         }
 
-        EnsureSuits(map, group, target.Id, time.GetUtcNow());
+        EnsureSuits(map, group, target.Id, map.View.Now);
         var move = MoveSteps.New(volume, target.Id, VolumeMoveCause.Replacement);
         return volume with { Move = move with { Id = joined?.Id ?? move.Id, DataId = how.DataId }, Failure = null };
     }

@@ -49,7 +49,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
                 var map = new VolumeMap(view);
                 var (found, target) = (Find(map, volume), NodeOf(view, node));
                 ids = (found.Id, target.Id);
-                return Move(map, found, target.Id, time.GetUtcNow());
+                return Move(map, found, target.Id, map.View.Now);
             },
             cancellation
         );
