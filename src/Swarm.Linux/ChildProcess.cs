@@ -204,6 +204,10 @@ public static unsafe partial class ChildProcess
         return fd >= 0 ? fd : -Marshal.GetLastPInvokeError();
     }
 
+    /// <summary>Returns the session of a process that has not been reaped, or -1: getsid(2).</summary>
+    [LibraryImport("libc", EntryPoint = "getsid")]
+    internal static partial int SessionOf(int pid);
+
     /// <summary>Makes orphaned descendants children of this process instead of init's.</summary>
     public static void BecomeSubreaper()
     {

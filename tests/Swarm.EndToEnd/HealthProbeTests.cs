@@ -33,7 +33,7 @@ public sealed class HealthProbeTests : IAsyncLifetime
         await _lab.ExpectAsync(conditions, "health check");
         await _lab.RunAsync($"{limit}={usual}:");
 
-        await _lab.ExpectAsync($"{conditions} | grep -v 'health check'", "[");
+        await _lab.ExpectAsync(Health, "is healthy");
         Assert.DoesNotContain("unhealthy", await _lab.RunAsync("swarm events --since 1h --until 0s"));
         await _lab.RunAsync("swarm exec app touch /sick");
         await _lab.ExpectAsync(Health, "is unhealthy");
@@ -55,11 +55,13 @@ public sealed class HealthProbeTests : IAsyncLifetime
         await _lab.ExpectAsync(Health, "is healthy");
     }
 
-    [Fact]
-    public async Task Probe_that_times_out_ends_with_its_children_and_orphans()
+    [Theory]
+    [InlineData("(sleep 701 &); setsid sleep 702 & touch /done; sleep 703; true")]
+    [InlineData("sleep 704 & touch /done")]
+    public async Task Probe_that_times_out_ends_with_its_children_and_orphans(string hang)
     {
-        const string hangsOnce = "test -e /done && exit; (sleep 701 &); setsid sleep 702 & touch /done; sleep 703; true";
-        await RunAsync($"--init --health-cmd '{hangsOnce}' --health-interval 200ms --health-timeout 2s");
+        var hangsOnce = $"test -e /done && exit; {hang}";
+        await RunAsync($"--init --health-cmd '{hangsOnce}' --health-interval 200ms --health-timeout 500ms");
         await _lab.RunAsync("swarm exec -d app sleep 800");
         await _lab.ExpectAsync(Health, "is healthy");
 

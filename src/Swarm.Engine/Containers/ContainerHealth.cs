@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Health;
@@ -7,7 +8,7 @@ namespace Swarm.Engine.Containers;
 
 /// <summary>Probes the health of running containers.</summary>
 /// <param name="ended">Cancelled when the daemon ends.</param>
-internal sealed class ContainerHealth(
+internal sealed partial class ContainerHealth(
     ExecEngine execs,
     ContainerEvents events,
     Model.ConditionBoard conditions,
@@ -15,7 +16,7 @@ internal sealed class ContainerHealth(
     CancellationToken ended
 )
 {
-    internal const string Topic = "health check";
+    private const string Topic = "health check";
 
     /// <summary>Bytes of a probe's output that are kept.</summary>
     private const int MaximumProbeOutput = 4096;
@@ -65,7 +66,6 @@ internal sealed class ContainerHealth(
     private async Task ProbeAsync(Container container, HealthPlan plan, bool isAdopted, CancellationTokenSource cancel)
     {
         var (started, excused) = (container.State.StartTimestamp ?? time.GetTimestamp(), TimeSpan.Zero);
-        var section = conditions.OpenSection();
         try
         {
             for (var isAdditional = isAdopted; ; isAdditional = false)
@@ -75,7 +75,7 @@ internal sealed class ContainerHealth(
 
                 // A frozen container cannot answer. That neither counts against it nor uses up its start period.
                 var (before, due) = (container.FrozenTime, time.GetTimestamp());
-                var probe = await ProbeOnceAsync(container, plan, section, cancel.Token);
+                var probe = await ProbeOnceAsync(container, plan, cancel.Token);
                 var frozen = container.FrozenTime - before;
                 excused += frozen;
 
@@ -103,7 +103,6 @@ internal sealed class ContainerHealth(
         }
         finally
         {
-            section.Close();
             cancel.Dispose();
         }
     }
@@ -129,12 +128,7 @@ internal sealed class ContainerHealth(
     }
 
     /// <summary>Returns `null` if this node could not run the probe, which says nothing about the container.</summary>
-    private async Task<HealthProbe?> ProbeOnceAsync(
-        Container container,
-        HealthPlan plan,
-        Model.ConditionBoard section,
-        CancellationToken cancellation
-    )
+    private async Task<HealthProbe?> ProbeOnceAsync(Container container, HealthPlan plan, CancellationToken cancellation)
     {
         var start = time.GetUtcNow();
         var request = new ExecCreateRequest
@@ -149,22 +143,26 @@ internal sealed class ContainerHealth(
             var text = code is null
                 ? $"Health check exceeded timeout ({Duration(plan.Timeout)})" + (output.Length > 0 ? ": " + output : "")
                 : output;
-            section.Clear(Topic, container.Id);
             return new HealthProbe(start, time.GetUtcNow(), code ?? -1, text);
         }
         catch (EngineException e) when (e.Status < 500 || e.InnerException is StartFailedException)
         {
             // The runtime has refused the command, for example because the image lacks it or the container has too many processes.
-            section.Clear(Topic, container.Id);
             return new HealthProbe(start, time.GetUtcNow(), -1, e.Message);
         }
         catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException or SocketException)
         {
-            var message = $"cannot run the health check of container {container.Record.Name}: {e.Message}";
-            section.Raise(Model.Condition.Failure(Topic, container.Id, message, "remove the cause; the container keeps its last health"));
+            // All containers share one condition. Its text lacks the ids in paths, so that it does not change with each probe.
+            var message = $"cannot run health checks: {Id().Replace(e.Message, "...")}";
+            conditions.RaiseIncident(
+                Model.Condition.Failure(Topic, "", message, "remove the cause; the containers keep their last health")
+            );
             return null;
         }
     }
+
+    [GeneratedRegex("[0-9a-f]{64}")]
+    private static partial Regex Id();
 
     /// <summary>Formats a duration like Go: 30s, 1m30s, 500ms.</summary>
     private static string Duration(TimeSpan span) =>

@@ -11,18 +11,18 @@ internal static class ProcessFamily
 
     /// <summary>
     /// The family has the descendants, and the other members of their sessions, whose parents may have ended. All are stopped first, so
-    /// that none forks or loses its parent meanwhile. The runtime leaves the process in the shim's session or in a new one.
+    /// that none forks or loses its parent meanwhile. The process may have begun a session, which has its number.
     /// </summary>
-    internal static void Kill(int pid)
+    internal static void Kill(int pid, int session)
     {
         HashSet<int> family = [],
-            sessions = [];
+            sessions = [pid, session];
         for (var (round, known) = (0, -1); round < MaxRounds && family.Count > known; round++)
         {
             known = family.Count;
             foreach (var folder in Directory.EnumerateDirectories("/proc"))
             {
-                if (Read(folder) is { } other && (other.Pid == pid || family.Contains(other.Parent) || sessions.Contains(other.Session)))
+                if (Read(folder) is { } other && (family.Contains(other.Parent) || sessions.Contains(other.Session)))
                 {
                     ChildProcess.Signal(other.Pid, Signal.Stop);
                     family.Add(other.Pid);
@@ -31,7 +31,6 @@ internal static class ProcessFamily
             }
         }
 
-        family.Add(pid);
         foreach (var member in family)
         {
             ChildProcess.Signal(member, Signal.Kill);

@@ -12,7 +12,8 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
     private const int LeftoverMilliseconds = 5000;
 
     private int _runtimePid,
-        _deletePid;
+        _deletePid,
+        _session;
 
     /// <summary>The container's process; 0 until the runtime has started it.</summary>
     public int Pid { get; private set; }
@@ -38,11 +39,12 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
     /// <summary>Sends a signal to the container's process while it runs. An exec is killed with its children.</summary>
     public void Signal(int signal, bool isExec)
     {
-        if (IsRunning && isExec && signal == Linux.Signal.Kill)
+        if (Pid > 0 && isExec && signal == Linux.Signal.Kill)
         {
-            ProcessFamily.Kill(Pid);
+            ProcessFamily.Kill(Pid, _session);
         }
-        else if (IsRunning)
+
+        if (IsRunning)
         {
             ChildProcess.Signal(Pid, signal);
         }
@@ -74,6 +76,7 @@ internal sealed class ShimProcesses(OciRuntimeProcess runtime, Epoll epoll)
             {
                 (_runtimePid, started) = (-1, status);
                 Pid = status.ExitCode == 0 ? OciRuntimeProcess.ReadPid() : 0;
+                _session = ChildProcess.SessionOf(Pid);
             }
             else if (pid == Pid)
             {
