@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Swarm.EndToEnd.Inventory;
 
 namespace Swarm.EndToEnd;
@@ -9,23 +8,16 @@ public sealed class AlertTests : IAsyncLifetime
 {
     private static readonly string[] Chats = ["slack", "discord", "ntfy"];
 
-    private Process? _receivers;
+    private Receivers? _receivers;
 
     private ScriptedLab Nodes { get; } = new();
 
-    private string Address => $"10.77.{Nodes.Lab.Record.Index}.1";
+    private string Address => Receivers.AddressIn(Nodes);
 
     public async ValueTask InitializeAsync()
     {
         await Nodes.UpAsync(managers: 3, workers: 0);
-        var script = Path.Combine(AppContext.BaseDirectory, "Outside", "receivers.py");
-        _receivers = Process.Start(
-            new ProcessStartInfo("nsenter", [$"--net={Nodes.Lab.OutsideNamespace}", "python3", script, Address])
-            {
-                WorkingDirectory = Nodes.Folder,
-                RedirectStandardInput = true,
-            }
-        );
+        _receivers = Receivers.Start(Nodes);
         await Nodes.ExpectAsync($"lab shell m1 curl -s --noproxy '*' http://{Address}:9093/-/ready", "OK");
     }
 
@@ -116,12 +108,7 @@ public sealed class AlertTests : IAsyncLifetime
     /// <summary>Must precede the end of the lab, which would kill and reap them.</summary>
     private async Task StopReceiversAsync()
     {
-        using var running = _receivers;
+        await using var running = _receivers;
         _receivers = null;
-        if (running is not null)
-        {
-            running.StandardInput.Close();
-            await running.WaitForExitAsync();
-        }
     }
 }

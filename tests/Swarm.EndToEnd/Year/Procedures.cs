@@ -1,0 +1,156 @@
+using Swarm.Chaos;
+
+namespace Swarm.EndToEnd.Year;
+
+/// <summary>The procedures of keys.md, upgrade.md and backup.md, and the daily ones. The other part has those of managers.md.</summary>
+internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom dice)
+{
+    /// <summary>Certificates last 90 days, and are due after 80 % of that at the latest.</summary>
+    private static readonly TimeSpan CertificateAge = TimeSpan.FromDays(75);
+
+    private int _release;
+
+    private List<string> Nodes => [.. admin.Cluster.Nodes];
+
+    /// <summary>Begins with the replacement of a manager, so that the shortest run has a join. Then come all procedures in turn.</summary>
+    internal IEnumerable<Procedure> Plan()
+    {
+        Procedure[] all =
+        [
+            .. Nodes.Select(Replacement),
+            new("lose a manager's disk", 3, LoseDiskAsync),
+            new("recover from a lost quorum", 2, RecoverAsync),
+            new("transfer the leadership", 1, () => admin.TypeAsync($"swarm leader transfer {dice.Pick(admin.Cluster.Managers)}")),
+            new("give a node a new address", 1, () => admin.HandleMachinesAsync($"lab move {dice.Pick(Nodes)}")),
+            new("repair damaged files", 1, RepairFilesAsync),
+            new("rotate the root", 1, () => admin.TypeAsync("swarm ca --rotate --quiet")),
+            new("rotate the tokens", 1, () => admin.TypeAsync("swarm join-token --rotate worker; swarm join-token --rotate manager")),
+            new("rotate the unlock key", 2, RotateUnlockKeyAsync),
+            new("let the certificates come due", 1, AgeCertificatesAsync),
+            new("release a good version", 1, ReleaseAsync),
+            new("release a bad version", 1, FailReleaseAsync),
+            new("drain the database's node", 1, DrainAsync),
+            new("prune", Nodes.Count, PruneAsync),
+            new("back up", 2, BackUpAsync),
+            new("restore the database", 2, RestoreVolumeAsync),
+        ];
+        yield return Replacement(dice.Pick(admin.Cluster.Managers));
+        while (true)
+        {
+            foreach (var procedure in dice.Shuffled(all))
+            {
+                yield return procedure;
+            }
+        }
+    }
+
+    /// <summary>The guide allows no update and no drain while the versions are mixed.</summary>
+    internal IEnumerable<Procedure> Upgrade() =>
+        dice.Shuffled(Nodes)
+            .Select(node => new Procedure($"upgrade {node}", 1, async () =>
+            {
+                await admin.TypeAsync("swarm backup before-upgrade.backup");
+                await admin.HandleMachinesAsync($"lab restart --binary {LabFixture.Binary} {node}");
+            }));
+
+    /// <summary>All machines are lost. The site is off meanwhile, and the writes after the backup are gone.</summary>
+    internal Procedure Restore() => new("restore the cluster", 7, async () =>
+        {
+            await shop.Till.WaitAsync();
+            try
+            {
+                var saved = shop.Writes.Keys.ToList();
+                await admin.TypeAsync("swarm backup sets/ --all --keep 1");
+                shop.IsWriting = false;
+                await admin.HandleMachinesAsync($"lab wipe {string.Join(' ', Nodes)}; lab restart {string.Join(' ', Nodes)}");
+                await admin.TypeAsync("swarm init --advertise-addr eth0", done: "already part");
+                foreach (var node in Nodes.Except([admin.Lab.Manager]))
+                {
+                    await JoinAsync(node);
+                }
+
+                await admin.TypeAsync("swarm restore sets/ --all");
+                shop.Writes.Keys.Except(saved).ToList().ForEach(name => shop.Writes.Remove(name, out _));
+                shop.IsWriting = true;
+                await admin.UntilAsync("the site is back", () => Task.FromResult(shop.TakeLongestGap().TotalSeconds < 1 ? null : ""));
+            }
+            finally
+            {
+                shop.Till.Release();
+            }
+        });
+
+    private async Task RotateUnlockKeyAsync()
+    {
+        foreach (var command in new[] { "swarm update --autolock=true", "swarm unlock-key --rotate" })
+        {
+            var words = (await admin.TypeAsync($"{command}; swarm unlock-key -q")).Split();
+            admin.UnlockKeys.Push(words[^1]);
+        }
+    }
+
+    /// <summary>A daemon looks at the calendar once an hour, or when it starts.</summary>
+    private async Task AgeCertificatesAsync()
+    {
+        admin.Calendar += CertificateAge;
+        await admin.Cluster.Lab.SetClockAsync(Nodes, admin.Calendar, default);
+        foreach (var node in dice.Shuffled(Nodes))
+        {
+            await admin.HandleMachinesAsync($"lab restart {node}");
+            var certificate = $"{admin.Cluster.Lab.Paths(node).Data}/swarm/certificates/swarm-node.crt";
+            await admin.TypeAsync($"on {node} version");
+            await admin.Lab.ExpectAsync(
+                $"openssl x509 -in {certificate} -checkend {(admin.Calendar + CertificateAge).TotalSeconds}",
+                "not expire"
+            );
+        }
+    }
+
+    private Task ReleaseAsync() => admin.TypeAsync($"swarm service update --quiet --env-add RELEASE={++_release} web");
+
+    private async Task FailReleaseAsync()
+    {
+        await admin.TypeAsync("swarm service update --detach --args false web");
+        await admin.Lab.ExpectAsync("swarm service inspect --format '{{json .UpdateStatus}}' web", "rollback_completed");
+    }
+
+    private async Task DrainAsync()
+    {
+        var node = await DatabaseNodeAsync();
+        await admin.TypeAsync($"swarm node update --availability drain --wait {node}");
+        await admin.TypeAsync($"swarm node update --availability active {node}");
+    }
+
+    private async Task PruneAsync()
+    {
+        foreach (var node in Nodes)
+        {
+            await admin.TypeAsync($"on {node} system prune --all --force --volumes; on {node} volume prune --all --force");
+        }
+    }
+
+    private async Task BackUpAsync()
+    {
+        await admin.TypeAsync("swarm backup sets/ --all --keep 1");
+        await admin.TypeAsync("swarm restore sets/ --all --verify");
+    }
+
+    /// <summary>The shop takes no order meanwhile, so the backup must have them all.</summary>
+    private async Task RestoreVolumeAsync()
+    {
+        await shop.Till.WaitAsync();
+        try
+        {
+            await admin.TypeAsync("swarm backup db.backup --volume orders --pause");
+            await admin.TypeAsync($"swarm {Shop.Sql} 'delete from orders'");
+            await admin.TypeAsync("swarm restore db.backup --volume orders --replace");
+        }
+        finally
+        {
+            shop.Till.Release();
+        }
+    }
+
+    private Task<string> DatabaseNodeAsync() =>
+        admin.Lab.RunAsync("swarm service ps --filter desired-state=running --format '{{.Node}}' db");
+}
