@@ -15,7 +15,7 @@ internal static class FailureText
     private const int SystemFileLimit = 23,
         ProcessFileLimit = 24;
 
-    /// <summary>Returns only the messages for a fault of the machine, such as a failing disk, and a handled failure with an outside cause.</summary>
+    /// <summary>Returns only the messages for a fault of the machine, and a handled failure with an outside cause.</summary>
     internal static string Of(Exception failure, LogLevel level)
     {
         var isHandled = level is LogLevel.Information or LogLevel.Warning;
