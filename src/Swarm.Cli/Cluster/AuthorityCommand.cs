@@ -70,8 +70,8 @@ internal static class AuthorityCommand
         var (session, engine, printed) = (call.Session, call.Session.Engine, "");
         while (true)
         {
-            var cluster = await engine.InspectSwarmAsync(call.Cancellation);
-            var nodes = await engine.NodesAsync(call.Cancellation);
+            var cluster = await Polling.AskAsync(session, () => engine.InspectSwarmAsync(call.Cancellation), call.Cancellation);
+            var nodes = await Polling.AskAsync(session, () => engine.NodesAsync(call.Cancellation), call.Cancellation);
             var renewed = nodes.Count(node => HasIssuer(node, cluster.TLSInfo!));
             var trusting = nodes.Count(node => node.Description?.TLSInfo?.TrustRoot == cluster.TLSInfo!.TrustRoot);
             var line =
