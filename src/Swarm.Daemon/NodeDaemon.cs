@@ -321,6 +321,6 @@ internal static partial class NodeDaemon
     [LoggerMessage(10, LogLevel.Error, "Could not write the state dump: {Reason}")]
     private static partial void LogNotDumped(ILogger logger, string reason);
 
-    [LoggerMessage(199, LogLevel.Warning, "Cannot start an init, so orphans stay zombies; run this container with --init: {Reason}")]
+    [LoggerMessage(199, LogLevel.Warning, "Cannot start an init, so some requests will fail; run the container with --init: {Reason}")]
     private static partial void LogNoInit(ILogger logger, string reason);
 }

@@ -4,8 +4,8 @@ using Swarm.Linux;
 namespace Swarm.Daemon;
 
 /// <summary>
-/// As process 1 of a container, the daemon would adopt all orphans, and could not tell them from the children that it waits for. So it
-/// hands that place to the init of containers, which starts it again, forwards signals and reaps.
+/// As process 1 of a container, .NET reaps all children, and so takes the exit status of those that the daemon waits for. The daemon
+/// hands that place to the init of containers, which starts it again, forwards signals and reaps the orphans.
 /// </summary>
 internal static class FirstProcess
 {
