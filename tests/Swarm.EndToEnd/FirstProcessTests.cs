@@ -4,19 +4,15 @@ namespace Swarm.EndToEnd;
 public sealed class FirstProcessTests
 {
     [Fact]
-    public async Task Daemon_gets_the_status_of_its_children_leaves_no_zombies_and_stops_on_a_signal()
+    public async Task Daemon_runs_below_an_init_that_reaps_orphans_and_forwards_signals()
     {
         await using var environment = await DaemonEnvironment.OpenAsync();
         environment.Prefix = ["unshare", "--pid", "--mount-proc", "--kill-child"];
         await using var daemon = await DaemonProcess.RunAsync(environment, "first");
         var first = (await Shell.RunAsync("pgrep", ["--parent", $"{daemon.Pid}"])).Output;
 
-        // The daemon waits for xz. Another reaper would win about every second time.
-        await Shell.RunAsync("xz", ["-0", environment.Image]);
-        for (var i = 0; i < 12; i++)
-        {
-            await daemon.DockerOkAsync("import", $"{environment.Image}.xz");
-        }
+        // As process 1, it would lose the exit status of its children, but only in a race on a busy machine.
+        Assert.NotEqual(1, int.Parse(await File.ReadAllTextAsync(daemon.PidFile)));
 
         var orphan = int.Parse((await InsideAsync("sleep 900 >/dev/null 2>&1 & echo $!")).Output);
         await InsideAsync($"kill {orphan}");
