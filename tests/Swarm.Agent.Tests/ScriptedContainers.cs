@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Swarm.Model;
 
 namespace Swarm.Agent.Tests;
@@ -8,7 +9,7 @@ namespace Swarm.Agent.Tests;
 internal sealed class ScriptedContainers : ITaskExecutor
 {
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<string, FakeContainer> _containers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, FakeContainer> _containers = new();
     private readonly List<string> _calls = [];
 
     /// <summary>Images that no registry has.</summary>
@@ -50,7 +51,7 @@ internal sealed class ScriptedContainers : ITaskExecutor
         {
             lock (_lock)
             {
-                return [.. _containers.Where(one => one.Value.IsRunning).Select(one => one.Key)];
+                return [.. _containers.Where(one => one.Value.IsRunning).Select(one => one.Key).Order(StringComparer.Ordinal)];
             }
         }
     }
@@ -61,7 +62,7 @@ internal sealed class ScriptedContainers : ITaskExecutor
         {
             lock (_lock)
             {
-                return [.. _containers.Keys];
+                return [.. _containers.Keys.Order(StringComparer.Ordinal)];
             }
         }
     }
@@ -188,7 +189,7 @@ internal sealed class ScriptedContainers : ITaskExecutor
     }
 
     /// <summary>The tasks whose containers were removed without their volumes.</summary>
-    public System.Collections.Concurrent.ConcurrentQueue<string> Discarded { get; } = [];
+    public ConcurrentQueue<string> Discarded { get; } = [];
 
     public Task DiscardAsync(string taskId, CancellationToken cancellation)
     {
@@ -201,7 +202,7 @@ internal sealed class ScriptedContainers : ITaskExecutor
         Record("remove", taskId);
         lock (_lock)
         {
-            _containers.Remove(taskId);
+            _containers.TryRemove(taskId, out _);
         }
 
         return Task.CompletedTask;
@@ -212,12 +213,15 @@ internal sealed class ScriptedContainers : ITaskExecutor
         lock (_lock)
         {
             return Task.FromResult<IReadOnlyList<RecoveredTask>>([
-                .. _containers.Select(one => new RecoveredTask(
-                    one.Key,
-                    one.Value.IsRunning,
-                    new ContainerStatus { ContainerId = "c-" + one.Key },
-                    one.Value.Ended.Task.IsCompleted ? one.Value.Ended.Task.Result : null
-                )),
+                .. _containers
+                    .ToArray()
+                    .OrderBy(one => one.Key, StringComparer.Ordinal)
+                    .Select(one => new RecoveredTask(
+                        one.Key,
+                        one.Value.IsRunning,
+                        new ContainerStatus { ContainerId = "c-" + one.Key },
+                        one.Value.Ended.Task.IsCompleted ? one.Value.Ended.Task.Result : null
+                    )),
             ]);
         }
     }
