@@ -1,6 +1,8 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Swarm.Linux;
@@ -46,8 +48,7 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
             new CfsslSubject(identity.NodeId, [new CfsslName(NodeIdentity.UnitOf(identity.Role), identity.ClusterId)]),
             null
         );
-        var pem = await RequestFirstAsync(authorities, trusted, body, cancellation);
-        using var certificate = X509Certificate2.CreateFromPem(pem);
+        using var certificate = await RequestFirstAsync(authorities, trusted, body, cancellation);
         var isValid =
             issuer.HasSigned(certificate)
             && NodeIdentity.TryRead(certificate, out var issued)
@@ -72,11 +73,12 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
     )
     {
         var body = new CfsslRequest(successor.CreateRequest(), [], null, CrossSigningProfile);
-        var pem = await RequestFirstAsync(authorities, current.Pem, body, cancellation);
-        using var certificate = X509Certificate2.CreateFromPem(pem);
+        using var certificate = await RequestFirstAsync(authorities, current.Pem, body, cancellation);
+
+        // CFSSL encodes the name anew, with other string types. A chain ignores those (RFC 5280 7.1).
         var isValid =
             current.HasSigned(certificate)
-            && certificate.SubjectName.RawData.AsSpan().SequenceEqual(successor.Subject)
+            && certificate.Subject == successor.Certificate.Subject
             && certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(successor.PublicKey)
             && certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(basic => basic.CertificateAuthority);
         return isValid
@@ -84,7 +86,7 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
             : throw new ExternalCaException("the external CA did not return a cross-signed certificate of the new root");
     }
 
-    private async Task<string> RequestFirstAsync(
+    private async Task<X509Certificate2> RequestFirstAsync(
         IEnumerable<ExternalCa> authorities,
         string trusted,
         CfsslRequest body,
@@ -96,10 +98,10 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
         {
             try
             {
-                return await RequestAsync(authority, trusted, body, cancellation);
+                return X509Certificate2.CreateFromPem(await RequestAsync(authority, trusted, body, cancellation));
             }
             catch (Exception failure)
-                when (failure is HttpRequestException or JsonException or ExternalCaException
+                when (failure is HttpRequestException or JsonException or CryptographicException or ExternalCaException
                     || (failure is OperationCanceledException && !cancellation.IsCancellationRequested)
                 )
             {
@@ -133,7 +135,9 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
         using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, CfsslJson.Default.CfsslRequest));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var response = await http.PostAsync(new Uri(authority.Url), content, linked.Token);
-        if (!response.IsSuccessStatusCode)
+
+        // CFSSL explains a refusal in the body of a 400.
+        if (!response.IsSuccessStatusCode && response.StatusCode != HttpStatusCode.BadRequest)
         {
             throw new ExternalCaException($"HTTP status {(int)response.StatusCode}");
         }

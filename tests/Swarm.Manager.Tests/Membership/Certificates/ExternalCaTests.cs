@@ -117,6 +117,11 @@ public sealed class ExternalCaTests : IDisposable
         var refused = await Assert.ThrowsAsync<ControlException>(() => _cluster.UpdateAsync(spec => spec with { ExternalCas = [] }));
         Assert.Contains("corresponding to the current CA certificate", refused.Message, StringComparison.Ordinal);
 
+        cfssl.Response = _ => """{"success":true,"result":{"certificate":"pending"}}""";
+        Assert.Contains(cfssl.Url, (await Assert.ThrowsAsync<ControlException>(_cluster.ForceRotateAsync)).Message);
+        Assert.Null(_cluster.Cluster.RootCa.Rotation);
+
+        cfssl.Response = null;
         await _cluster.ForceRotateAsync();
         Assert.Equal("CA", cfssl.Requests.Last().GetProperty("profile").GetString());
         await _cluster.RenewAsync(node);
@@ -136,6 +141,15 @@ public sealed class ExternalCaTests : IDisposable
         Assert.Equal(400, refused.Status);
         Assert.Contains("only https URLs", refused.Message, StringComparison.Ordinal);
         Assert.Empty(_cluster.Cluster.Spec.ExternalCas);
+    }
+
+    [Fact]
+    public async Task Damaged_request_for_a_renewal_is_refused()
+    {
+        var fault = await Assert.ThrowsAsync<RpcFault>(() =>
+            _cluster.Ca.RenewCertificateAsync(_cluster.Founder.Identity, mustBeDown: false, new() { Request = "junk" }, default)
+        );
+        Assert.Equal(RpcStatus.InvalidArgument, fault.Status);
     }
 
     private async Task<FakeCfssl> StartCfsslOfCurrentRootAsync() =>

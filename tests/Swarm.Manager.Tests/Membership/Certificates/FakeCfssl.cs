@@ -101,6 +101,7 @@ internal sealed class FakeCfssl : IAsyncDisposable
                     errors = Array.Empty<string>(),
                 }
             );
+        context.Response.StatusCode = response.Contains("\"success\":false") ? 400 : 200;
         context.Response.ContentType = "application/json";
         await context.Response.WriteAsync(response);
     }
@@ -110,11 +111,20 @@ internal sealed class FakeCfssl : IAsyncDisposable
         if (body.TryGetProperty("profile", out var profile) && profile.GetString() == "CA")
         {
             // Issue a CA certificate for the name and key of the request.
-            var caRequest = CertificateRequest.LoadSigningRequestPem(
+            var received = CertificateRequest.LoadSigningRequestPem(
                 request,
                 HashAlgorithmName.SHA256,
                 CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions
             );
+
+            // Like Go, this parser chooses PrintableString where it can.
+            var caRequest = new CertificateRequest(
+                new X500DistinguishedName(received.SubjectName.Name),
+                received.PublicKey,
+                HashAlgorithmName.SHA256
+            );
+            Assert.NotEqual(received.SubjectName.RawData, caRequest.SubjectName.RawData);
+            received.CertificateExtensions.ToList().ForEach(caRequest.CertificateExtensions.Add);
             caRequest.CertificateExtensions.Add(
                 X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
                     Root.Certificate,
