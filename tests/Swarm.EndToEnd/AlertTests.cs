@@ -12,7 +12,7 @@ public sealed class AlertTests : IAsyncLifetime
 
     private ScriptedLab Nodes { get; } = new();
 
-    private string Address => Receivers.AddressIn(Nodes);
+    private string Address => Nodes.Outside.Address;
 
     public async ValueTask InitializeAsync()
     {

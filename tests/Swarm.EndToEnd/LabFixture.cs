@@ -203,7 +203,7 @@ public class LabFixture : SharedFixture
             )
         );
 
-    public static CancellationToken Soon() => new CancellationTokenSource(TimeSpan.FromSeconds(10)).Token;
+    public static CancellationToken Soon() => new CancellationTokenSource(TimeSpan.FromSeconds(10 * Waiting.Slowness)).Token;
 
     private string _seen = "";
 

@@ -76,7 +76,8 @@ internal static class Prerequisites
     private static void Prepare(Type testClass, IEnumerable<SharedFixture> fixtures)
     {
         Require();
-        if (testClass != typeof(BinaryTests))
+        var needsNoLab = testClass == typeof(BinaryTests) || (testClass == typeof(Year.YearTests) && Year.VirtualCluster.IsChosen);
+        if (!needsNoLab)
         {
             _ = Claim.Value;
         }

@@ -14,7 +14,7 @@ public sealed record ShellResult(int ExitCode, string Output, string Error)
 public static class Shell
 {
     /// <summary>A command that takes longer has hung, even if it shares the processor with several labs.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(240);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(240 * Waiting.Slowness);
 
     public static async Task<ShellResult> RunAsync(
         string program,

@@ -6,7 +6,10 @@ namespace Swarm.EndToEnd;
 /// <summary>Waits for conditions with a deadline.</summary>
 internal static class Waiting
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    /// <summary>Multiplies limits and intervals, because virtual machines have an emulated processor.</summary>
+    internal static readonly int Slowness = Year.VirtualCluster.IsChosen ? 10 : 1;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50 * Slowness);
 
     /// <summary>Repeats <paramref name="check"/> until it returns a value. An engine that fails or does not respond is retried.</summary>
     /// <param name="describe">Describes the last known state if the wait times out.</param>
@@ -15,7 +18,7 @@ internal static class Waiting
     {
         var watch = Stopwatch.StartNew();
         Exception? last = null;
-        while (watch.Elapsed < TimeSpan.FromSeconds(seconds))
+        while (watch.Elapsed < TimeSpan.FromSeconds(seconds * Slowness))
         {
             try
             {
@@ -32,6 +35,6 @@ internal static class Waiting
             await Task.Delay(PollInterval);
         }
 
-        throw new TimeoutException($"timed out after {seconds} s: {condition}\nlast error: {last?.Message}\n{describe()}");
+        throw new TimeoutException($"timed out after {seconds * Slowness} s: {condition}\nlast error: {last?.Message}\n{describe()}");
     }
 }

@@ -6,12 +6,10 @@ namespace Swarm.EndToEnd;
 /// <summary>Runs receivers.py in a lab's network.</summary>
 internal sealed class Receivers(Process process) : IAsyncDisposable
 {
-    internal static string AddressIn(ScriptedLab lab) => $"10.77.{lab.Lab.Record.Index}.1";
-
-    internal static Receivers Start(ScriptedLab lab)
+    internal static Receivers Start(ScriptedCluster lab)
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Outside", "receivers.py");
-        var start = new ProcessStartInfo("nsenter", [$"--net={lab.Lab.OutsideNamespace}", "python3", script, AddressIn(lab)])
+        var start = new ProcessStartInfo("nsenter", [$"--net={lab.Outside.Namespace}", "python3", script, lab.Outside.Address])
         {
             WorkingDirectory = lab.Folder,
             RedirectStandardInput = true,

@@ -1,35 +1,31 @@
-using Swarm.Lab.Processes;
-
 namespace Swarm.EndToEnd.Year;
 
 /// <summary>What must hold after each procedure, after each month and in the end.</summary>
 internal sealed class Laws(Operator admin, Shop shop)
 {
     /// <summary>An election, the three seconds until a node is down, and a visitor's timeout.</summary>
-    private static readonly TimeSpan Failover = TimeSpan.FromSeconds(7);
+    private static readonly TimeSpan Failover = TimeSpan.FromSeconds(7 * Waiting.Slowness);
 
     private readonly List<Usage> _months = [];
     private int _orders;
 
-    /// <summary>Every procedure ends with five ready nodes, three managers and all tasks.</summary>
+    /// <summary>Every procedure ends with all nodes ready, three managers and all tasks.</summary>
     internal async Task SettleAsync()
     {
-        foreach (var manager in admin.Cluster.Managers)
+        foreach (var manager in admin.Managers)
         {
             await admin.UntilAsync($"{manager} sees a whole cluster", async () =>
             {
-                var nodes = await admin.Cluster.Client(manager).NodesAsync(LabFixture.Soon());
+                var nodes = await admin.Client(manager).NodesAsync(LabFixture.Soon());
                 var seen = nodes.Select(node => $"{node.Description?.Hostname} {node.Status?.State} {node.ManagerStatus?.Reachability}");
-                var wanted = admin.Cluster.Nodes.Select(node =>
-                    $"{node} ready {(admin.Cluster.Managers.Contains(node) ? "reachable" : "")}"
-                );
+                var wanted = admin.Nodes.Select(node => $"{node} ready {(admin.Managers.Contains(node) ? "reachable" : "")}");
                 return seen.Order().SequenceEqual(wanted) ? null : string.Join('\n', seen);
             });
         }
 
         await admin.Lab.ExpectAsync(
             $"swarm service ls; swarm {Shop.Sql} 'select 111 * 111' || swarm service ps --no-trunc db",
-            "3/3",
+            $"{Shop.Replicas(admin)}/{Shop.Replicas(admin)}",
             "1/1",
             "12321"
         );
@@ -44,16 +40,16 @@ internal sealed class Laws(Operator admin, Shop shop)
         var (orders, writes) = (shop.Orders.ToList(), shop.Writes.Keys.ToList());
         _orders = orders.Count;
         Assert.Empty(orders.Except((await admin.Lab.RunAsync($"swarm {Shop.Sql} 'select id from orders'")).Split('\n')));
-        foreach (var manager in admin.Cluster.Managers)
+        foreach (var manager in admin.Managers)
         {
-            var stored = await admin.Cluster.Client(manager).ConfigsAsync(LabFixture.Soon());
+            var stored = await admin.Client(manager).ConfigsAsync(LabFixture.Soon());
             Assert.Empty(writes.Except(stored.Select(config => config.Spec!.Name)));
         }
 
         // The state must not grow with the months either.
         writes.ForEach(name => shop.Writes.Remove(name, out _));
         await admin.Lab.RunAsync($"swarm config rm {string.Join(' ', writes)}");
-        _months.Add(Usage.Highest(await Task.WhenAll(admin.Cluster.Nodes.Select(UsageOfAsync))));
+        _months.Add(Usage.Highest(await Task.WhenAll(admin.Nodes.Select(UsageOfAsync))));
         admin.Note($"{orders.Count} orders and {writes.Count} writes are kept; {_months[^1]}");
     }
 
@@ -63,8 +59,9 @@ internal sealed class Laws(Operator admin, Shop shop)
         {
             var (doctor, alerts) = (await admin.Lab.TryAsync("swarm doctor"), await admin.Lab.RunAsync("swarm alert ls"));
 
-            // The machine of a lab need not have a time service.
-            var warns = doctor.Output.Split('\n').Any(line => line.Contains(" warning ") && !line.Contains("time service"));
+            // The machine of a lab need not have a time service, and the clocks of virtual machines are set over ssh.
+            string[] excused = VirtualCluster.IsChosen ? ["time service", " clock "] : ["time service"];
+            var warns = doctor.Output.Split('\n').Any(line => line.Contains(" warning ") && !excused.Any(line.Contains));
             return doctor.ExitCode == 0 && !warns && !alerts.Contains("FAILING") ? null : $"{doctor}\n{alerts}";
         });
 
@@ -77,17 +74,15 @@ internal sealed class Laws(Operator admin, Shop shop)
     /// <summary>The disk is counted without images, which follow the tasks, and volumes, whose former copies stay for a week.</summary>
     private async Task<Usage> UsageOfAsync(string node)
     {
-        var pid = admin.Cluster.Lab.Record.Node(node).Daemon!.Pid;
-        var (root, excluded) = (
-            admin.Cluster.Lab.Paths(node).Data,
-            "--exclude volumes --exclude layers --exclude blobs --exclude registry"
+        var process = $"/proc/{await admin.Lab.DaemonIdAsync(node)}";
+        var output = await admin.Lab.RunAsync(
+            $"""
+            within {node} 'grep ^Pss: {process}/smaps_rollup | grep -o "[0-9]*"; ls {process}/fd | wc -l
+                du -smx --exclude volumes --exclude layers --exclude blobs --exclude registry 2>/dev/null | cut -f 1'
+            """
         );
-        var disk = await admin.Lab.RunAsync($"du -smx {excluded} {root} 2>/dev/null | cut -f 1");
-        return new(
-            ProcFs.ProportionalSetSize(pid)!.Value >> 20,
-            Directory.GetFileSystemEntries($"/proc/{pid}/fd").Length,
-            long.Parse(disk)
-        );
+        var figures = output.Split().Select(long.Parse).ToList();
+        return new(figures[0] >> 10, figures[1], figures[2]);
     }
 
     private sealed record Usage(long MemoryMiB, long Descriptors, long DiskMiB)

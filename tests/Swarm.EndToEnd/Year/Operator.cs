@@ -1,8 +1,7 @@
+using System.Collections.Concurrent;
+using Swarm.Api.Client;
 using Swarm.Chaos;
-using Swarm.Chaos.Access;
-using Swarm.Chaos.Faults;
 using Swarm.EndToEnd.Inventory;
-using Swarm.Lab.Nodes;
 
 namespace Swarm.EndToEnd.Year;
 
@@ -13,19 +12,26 @@ internal sealed record Procedure(string Name, int Steps, Func<Task> RunAsync);
 /// Types commands, while a fault hits every second procedure. A command must succeed at once unless a fault has hit its procedure. Then
 /// the operator waits for the end of the fault, unlocks the managers and types it again.
 /// </summary>
-internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string> note) : IDisposable
+internal sealed class Operator(ScriptedCluster lab, SeededRandom dice, Action<string> note) : IDisposable
 {
-    private static readonly string[] Faults = ["kill", "kill-daemon", "power-cut", "pause", "isolate", "one-way", "disk-full", "clock"];
-
+    private readonly ConcurrentDictionary<string, EngineClient> _clients = [];
+    private readonly HashSet<string> _off = [];
     private int _stepsUntilFault = -1;
     private Task? _fault;
 
-    internal ScriptedLab Lab => lab;
+    internal ScriptedCluster Lab => lab;
 
-    internal ClusterAccess Cluster { get; } = new(lab.Lab, TimeProvider.System);
+    internal IReadOnlyList<string> Managers { get; } = ["m1", "m2", "m3"];
+
+    internal IReadOnlyList<string> Workers { get; init; } = [];
+
+    internal List<string> Nodes => [.. Managers, .. Workers];
+
+    /// <summary>Is <c>null</c> in a year without faults.</summary>
+    internal Saboteur? Saboteur { get; init; }
 
     /// <summary>The newest comes first. A manager that was off during a rotation needs an earlier one.</summary>
-    internal System.Collections.Concurrent.ConcurrentStack<string> UnlockKeys { get; } = [];
+    internal ConcurrentStack<string> UnlockKeys { get; } = [];
 
     /// <summary>The nodes that a fault may hit in this procedure.</summary>
     internal List<string> Targets { get; set; } = [];
@@ -33,12 +39,14 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
     /// <summary>How far all clocks are ahead of this machine's.</summary>
     internal TimeSpan Calendar { get; set; }
 
+    internal EngineClient Client(string node) => _clients.GetOrAdd(node, _ => new(EngineEndpoint.Parse(lab.HostOf(node))));
+
     internal void Note(string text) => note(text);
 
     internal async Task PerformAsync(Procedure procedure)
     {
         Note($"-- {procedure.Name}");
-        (lab.Manager, Targets, _fault) = (dice.Pick(Cluster.Managers), [.. Cluster.Nodes], null);
+        (lab.Manager, Targets, _fault) = (dice.Pick(Managers), Nodes, null);
         _stepsUntilFault = dice.Chance(0.5) ? dice.Next(procedure.Steps) : -1;
         try
         {
@@ -53,9 +61,9 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
     /// <param name="done">An error of the repeated command which says that the first attempt has had its effect.</param>
     internal async Task<string> TypeAsync(string command, string? done = null)
     {
-        if (_stepsUntilFault-- == 0)
+        if (_stepsUntilFault-- == 0 && Saboteur is not null)
         {
-            _fault = StrikeAsync();
+            _fault = SufferAsync(Saboteur.StrikeAsync(await Saboteur.ChooseVictimAsync(Targets), Calendar));
         }
 
         var result = await AttemptAsync(command);
@@ -64,8 +72,10 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
             return result.Output;
         }
 
-        Assert.True(_fault is not null, $"without any fault, {command}: {result}");
-        await _fault;
+        // On emulated processors, an election can outlast a request.
+        var isElection = VirtualCluster.IsChosen && result.Output.Contains("does not have a leader");
+        Assert.True(_fault is not null || isElection, $"without any fault, {command}: {result}");
+        await (_fault ?? Task.CompletedTask);
         return await Waiting.UntilAsync(
             $"{command} succeeds after the fault",
             async () =>
@@ -86,6 +96,21 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
         await UnlockAsync();
     }
 
+    /// <param name="how">A command of the lab, such as `powercut`.</param>
+    internal async Task SwitchOffAsync(string how, params string[] nodes)
+    {
+        await (_fault ?? Task.CompletedTask);
+        _off.UnionWith(nodes);
+        await HandleMachinesAsync($"lab {how} {string.Join(' ', nodes)}");
+    }
+
+    internal async Task SwitchOnAsync(params string[] nodes)
+    {
+        await (_fault ?? Task.CompletedTask);
+        _off.ExceptWith(nodes);
+        await HandleMachinesAsync($"lab restart {string.Join(' ', nodes)}");
+    }
+
     /// <summary>Waits until a look at the cluster finds nothing wrong, which it says with <c>null</c>.</summary>
     internal Task UntilAsync(string what, Func<Task<string?>> findFault, int seconds = 90)
     {
@@ -102,7 +127,7 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
         );
     }
 
-    public void Dispose() => Cluster.Dispose();
+    public void Dispose() => _clients.Values.ToList().ForEach(client => client.Dispose());
 
     private async Task<ShellResult> AttemptAsync(string command)
     {
@@ -116,56 +141,25 @@ internal sealed class Operator(ScriptedLab lab, SeededRandom dice, Action<string
         return result;
     }
 
-    private async Task StrikeAsync()
+    private async Task SufferAsync(Task fault)
     {
-        // Procedures depend on the leader most.
-        var (victim, hitsLeader) = (dice.Pick(Targets), dice.Chance(0.5));
-        var spec = new FaultSpec
-        {
-            Kind = dice.Pick(Faults),
-            Every = default,
-            For = default,
-        };
-        var (delay, duration) = (TimeSpan.FromSeconds(dice.Between(0, 0.5)), TimeSpan.FromSeconds(dice.Between(0.5, 5)));
-        await Task.Delay(delay);
-        if (hitsLeader && await Cluster.LeaderAsync(default) is { } leader && Targets.Contains(leader))
-        {
-            victim = leader;
-        }
-
-        var injection = await InjectAsync(spec with { Target = victim });
-        Note($"   fault for {duration.TotalSeconds:0.0} s: {injection.What}");
-        await Task.Delay(duration);
-        await (injection.Undo?.Invoke(default) ?? Task.CompletedTask);
+        await fault;
         await UnlockAsync();
-    }
-
-    private async Task<Injection> InjectAsync(FaultSpec spec)
-    {
-        if (spec.Kind != "clock")
-        {
-            return await FaultCatalog.Of(spec).InjectAsync(new(Cluster, new(), spec, dice), default);
-        }
-
-        // The catalog's fault would return to this machine's date.
-        var error = TimeSpan.FromMinutes(dice.Pick([-20, 20]));
-        await lab.Lab.SetClockAsync([spec.Target!], Calendar + error, default);
-        return new($"clock of {spec.Target} off by {error}", token => lab.Lab.SetClockAsync([spec.Target!], Calendar, token));
     }
 
     private async Task UnlockAsync()
     {
-        foreach (var node in Cluster.Managers.Where(node => lab.Lab.Condition(node) == NodeCondition.Running))
+        foreach (var node in Managers.Except(_off))
         {
             await UntilAsync($"{node} is not locked", async () =>
             {
-                if ((await Cluster.Client(node).InfoAsync(LabFixture.Soon())).Swarm?.LocalNodeState != "locked")
+                if ((await Client(node).InfoAsync(LabFixture.Soon())).Swarm?.LocalNodeState != "locked")
                 {
                     return null;
                 }
 
                 // The command that made the newest key may have been cut off before it printed it.
-                var present = string.Join(' ', Cluster.Managers.Select(manager => $"$(on {manager} unlock-key -q 2>/dev/null)"));
+                var present = string.Join(' ', Managers.Select(manager => $"$(on {manager} unlock-key -q 2>/dev/null)"));
                 var unlock = $"do echo $key | on {node} unlock && exit; done";
                 return $"{await lab.TryAsync($"for key in {string.Join(' ', UnlockKeys)}; {unlock}; for key in {present}; {unlock}")}";
             });

@@ -3,36 +3,46 @@ using System.Text.RegularExpressions;
 
 namespace Swarm.EndToEnd.Year;
 
-/// <summary>The procedures of managers.md.</summary>
+/// <summary>The procedures of managers.md for machines that come and go.</summary>
 internal sealed partial class Procedures
 {
     private Procedure Replacement(string node) => new($"replace {node}", 4, () => ReplaceAsync(node));
 
     private async Task ReplaceAsync(string node)
     {
+        await RetireAsync(node);
+        await JoinAsync(node);
+    }
+
+    /// <summary>Leaves an empty machine in the node's place.</summary>
+    private async Task RetireAsync(string node)
+    {
         UseManagerOtherThan(node);
         await admin.TypeAsync($"swarm node update --availability drain --wait {node}");
+        await RemoveAsync(node);
+        await admin.HandleMachinesAsync($"lab wipe {node}; lab restart {node}");
+    }
+
+    private async Task RemoveAsync(string node)
+    {
         await admin.TypeAsync($"swarm node demote {node}");
         await admin.TypeAsync($"swarm node rm --force {node}", done: "not found");
-        await admin.HandleMachinesAsync($"lab wipe {node}; lab restart {node}");
-        await JoinAsync(node);
     }
 
     private async Task LoseDiskAsync()
     {
-        var node = dice.Pick([.. admin.Cluster.Managers.Except([await DatabaseNodeAsync()])]);
+        var node = dice.Pick([.. admin.Managers.Except([await DatabaseNodeAsync()])]);
         UseManagerOtherThan(node);
         await admin.HandleMachinesAsync($"lab wipe {node}; lab restart {node}");
         await admin.Lab.ExpectAsync($"swarm node ls --filter name={node}", "Down");
-        await admin.TypeAsync($"swarm node demote {node}");
-        await admin.TypeAsync($"swarm node rm --force {node}", done: "not found");
+        await RemoveAsync(node);
         await JoinAsync(node);
     }
 
     private async Task JoinAsync(string node)
     {
-        var role = admin.Cluster.Managers.Contains(node) ? "manager" : "worker";
-        var address = admin.Cluster.Lab.Address(admin.Lab.Manager);
+        var role = admin.Managers.Contains(node) ? "manager" : "worker";
+        var address = admin.Lab.AddressOf(admin.Lab.Manager);
         await admin.TypeAsync($"token=$(swarm join-token -q {role}); on {node} join --token $token {address}:2377", done: "already part");
 
         // An interrupted attempt can leave a second node.
@@ -43,13 +53,13 @@ internal sealed partial class Procedures
 
     private async Task RecoverAsync()
     {
-        var lost = string.Join(' ', admin.Cluster.Managers.Except([admin.Lab.Manager]));
+        var lost = string.Join(' ', admin.Managers.Except([admin.Lab.Manager]));
 
         // With two managers, a third node could take the last replica along.
         var serving = await admin.Lab.RunAsync("swarm service ps --filter desired-state=running --format '{{.Node}}' web");
         var last = serving.Split('\n').Except(lost.Split()).Max();
         admin.Targets = [.. Nodes.Except(lost.Split()).Where(node => node != last)];
-        await admin.HandleMachinesAsync($"lab powercut {lost}");
+        await admin.SwitchOffAsync("powercut", lost.Split());
         var before = shop.Writes.ToArray();
         var report = await admin.TypeAsync("swarm recover");
         var known = DateTimeOffset.Parse(LastChange().Match(report).Groups[1].Value, CultureInfo.InvariantCulture) - admin.Calendar;
@@ -58,23 +68,16 @@ internal sealed partial class Procedures
             shop.Writes.Remove(name, out _);
         }
 
-        await admin.HandleMachinesAsync($"lab restart {lost}");
-        await admin.Lab.ExpectAsync("echo $(swarm node ls | grep -c Ready) ready", "5 ready");
+        await admin.SwitchOnAsync(lost.Split());
+        await admin.Lab.ExpectAsync("echo $(swarm node ls | grep -c Ready) ready", $"{Nodes.Count} ready");
         await admin.TypeAsync($"swarm node promote {lost}");
+        await ExcuseLoneNodeAsync();
     }
 
-    private async Task RepairFilesAsync()
-    {
-        var node = dice.Pick(admin.Cluster.Workers);
-        var folder = $"{admin.Cluster.Lab.Paths(node).Data}/swarm";
-        await admin.HandleMachinesAsync($"lab kill --daemon-only {node}; : >{folder}/node.json; rm {folder}/managers; lab restart {node}");
-        await admin.TypeAsync($"on {node} peer add {admin.Cluster.Lab.Address(admin.Lab.Manager)}:2377");
+    /// <summary>While two managers are off, a cluster without workers has only one sound node.</summary>
+    private Task ExcuseLoneNodeAsync() => admin.Workers.Count == 0 ? shop.ReopenAsync() : Task.CompletedTask;
 
-        // The damaged record is kept, and reported until it is deleted.
-        await admin.HandleMachinesAsync($"rm -f {folder}/node.json.*");
-    }
-
-    private void UseManagerOtherThan(string node) => admin.Lab.Manager = dice.Pick([.. admin.Cluster.Managers.Except([node])]);
+    private void UseManagerOtherThan(string node) => admin.Lab.Manager = dice.Pick([.. admin.Managers.Except([node])]);
 
     [GeneratedRegex(@"last change is from (\S+ \S+)")]
     private static partial Regex LastChange();

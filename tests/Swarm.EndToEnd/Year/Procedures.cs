@@ -1,28 +1,36 @@
+using System.Text.RegularExpressions;
 using Swarm.Chaos;
 
 namespace Swarm.EndToEnd.Year;
 
-/// <summary>The procedures of keys.md, upgrade.md and backup.md, and the daily ones. The other part has those of managers.md.</summary>
+/// <summary>The procedures of upgrade.md and backup.md, and the daily ones. The other parts have those of other guides.</summary>
 internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom dice)
 {
-    /// <summary>Certificates last 90 days, and are due after 80 % of that at the latest.</summary>
-    private static readonly TimeSpan CertificateAge = TimeSpan.FromDays(75);
+    private const string KillDaemon = "kill --daemon-only";
 
     private int _release;
 
-    private List<string> Nodes => [.. admin.Cluster.Nodes];
+    private List<string> Nodes => admin.Nodes;
 
     /// <summary>Begins with the replacement of a manager, so that the shortest run has a join. Then come all procedures in turn.</summary>
-    internal IEnumerable<Procedure> Plan()
+    /// <param name="only">A regular expression that selects procedures by name.</param>
+    internal IEnumerable<Procedure> Plan(string? only)
     {
         Procedure[] all =
         [
             .. Nodes.Select(Replacement),
             new("lose a manager's disk", 3, LoseDiskAsync),
             new("recover from a lost quorum", 2, RecoverAsync),
-            new("transfer the leadership", 1, () => admin.TypeAsync($"swarm leader transfer {dice.Pick(admin.Cluster.Managers)}")),
+            new("transfer the leadership", 1, () => admin.TypeAsync($"swarm leader transfer {dice.Pick(admin.Managers)}")),
             new("give a node a new address", 1, () => admin.HandleMachinesAsync($"lab move {dice.Pick(Nodes)}")),
             new("repair damaged files", 1, RepairFilesAsync),
+            new("put a copy in place of a manager's log", 4, CopyLogAsync),
+            new("continue from a copy of the only manager", 3, CopyOnlyManagerAsync),
+            new("let the managers' states differ", 2, DivergeAsync),
+            new("start a clone", 5, CloneAsync),
+            new("use an external CA", 2, UseExternalCaAsync),
+            new("stay off until the certificates have expired", 1, ExpireCertificatesAsync),
+            new("go back to the first version", 1, DowngradeAsync),
             new("rotate the root", 1, () => admin.TypeAsync("swarm ca --rotate --quiet")),
             new("rotate the tokens", 1, () => admin.TypeAsync("swarm join-token --rotate worker; swarm join-token --rotate manager")),
             new("rotate the unlock key", 2, RotateUnlockKeyAsync),
@@ -34,10 +42,16 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
             new("back up", 2, BackUpAsync),
             new("restore the database", 2, RestoreVolumeAsync),
         ];
-        yield return Replacement(dice.Pick(admin.Cluster.Managers));
+        if (only is null)
+        {
+            yield return Replacement(dice.Pick(admin.Managers));
+        }
+
+        var chosen = all.Where(procedure => Regex.IsMatch(procedure.Name, only ?? "")).ToList();
+        Assert.NotEmpty(chosen);
         while (true)
         {
-            foreach (var procedure in dice.Shuffled(all))
+            foreach (var procedure in dice.Shuffled(chosen))
             {
                 yield return procedure;
             }
@@ -46,15 +60,7 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
 
     /// <summary>The guide allows no update and no drain while the versions are mixed.</summary>
     internal IEnumerable<Procedure> Upgrade() =>
-        dice.Shuffled(Nodes)
-            .Select(node => new Procedure($"upgrade {node}", 1, async () =>
-            {
-                await admin.TypeAsync("swarm backup before-upgrade.backup");
-                await admin.HandleMachinesAsync($"lab restart --binary {LabFixture.Binary} {node}");
-
-                // Earlier releases log stack traces for a full disk, which the check of the logs would refuse.
-                await File.WriteAllTextAsync(admin.Cluster.Lab.Paths(node).Log, "");
-            }));
+        dice.Shuffled(Nodes).Select(node => new Procedure($"upgrade {node}", 1, () => UpgradeAsync(node)));
 
     /// <summary>All machines are lost. The site is off meanwhile, and the writes after the backup are gone.</summary>
     internal Procedure Restore() => new("restore the cluster", 7, async () =>
@@ -66,7 +72,10 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
                 await admin.TypeAsync("swarm backup sets/ --all --keep 1");
                 shop.IsWriting = false;
                 await admin.HandleMachinesAsync($"lab wipe {string.Join(' ', Nodes)}; lab restart {string.Join(' ', Nodes)}");
-                await admin.TypeAsync("swarm init --advertise-addr eth0", done: "already part");
+                await admin.TypeAsync(
+                    $"swarm init --advertise-addr eth0 {(admin.Lab is VirtualCluster ? VirtualCluster.Settings : "")}",
+                    done: "already part"
+                );
                 foreach (var node in Nodes.Except([admin.Lab.Manager]))
                 {
                     await JoinAsync(node);
@@ -75,7 +84,7 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
                 await admin.TypeAsync("swarm restore sets/ --all");
                 shop.Writes.Keys.Except(saved).ToList().ForEach(name => shop.Writes.Remove(name, out _));
                 shop.IsWriting = true;
-                await admin.UntilAsync("the site is back", () => Task.FromResult(shop.TakeLongestGap().TotalSeconds < 1 ? null : ""));
+                await shop.ReopenAsync();
             }
             finally
             {
@@ -83,30 +92,29 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
             }
         });
 
-    private async Task RotateUnlockKeyAsync()
+    /// <param name="judgedBytes">The start of the log, which this version has written.</param>
+    private async Task UpgradeAsync(string node, long judgedBytes = 0)
     {
-        foreach (var command in new[] { "swarm update --autolock=true", "swarm unlock-key --rotate" })
+        await admin.TypeAsync("swarm backup before-upgrade.backup");
+        await admin.HandleMachinesAsync($"lab restart --binary {LabFixture.Binary} {node}");
+
+        // Earlier releases log stack traces for a full disk, which the check of the logs would refuse.
+        if (LogOf(node) is { } log && admin.Lab.Daemon != LabFixture.Binary)
         {
-            var words = (await admin.TypeAsync($"{command}; swarm unlock-key -q")).Split();
-            admin.UnlockKeys.Push(words[^1]);
+            await admin.Lab.RunAsync($"truncate -s '<{judgedBytes}' {log}");
         }
     }
 
-    /// <summary>A daemon looks at the calendar once an hour, or when it starts.</summary>
-    private async Task AgeCertificatesAsync()
+    private FileInfo? LogOf(string node) => admin.Lab is Inventory.ScriptedLab { Lab: var lab } ? new(lab.Paths(node).Log) : null;
+
+    /// <summary>The earlier version must open what the later one has stored, and lead.</summary>
+    private async Task DowngradeAsync()
     {
-        admin.Calendar += CertificateAge;
-        await admin.Cluster.Lab.SetClockAsync(Nodes, admin.Calendar, default);
-        foreach (var node in dice.Shuffled(Nodes))
-        {
-            await admin.HandleMachinesAsync($"lab restart {node}");
-            var certificate = $"{admin.Cluster.Lab.Paths(node).Data}/swarm/certificates/swarm-node.crt";
-            await admin.TypeAsync($"on {node} version");
-            await admin.Lab.ExpectAsync(
-                $"openssl x509 -in {certificate} -checkend {(admin.Calendar + CertificateAge).TotalSeconds}",
-                "not expire"
-            );
-        }
+        var node = dice.Pick(admin.Managers);
+        var judgedBytes = LogOf(node)?.Length ?? 0;
+        await admin.HandleMachinesAsync($"lab restart --binary {admin.Lab.Daemon} {node}");
+        await admin.Lab.ExpectAsync($"swarm leader transfer {node}; swarm node ls --filter name={node}", "Ready", "Leader");
+        await UpgradeAsync(node, judgedBytes);
     }
 
     private Task ReleaseAsync() => admin.TypeAsync($"swarm service update --quiet --env-add RELEASE={++_release} web");

@@ -20,7 +20,7 @@ internal sealed class Shop : IAsyncDisposable
     internal Shop(Operator admin)
     {
         _admin = admin;
-        var visitors = admin.Cluster.Nodes.Select(node => RepeatAsync(0.5, _ => VisitAsync(node)));
+        var visitors = admin.Nodes.Select(node => RepeatAsync(0.5, _ => VisitAsync(node)));
         _clients = Task.WhenAll([.. visitors, RepeatAsync(2, OrderAsync), RepeatAsync(0.3, WriteAsync)]);
     }
 
@@ -36,6 +36,9 @@ internal sealed class Shop : IAsyncDisposable
     /// <summary>A cluster that is to be restored must have no configs of its own.</summary>
     internal bool IsWriting { get; set; } = true;
 
+    /// <summary>A drain needs a node without a replica.</summary>
+    internal static int Replicas(Operator admin) => Math.Min(3, admin.Nodes.Count - 1);
+
     internal static async Task DeployAsync(Operator admin)
     {
         var images = Environment.GetEnvironmentVariable("SWARM_YEAR_IMAGES")
@@ -43,8 +46,8 @@ internal sealed class Shop : IAsyncDisposable
         await admin.Lab.RunAsync(
             $"""
             swarm load -i {images}/nginx.tar; swarm load -i {images}/postgres.tar
-            swarm service create -q --name web --replicas 3 --replicas-max-per-node 1 --label swarm.http=http://shop.test \
-                --restart-delay 1s --update-monitor 2s --rollback-monitor 1s --update-failure-action rollback nginx
+            swarm service create -q --name web --replicas {Replicas(admin)} --replicas-max-per-node 1 --label swarm.http=http://shop.test \
+                --restart-delay 1s --update-monitor {2 * Waiting.Slowness}s --rollback-monitor 1s --update-failure-action rollback nginx
             swarm service create -q --name db --mount src=orders,dst=/var/lib/postgresql/data --env POSTGRES_PASSWORD=word \
                 --restart-delay 1s --update-monitor 1s postgres
             """
@@ -62,6 +65,10 @@ internal sealed class Shop : IAsyncDisposable
             return longest;
         }
     }
+
+    /// <summary>Waits for the site, and forgets a gap in which fewer than two nodes were sound.</summary>
+    internal Task ReopenAsync() =>
+        _admin.UntilAsync("the site is back", () => Task.FromResult(TakeLongestGap().TotalSeconds < Waiting.Slowness ? null : ""));
 
     public async ValueTask DisposeAsync()
     {
@@ -82,16 +89,16 @@ internal sealed class Shop : IAsyncDisposable
                 // It was not acknowledged, so it promises nothing.
             }
 
-            await Task.Delay(TimeSpan.FromSeconds(seconds));
+            await Task.Delay(TimeSpan.FromSeconds(seconds * Waiting.Slowness));
         }
     }
 
     private async Task VisitAsync(string node)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        using var outside = NetworkNamespace.Open(_admin.Cluster.Lab.OutsideNamespace);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2 * Waiting.Slowness));
+        using var outside = NetworkNamespace.Open(_admin.Lab.Outside.Namespace);
         using var socket = outside.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
-        await socket.ConnectAsync(_admin.Cluster.Lab.Address(node), 80, limit.Token);
+        await socket.ConnectAsync(_admin.Lab.AddressOf(node), 80, limit.Token);
         await socket.SendAsync("GET / HTTP/1.1\r\nHost: shop.test\r\nConnection: close\r\n\r\n"u8.ToArray(), limit.Token);
         var answer = new byte[4096];
         await socket.ReceiveAsync(answer, limit.Token);
@@ -110,7 +117,10 @@ internal sealed class Shop : IAsyncDisposable
         await Till.WaitAsync();
         try
         {
-            if (await _admin.Lab.TryAsync($"timeout 10 swarm {Sql} 'insert into orders values ({number})'") is { ExitCode: 0 })
+            if (
+                await _admin.Lab.TryAsync($"timeout {10 * Waiting.Slowness} swarm {Sql} 'insert into orders values ({number})'") is
+                { ExitCode: 0 }
+            )
             {
                 Orders.Enqueue($"{number}");
             }
@@ -128,10 +138,8 @@ internal sealed class Shop : IAsyncDisposable
             return;
         }
 
-        var (name, managers) = ($"write{number}", _admin.Cluster.Managers);
-        await _admin
-            .Cluster.Client(managers[number % managers.Count])
-            .CreateConfigAsync(new() { Name = name, Data = [1] }, LabFixture.Soon());
+        var (name, managers) = ($"write{number}", _admin.Managers);
+        await _admin.Client(managers[number % managers.Count]).CreateConfigAsync(new() { Name = name, Data = [1] }, LabFixture.Soon());
         Writes[name] = DateTimeOffset.UtcNow;
     }
 }

@@ -28,22 +28,48 @@ public sealed class YearTests(ITestOutputHelper output)
 
     private async Task RunAsync(int seed, int months)
     {
-        var earlier = Environment.GetEnvironmentVariable("SWARM_EARLIER");
-        await using var lab = new ScriptedLab { HasClocks = true, Daemon = earlier ?? LabFixture.Binary };
-        await lab.UpAsync(managers: 3, workers: 2, diskBytes: 2L << 30);
-        using var admin = new Operator(lab, SeededRandom.For(seed, "faults"), text => Note($"{seed}", text));
+        var daemon = Environment.GetEnvironmentVariable("SWARM_EARLIER") ?? LabFixture.Binary;
+        var dice = SeededRandom.For(seed, "operator");
+        Action<string> note = text => Note($"{seed}", text);
+        if (VirtualCluster.IsChosen)
+        {
+            await using var machines = new VirtualCluster { Daemon = daemon };
+            await machines.UpAsync();
+            using var admin = new Operator(machines, dice, note);
+            await OperateAsync(admin, seed, months);
+        }
+        else
+        {
+            await using var lab = new ScriptedLab { HasClocks = true, Daemon = daemon };
+            await lab.UpAsync(managers: 3, workers: 2, diskBytes: 2L << 30);
+            note($"== lab {lab.Name}");
+            using var saboteur = new Saboteur(lab.Lab, SeededRandom.For(seed, "faults"), note);
+            using var admin = new Operator(lab, dice, note) { Workers = ["w1", "w2"], Saboteur = saboteur };
+            await OperateAsync(admin, seed, months);
+        }
+    }
+
+    private static async Task OperateAsync(Operator admin, int seed, int months)
+    {
+        var lab = admin.Lab;
         await using var receivers = Receivers.Start(lab);
-        await lab.RunAsync($"echo http://{Receivers.AddressIn(lab)}:8000/slack/SECRET | swarm alert add shop slack");
+        await lab.RunAsync($"echo http://{lab.Outside.Address}:8000/slack/SECRET | swarm alert add shop slack");
         await Shop.DeployAsync(admin);
         await using var shop = new Shop(admin);
         var laws = new Laws(admin, shop);
         var procedures = new Procedures(admin, shop, SeededRandom.For(seed, "procedures"));
-        if (earlier is not null)
+        if (lab.Daemon != LabFixture.Binary)
         {
             await LiveAsync("the upgrade", procedures.Upgrade());
         }
 
-        foreach (var (index, month) in procedures.Plan().Chunk(ProceduresPerMonth).Take(months).Index())
+        foreach (
+            var (index, month) in procedures
+                .Plan(Environment.GetEnvironmentVariable("SWARM_YEAR_ONLY"))
+                .Chunk(ProceduresPerMonth)
+                .Take(months)
+                .Index()
+        )
         {
             await LiveAsync($"month {index + 1}", month);
         }
@@ -56,7 +82,7 @@ public sealed class YearTests(ITestOutputHelper output)
 
         async Task LiveAsync(string period, IEnumerable<Procedure> due)
         {
-            admin.Note($"== {period} in lab {lab.Name}");
+            admin.Note($"== {period}");
             foreach (var procedure in due)
             {
                 await admin.PerformAsync(procedure);
