@@ -104,7 +104,7 @@ internal sealed partial class TaskWorker
             Report(TaskState.Running, message, container: container);
             Avoid(isDead: false);
         }
-        catch (Exception failure) when (failure is TaskFailedException or TaskRejectedException)
+        catch (Exception failure) when (failure is not OperationCanceledException)
         {
             var ended = await executor.StopAsync(_task, cancellation) ?? new ContainerStatus();
             return new TaskExit(ended, failure.Message) { Obstacle = ObstacleOf(failure) };

@@ -76,6 +76,31 @@ public sealed class FullDiskTests : IAsyncLifetime
         Assert.Equal(2, _node.Containers.Calls.Count(call => call.StartsWith("start ", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void Journal_without_room_for_a_result_forgets_the_earlier_state_until_there_is_space()
+    {
+        using var journal = new FileJournal(_disk.Folder);
+        var task = AgentNode.Assigned("t");
+        journal.Load();
+        journal.Keep([task]);
+        _disk.Fill();
+        journal.Update(
+            [
+                task with
+                {
+                    Status = new() { State = TaskState.Failed, Error = Large.Args[0] },
+                },
+            ],
+            durable: true
+        );
+        Assert.Empty(File.ReadAllBytes($"{_disk.Folder}/tasks.log"));
+
+        _disk.Free();
+        journal.Keep([AgentNode.Assigned("u")]);
+        journal.Dispose();
+        Assert.Equal([TaskState.Assigned, TaskState.Failed], _node.LoadJournal().Select(stored => stored.Status.State).Order());
+    }
+
     private async Task RunAsync(params string[] tasks)
     {
         _node.Manager.Assign([.. tasks.Select(id => AgentNode.Assigned(id, container: Large))]);

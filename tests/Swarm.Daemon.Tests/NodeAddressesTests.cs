@@ -21,4 +21,7 @@ public sealed class NodeAddressesTests
     [InlineData("2001:db8::1")]
     [InlineData("lo")]
     public void Other_data_path_is_accepted(string requested) => NodeAddresses.CheckDataPath(requested);
+
+    [Fact]
+    public void Data_path_on_an_interface_that_is_gone_uses_the_advertised_address() => Assert.Equal("", NodeAddresses.DataPath("nosuch0"));
 }

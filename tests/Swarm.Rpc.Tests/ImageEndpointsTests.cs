@@ -118,6 +118,22 @@ public sealed class ImageEndpointsTests : IAsyncLifetime, IImageContent
         Assert.Empty(await Sources().ConnectAsync("sha256:aa", _cluster.Token).ToListAsync(_cluster.Token));
     }
 
+    [Fact]
+    public async Task Holder_with_an_invalid_address_is_skipped()
+    {
+        _services.Holders =
+        [
+            new ImageHolder { NodeId = "w3", Address = "127.0.0.1:port" },
+            new ImageHolder { NodeId = "m1", Address = _address },
+        ];
+        using var node = Assert.Single(await Sources(("m1", _address)).ConnectAsync("sha256:aa", _cluster.Token).ToListAsync());
+        Assert.Equal("{}", await node.GetStringAsync(Manifest, _cluster.Token));
+    }
+
+    [Fact]
+    public async Task No_tag_is_found_without_a_manager() =>
+        Assert.Equivalent(new Work.FindImageResponse(), await Sources().FindTagAsync("shop:1", _cluster.Token));
+
     private ImageSources Sources(params (string NodeId, string Address)[] managers) =>
         new(
             _cluster.Channels(_cluster.Node("w2", NodeRole.Worker)),

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
 using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Clients;
@@ -103,6 +104,31 @@ public sealed class JoinClientTests : IAsyncLifetime
         var unresolved = new HttpRequestException("m1:2377", new SocketException((int)SocketError.TryAgain));
         var fault = FaultTrailers.ToFault(new RpcException(new Status(StatusCode.Unavailable, "", unresolved)), "m1:2377");
         Assert.Equal("m1:2377 did not respond: the name cannot be resolved", fault.Message);
+    }
+
+    [Fact]
+    public async Task Root_that_is_no_certificate_matches_no_token()
+    {
+        var address = await ServeAsync("<html>");
+        var fault = await Assert.ThrowsAsync<RpcFault>(() => JoinAsync([address], _token, _cluster.Folder("joining")));
+        Assert.StartsWith("remote CA does not match fingerprint", fault.Message);
+    }
+
+    [Fact]
+    public async Task Certificate_that_has_expired_by_this_clock_is_not_stored()
+    {
+        var late = new FakeTimeProvider(DateTimeOffset.UtcNow.AddMinutes(-30));
+        var services = new RecordingServices
+        {
+            RootPem = _cluster.Root.Pem,
+            Issue = request =>
+                new() { Certificate = _cluster.Issue(request.Request, "n9", NodeRole.Worker, late, TimeSpan.FromMinutes(1)) },
+        };
+        var address = await _cluster.ServeAsync(_cluster.Node("m1", NodeRole.Manager), services.Offered);
+
+        var fault = await Assert.ThrowsAsync<RpcFault>(() => JoinAsync([address], _token, _cluster.Folder("joining")));
+        Assert.Contains("returned an unusable certificate", fault.Message);
+        Assert.Null(NodeCredentials.Load(_cluster.Folder("joining")));
     }
 
     private Task<JoinedNode> JoinAsync(string[] remotes, string token, NodeDirectory folder) =>

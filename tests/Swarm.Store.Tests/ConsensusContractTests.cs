@@ -1,4 +1,5 @@
 using Swarm.Model;
+using Swarm.Store.Consensus;
 
 namespace Swarm.Store.Tests;
 
@@ -313,6 +314,17 @@ public abstract class ConsensusContractTests
         Assert.All(cluster.Up.Values, store =>
             Assert.Equal(expected, store.View.Nodes.Select(node => (node.Id, node.Meta.Version)).ToArray())
         );
+    }
+
+    [Fact]
+    public async Task A_cancelled_proposal_of_a_simulated_leader_has_an_unknown_outcome()
+    {
+        await using var cluster = await MemoryTestCluster.FoundAsync("a", snapshotEvery: 100);
+        await cluster.GrowAsync("b");
+        var leader = cluster[await cluster.LeaderAsync()];
+        cluster.Isolate("b");
+        var result = await leader.Consensus.ProposeAsync(default, leader.Leadership.Term, new CancellationToken(canceled: true));
+        Assert.Equal(ProposeStatus.Unknown, result.Status);
     }
 
     internal static StoreTransaction Create(string id) => new StoreTransaction().Create(new Node { Id = id });

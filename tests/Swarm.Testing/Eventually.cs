@@ -7,11 +7,13 @@ public static class Eventually
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    public static async Task HoldsAsync(string what, Func<bool> holds)
+    /// <param name="step">Runs between the checks, for example to advance a clock.</param>
+    public static async Task HoldsAsync(string what, Func<bool> holds, Action? step = null)
     {
         for (var watch = Stopwatch.StartNew(); !holds(); await Task.Delay(10))
         {
             Assert.True(watch.Elapsed < Deadline, $"not within {Deadline}: {what}");
+            step?.Invoke();
         }
     }
 }

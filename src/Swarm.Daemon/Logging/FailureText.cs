@@ -8,6 +8,9 @@ namespace Swarm.Daemon;
 /// <summary>Decides how much of an exception the log shows. A stack trace there always means a fault of Swarm.</summary>
 internal static class FailureText
 {
+    /// <summary>EPERM. Even root gets it for an immutable file.</summary>
+    private const int NotPermitted = 1;
+
     /// <summary>EROFS. After an error, ext4 mounts itself read-only.</summary>
     private const int ReadOnlyFileSystem = 30;
 
@@ -30,7 +33,8 @@ internal static class FailureText
 
     private static bool IsOfMachine(Exception cause) =>
         LinuxError.IsNoSpace(cause)
-        || cause is IOException { HResult: LinuxError.InputOutput or ReadOnlyFileSystem or SystemFileLimit or ProcessFileLimit }
+        || cause
+            is IOException { HResult: LinuxError.InputOutput or NotPermitted or ReadOnlyFileSystem or SystemFileLimit or ProcessFileLimit }
         || cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse or SocketError.TooManyOpenSockets };
 
     private static bool IsOrdinary(Exception failure) =>

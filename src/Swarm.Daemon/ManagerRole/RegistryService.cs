@@ -7,6 +7,7 @@ using Swarm.Manager.Certificates;
 using Swarm.Manager.Registry;
 using Swarm.Manager.Requests;
 using Swarm.Model;
+using Swarm.Registry;
 using Swarm.RegistryServer;
 using Swarm.RegistryServer.Content;
 using Swarm.Store;
@@ -94,6 +95,12 @@ internal sealed partial class RegistryService(
         foreach (var digest in await storage.VerifyAsync(VerifiedBytes, cancellation))
         {
             LogDamaged(digest);
+        }
+
+        // Nothing copies a blob again while the records count it, so this includes those that an earlier sweep could not report.
+        var counted = member.Store.View.RegistryBlobs.Where(blob => blob.Holders.Contains(nodeId)).Select(blob => blob.Id);
+        foreach (var digest in counted.Where(digest => !storage.Contains(Digest.Parse(digest))))
+        {
             try
             {
                 await new RegistryCatalog(member.Store, time).RemoveHolderAsync(digest, nodeId, cancellation);
@@ -101,6 +108,7 @@ internal sealed partial class RegistryService(
             catch (Exception e) when (e is NoLeaderException or ControlException)
             {
                 LogNotReported(digest, e.Message);
+                return;
             }
         }
     }

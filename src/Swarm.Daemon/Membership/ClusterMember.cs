@@ -133,6 +133,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     internal ManagerRole? Manager => _role.Manager;
 
+    internal bool HasDiverged => _role.HasDiverged;
+
     /// <summary>`null` before <see cref="StartWorking"/>.</summary>
     internal NodeAgent? Agent => _agent;
 

@@ -44,6 +44,8 @@ internal sealed partial class RoleSwitch(
     /// <summary>Why this node has stopped being a manager without a demotion. Empty if it has not.</summary>
     internal string Refusal => _refusal is { IsDivergence: true } ? $"{DivergedText(_refusal)}: {Remedy}" : _refusal?.Reason ?? "";
 
+    internal bool HasDiverged => _refusal is { IsDivergence: true };
+
     private string Remedy => Divergence.RemedyFor(parts.Credentials.Identity.NodeId);
 
     /// <summary>Stops the manager role, and keeps its log.</summary>
@@ -126,6 +128,12 @@ internal sealed partial class RoleSwitch(
     /// </summary>
     internal async Task FollowRefusalsAsync(CancellationToken cancellation)
     {
+        // Retries a proof that the disk has refused.
+        if (_refusal is { IsDivergence: true } earlier)
+        {
+            _refusals.Writer.TryWrite(earlier);
+        }
+
         await foreach (var refusal in _refusals.Reader.ReadAllAsync(cancellation))
         {
             await _change.WaitAsync(cancellation);
@@ -136,10 +144,11 @@ internal sealed partial class RoleSwitch(
                     LogOutdated(refusal.Reason);
                     SetRefusal(refusal);
                     await StopManagerAsync();
-                    if (refusal.IsDivergence)
-                    {
-                        Divergence.Save(parts.Directory, refusal.Reason);
-                    }
+                }
+
+                if (_refusal is { IsDivergence: true, Reason: var proof } && Divergence.Load(parts.Directory) is null)
+                {
+                    Divergence.Save(parts.Directory, proof);
                 }
             }
             finally

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
+using Swarm.Agent;
 using Swarm.Engine;
 using Swarm.Manager.Inventory;
 using Swarm.Model;
@@ -110,7 +111,7 @@ internal sealed partial class SwarmMembership
             return;
         }
 
-        if (!force && Divergence.Load(directory) is not null)
+        if (!force && member.HasDiverged)
         {
             throw new EngineException(503, "This node has a state of the cluster that no other manager has. Use `--force` to delete it.");
         }
@@ -156,18 +157,25 @@ internal sealed partial class SwarmMembership
         }
     }
 
-    /// <summary>Removes the networks of the former cluster from the containers that still run.</summary>
+    /// <summary>Removes the networks of the former cluster from the node, and from the containers that still run.</summary>
     private async Task ForgetNetworksAsync()
     {
         try
         {
+            if (!tasks.Networks.Tables.IsEmpty)
+            {
+                await tasks.Networks.ApplyAsync("", ImmutableDictionary<string, NetworkTable>.Empty, CancellationToken.None);
+            }
+
             await (tasks.Containers?.ForgetMissingNetworksAsync(CancellationToken.None) ?? Task.CompletedTask);
         }
-        catch (Exception failure) when (failure is EngineException or IOException)
+        catch (Exception failure) when (IsOfEngineOrDisk(failure) || failure is NetworkFault or NetworksIncompleteException)
         {
-            LogNetworksStay(failure.Message); // the node has left, and the containers have no interfaces on these networks
+            LogNetworksStay(failure.Message); // the node has left, and its next start removes the tables that remain
         }
     }
+
+    private static bool IsOfEngineOrDisk(Exception failure) => failure is EngineException or IOException or UnauthorizedAccessException;
 
     private void DeleteClusterData()
     {
@@ -187,24 +195,16 @@ internal sealed partial class SwarmMembership
             {
                 await tasks.Executor.RemoveAsync(task.TaskId, cancellation);
             }
-            catch (EngineException failure)
+            catch (Exception failure) when (IsOfEngineOrDisk(failure))
             {
                 LogTaskStays(task.TaskId, failure.Message); // the next start retries it
             }
         }
 
         DeleteClusterData();
-        try
+        if (!tasks.Networks.Tables.IsEmpty)
         {
-            if (!tasks.Networks.Tables.IsEmpty)
-            {
-                await tasks.Networks.ApplyAsync("", ImmutableDictionary<string, NetworkTable>.Empty, cancellation);
-                await ForgetNetworksAsync();
-            }
-        }
-        catch (NetworkFault fault)
-        {
-            LogNetworksStay(fault.Message); // the next start retries it
+            await ForgetNetworksAsync();
         }
     }
 

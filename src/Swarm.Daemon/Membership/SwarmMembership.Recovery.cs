@@ -95,6 +95,7 @@ internal sealed partial class SwarmMembership
         }
 
         var (intent, wasBegun) = (new RecoveryIntent(renewed.AdvertiseAddress), RecoveryIntent.Find(directory) is not null);
+        var members = ReadRaftMembers();
         try
         {
             renewed.Save(directory);
@@ -103,8 +104,8 @@ internal sealed partial class SwarmMembership
         }
         catch (Exception failure) when (failure is not EngineException)
         {
-            // Nothing has changed if a file could not be read. The start after its repair must not recover the cluster unasked.
-            if (!wasBegun && failure is UntrustedLogException or InvalidDataException)
+            // A recovery begins by replacing Raft's members. If it has failed before that, no later start may carry it out unasked.
+            if (!wasBegun && members.SequenceEqual(ReadRaftMembers()))
             {
                 RecoveryIntent.Delete(directory);
             }
@@ -150,6 +151,12 @@ internal sealed partial class SwarmMembership
             await member.DisposeAsync();
             throw;
         }
+    }
+
+    private byte[] ReadRaftMembers()
+    {
+        var path = RaftFiles.MembersPath(LogIdentity.Folder(directory));
+        return File.Exists(path) ? File.ReadAllBytes(path) : [];
     }
 
     [LoggerMessage(124, LogLevel.Warning, "Recovering the swarm with this node as the only manager, at {Address}")]

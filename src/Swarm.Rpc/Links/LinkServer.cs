@@ -118,20 +118,10 @@ internal sealed partial class LinkServer
 
     private void Cancel(long number)
     {
-        CancellationTokenSource? call;
+        // A call leaves the table before it is disposed. Its callbacks run elsewhere, because the stream must continue to be read.
         lock (_lock)
         {
-            _calls.TryGetValue(number, out call);
-        }
-
-        try
-        {
-            // Do not wait for the callbacks: the stream must continue to be read.
-            _ = call?.CancelAsync();
-        }
-        catch (ObjectDisposedException)
-        {
-            // The call has just completed.
+            _ = _calls.GetValueOrDefault(number)?.CancelAsync();
         }
     }
 

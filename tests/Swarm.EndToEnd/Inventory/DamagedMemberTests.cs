@@ -89,6 +89,34 @@ public sealed class DamagedMemberTests
         await lab.ExpectAsync("swarm secret ls", "kept");
     }
 
+    [Fact]
+    public async Task Recovery_without_a_log_is_refused_and_not_repeated_unasked()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 1, workers: 0);
+        await lab.RunAsync("echo x | swarm secret create kept -; lab kill --daemon-only m1");
+        await lab.RunAsync("within m1 'mv swarm/raft own; mkdir swarm/raft'; lab restart m1");
+        Assert.Contains("no Raft log", (await lab.TryAsync("swarm recover")).Output);
+
+        await lab.RunAsync("lab kill --daemon-only m1; within m1 'rm -r swarm/raft; mv own swarm/raft'; lab restart m1");
+        await lab.ExpectAsync("swarm secret ls", "kept");
+        Assert.DoesNotContain("Recovered swarm", await lab.RunAsync("lab logs m1"));
+    }
+
+    [Fact]
+    public async Task Unlock_names_a_damaged_file_and_works_after_its_repair()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 1, workers: 0);
+        await lab.RunAsync("swarm update --autolock=true; swarm unlock-key -q >key");
+        await lab.ExpectAsync($"lab restart m1; swarm {State}", "locked:");
+        await DamageAsync(lab, "m1", "managers", Junk);
+        Assert.Contains("managers is damaged", (await lab.TryAsync("swarm unlock <key")).Output);
+
+        await lab.RunAsync($"cp sound {PathOf(lab, "m1", "managers")}; lab restart m1; swarm unlock <key");
+        await lab.ExpectAsync("swarm node ls", "Leader");
+    }
+
     private static string PathOf(ScriptedLab lab, string node, string file) => $"{lab.Lab.Paths(node).Data}/swarm/{file}";
 
     /// <summary>Keeps the former content in the file "sound".</summary>

@@ -5,6 +5,7 @@ using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
 using Swarm.Store;
+using Swarm.Testing;
 using TaskStatus = Swarm.Model.TaskStatus;
 
 namespace Swarm.Manager.Tests.Dispatch;
@@ -13,15 +14,15 @@ public sealed class ContainerAttachmentsTests
 {
     private static readonly CancellationToken None = CancellationToken.None;
     private static readonly string Id = Ids.New(new Random(7));
+    private readonly FakeTimeProvider _time = new();
     private readonly MemoryStore _store;
     private readonly ContainerAttachments _attachments;
     private readonly NetworkTables _tables;
 
     public ContainerAttachmentsTests()
     {
-        var time = new FakeTimeProvider();
-        _store = new MemoryStore(time);
-        _attachments = new ContainerAttachments(_store, new Random(1), time, NullLogger.Instance);
+        _store = new MemoryStore(_time);
+        _attachments = new ContainerAttachments(_store, new Random(1), _time, NullLogger.Instance);
         _tables = new NetworkTables(_store);
         Write(
             new StoreTransaction()
@@ -140,6 +141,30 @@ public sealed class ContainerAttachmentsTests
         var index = _store.View.Index;
         await _attachments.ReplaceAsync("n1", [attachment], None);
         Assert.Equal(index, _store.View.Index);
+    }
+
+    [Fact]
+    public async Task Prefix_of_two_networks_is_refused()
+    {
+        Write(
+            new StoreTransaction().Create(
+                new Network
+                {
+                    Id = "next",
+                    Annotations = new() { Name = "back" },
+                }
+            )
+        );
+        var fault = await Assert.ThrowsAsync<RpcFault>(() => _attachments.FindAsync("ne", None));
+        Assert.Equal((RpcStatus.InvalidArgument, "network ne is ambiguous (2 matches found)"), (fault.Status, fault.Message));
+    }
+
+    [Fact]
+    public async Task Attachment_that_gets_no_address_in_time_may_be_asked_for_again()
+    {
+        var attaching = _attachments.AttachAsync("n2", Request("new", "") with { ContainerId = "c2" }, None);
+        await Eventually.HoldsAsync("the request ends", () => attaching.IsCompleted, () => _time.Advance(TimeSpan.FromSeconds(5)));
+        Assert.Equal(RpcStatus.Unavailable, (await Assert.ThrowsAsync<RpcFault>(() => attaching)).Status);
     }
 
     private static AttachNetworkRequest Request(string name, string taskId) =>

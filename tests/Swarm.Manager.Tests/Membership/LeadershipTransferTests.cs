@@ -46,6 +46,15 @@ public sealed class LeadershipTransferTests
         Assert.Equal(("self", 0), (answer.LeaderId, managers.Consensus.Transfers));
     }
 
+    [Fact]
+    public async Task Transfer_without_an_election_ends_with_an_error()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        var transfer = managers.Service.TransferLeadershipAsync(new("self", NodeRole.Manager, "c1"), new(), managers.Token);
+        await managers.UntilAsync(() => transfer.IsCompleted, "the transfer ends");
+        Assert.StartsWith("no other manager was elected", (await Assert.ThrowsAsync<RpcFault>(() => transfer)).Message);
+    }
+
     private static ManagersFixture Managers(params string[] ids)
     {
         var managers = new ManagersFixture(ids);

@@ -42,6 +42,8 @@ internal sealed class RaftFiles : IDisposable
 
     internal string SnapshotDirectory => Path.Combine(_directory, "snapshots");
 
+    internal static string MembersPath(string directory) => Path.Combine(directory, "members");
+
     private static string LogDirectory(string directory) => Path.Combine(directory, "log");
 
     /// <exception cref="ArgumentException">The data keys are invalid.</exception>
@@ -63,7 +65,7 @@ internal sealed class RaftFiles : IDisposable
             mark = LogMark.Open(disk, Path.Combine(directory, "mark"));
 
             // The vote file is created first and the mark second, before anything is acknowledged.
-            var inUse = Directory.Exists(LogDirectory(directory)) || File.Exists(Path.Combine(directory, "members"));
+            var inUse = Directory.Exists(LogDirectory(directory)) || File.Exists(MembersPath(directory));
             if ((votes is null || mark is null) && (inUse || (votes is null && mark is not null)))
             {
                 throw new InvalidDataException($"file \"{(votes is null ? "vote" : "mark")}\" is missing");
@@ -76,7 +78,7 @@ internal sealed class RaftFiles : IDisposable
 
             votes ??= VoteFile.Create(disk, Path.Combine(directory, "vote"));
             mark ??= LogMark.Create(disk, Path.Combine(directory, "mark"));
-            var members = new MemberStorage(Path.Combine(directory, "members"));
+            var members = new MemberStorage(MembersPath(directory));
             DurableFile.SyncDirectory(directory);
             return new RaftFiles(options, disk, keys, votes, mark, members);
         }
