@@ -34,7 +34,17 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         {
             foreach (var endpoint in EndpointsOf(request))
             {
-                wanted.Add(await ToRequestAsync(request.ContainerId, request.Name, endpoint, cancellation));
+                // An adopted container runs on without a network that is gone, or on which its address was released.
+                if (!request.IsAdoption)
+                {
+                    wanted.Add(await ToRequestAsync(request.ContainerId, request.Name, endpoint, cancellation));
+                }
+                else if (
+                    await HeldRequestAsync(request.ContainerId, request.Name, endpoint, Find(endpoint.Network), cancellation) is { } held
+                )
+                {
+                    wanted.Add(held);
+                }
             }
 
             return Sandbox(
@@ -177,19 +187,9 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
     )
     {
         var known = await FindOnNodeAsync(endpoint.Network, cancellation);
-        if (IsLocal(known) || IsTask(known, name, endpoint))
+        if (await HeldRequestAsync(containerId, name, endpoint, known, cancellation) is { } held)
         {
-            return Request(endpoint);
-        }
-
-        if (
-            known is not null
-            && attachments.Of(containerId, known.Id) is { } existing
-            && networks.Tables[known.Id].Endpoints.ContainsKey(existing.TaskId)
-        )
-        {
-            await UpdateNamesAsync(existing, endpoint.Names, cancellation); // the daemon may have stopped while it renamed the container
-            return Request(endpoint, existing);
+            return held;
         }
 
         IPAddress?[] asked = [endpoint.Address, endpoint.Address6];
@@ -205,6 +205,33 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         var attachment = AttachmentOf(containerId, attached);
         attachments.Put(attachment);
         return Request(endpoint, attachment);
+    }
+
+    /// <summary>Returns <c>null</c> if the container needs a new attachment from the managers.</summary>
+    private async Task<Networking.Sandboxes.EndpointRequest?> HeldRequestAsync(
+        string containerId,
+        string name,
+        EndpointRequest endpoint,
+        NetworkIdentity? known,
+        CancellationToken cancellation
+    )
+    {
+        if (IsLocal(known) || IsTask(known, name, endpoint))
+        {
+            return Request(endpoint);
+        }
+
+        if (
+            known is not null
+            && attachments.Of(containerId, known.Id) is { } existing
+            && networks.Tables[known.Id].Endpoints.ContainsKey(existing.TaskId)
+        )
+        {
+            await UpdateNamesAsync(existing, endpoint.Names, cancellation); // the daemon may have stopped while it renamed the container
+            return Request(endpoint, existing);
+        }
+
+        return null;
     }
 
     private static ContainerAttachment AttachmentOf(string containerId, AttachedNetwork attached) =>

@@ -172,6 +172,7 @@ public sealed class ContainerNetworking
     internal async Task<(NetworkSandbox? Sandbox, string Hostname)> AttachAsync(
         ContainerRecord record,
         string userNamespace,
+        bool isAdoption,
         CancellationToken cancellation
     )
     {
@@ -180,7 +181,7 @@ public sealed class ContainerNetworking
             return (null, record.Config.Hostname == record.ShortId() ? _options.NodeName : record.Config.Hostname!);
         }
 
-        var request = RequestOf(record) with { UserNamespace = userNamespace };
+        var request = RequestOf(record) with { UserNamespace = userNamespace, IsAdoption = isAdoption };
         return (await _network.AttachAsync(request, cancellation), record.Config.Hostname!);
     }
 

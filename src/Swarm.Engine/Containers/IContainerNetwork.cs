@@ -85,6 +85,9 @@ public sealed record NetworkRequest(
     /// Stack of the container, see <see cref="Model.StackName"/>. Names of the same stack take precedence in DNS.
     /// </summary>
     public string Stack { get; init; } = "";
+
+    /// <summary>The container runs already, and the daemon is still starting, so it cannot ask the managers.</summary>
+    internal bool IsAdoption { get; init; }
 }
 
 /// <param name="Network">Name or id of the network.</param>

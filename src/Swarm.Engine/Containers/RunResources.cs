@@ -27,7 +27,7 @@ internal sealed class RunResources(
         var userNamespace = namespaces.Make(record, shared);
         var (sandbox, hostname) = shared.NetworkOwner is { } owner
             ? (shared.Sandbox, shared.Sandbox is null ? options.NodeName : owner.Record.Config.Hostname!)
-            : await networking.AttachAsync(record, userNamespace, cancellation);
+            : await networking.AttachAsync(record, userNamespace, isAdoption: false, cancellation);
         return new RunHost(root, userNamespace, sandbox, hostname);
     }
 
@@ -46,7 +46,7 @@ internal sealed class RunResources(
         rootfs.Mount(record.Id);
         AcquireVolumes(record);
         return SharedNamespaces.ContainerOf(record.HostConfig.NetworkMode) is null
-            ? (await networking.AttachAsync(record, userNamespace: "", cancellation)).Sandbox
+            ? (await networking.AttachAsync(record, userNamespace: "", isAdoption: true, cancellation)).Sandbox
             : new NetworkSandbox($"/proc/{pid}/ns/net", [], []);
     }
 

@@ -49,6 +49,7 @@ public sealed class RefusedWriteTests : IAsyncLifetime
         await _lab.ExpectAsync($"swarm {State}; lab logs m1", "inactive:.", "Could not remove task", "Could not remove the networks");
         await _lab.RunAsync("within m1 'chattr -i containers containers/*'; lab restart m1");
         await _lab.ExpectAsync("echo [$(swarm ps -a --format '{{.Names}}')]", "[own]");
+        await _lab.RunAsync("swarm exec own true");
     }
 
     [Fact]
