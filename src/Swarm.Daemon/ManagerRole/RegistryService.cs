@@ -36,6 +36,9 @@ internal sealed partial class RegistryService(
 
     private readonly ILogger _logger = loggers.CreateLogger<RegistryService>();
     private readonly ManagerCertificate _certificate = new(member.Store, nodeId, cluster => cluster.Registry?.Names, time);
+
+    /// <summary>Damaged blobs that the records still count. A file that is merely absent may return, so it is not reported.</summary>
+    private readonly HashSet<string> _unreported = [];
     private RegistryApplication? _application;
     private int _port;
     private string _failure = "";
@@ -92,18 +95,20 @@ internal sealed partial class RegistryService(
 
     private async Task VerifyAsync(CancellationToken cancellation)
     {
+        // A push may have stored one again.
+        _unreported.RemoveWhere(digest => storage.Contains(Digest.Parse(digest)));
         foreach (var digest in await storage.VerifyAsync(VerifiedBytes, cancellation))
         {
             LogDamaged(digest);
+            _unreported.Add(digest);
         }
 
-        // Nothing copies a blob again while the records count it, so this includes those that an earlier sweep could not report.
-        var counted = member.Store.View.RegistryBlobs.Where(blob => blob.Holders.Contains(nodeId)).Select(blob => blob.Id);
-        foreach (var digest in counted.Where(digest => !storage.Contains(Digest.Parse(digest))))
+        foreach (var digest in _unreported.ToList())
         {
             try
             {
                 await new RegistryCatalog(member.Store, time).RemoveHolderAsync(digest, nodeId, cancellation);
+                _unreported.Remove(digest);
             }
             catch (Exception e) when (e is NoLeaderException or ControlException)
             {

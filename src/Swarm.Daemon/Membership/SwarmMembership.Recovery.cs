@@ -88,6 +88,7 @@ internal sealed partial class SwarmMembership
         }
 
         var renewed = _records.ForRecovery(record, request);
+        var members = ReadRaftMembers();
         if (_member is { } member)
         {
             _member = null;
@@ -95,7 +96,6 @@ internal sealed partial class SwarmMembership
         }
 
         var (intent, wasBegun) = (new RecoveryIntent(renewed.AdvertiseAddress), RecoveryIntent.Find(directory) is not null);
-        var members = ReadRaftMembers();
         try
         {
             renewed.Save(directory);
@@ -104,14 +104,16 @@ internal sealed partial class SwarmMembership
         }
         catch (Exception failure) when (failure is not EngineException)
         {
+            // The node cannot serve the cluster. `info` shows the error, and both a retry and `leave --force` work.
+            _error = WithWayBack(failure);
+
             // A recovery begins by replacing Raft's members. If it has failed before that, no later start may carry it out unasked.
             if (!wasBegun && members.SequenceEqual(ReadRaftMembers()))
             {
                 RecoveryIntent.Delete(directory);
+                record.Save(directory);
             }
 
-            // The node cannot serve the cluster. `info` shows the error, and both a retry and `leave --force` work.
-            _error = WithWayBack(failure);
             throw new EngineException(500, $"could not recover the swarm: {_error}", failure);
         }
 

@@ -34,14 +34,11 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         {
             foreach (var endpoint in EndpointsOf(request))
             {
-                // An adopted container runs on without a network that is gone, or on which its address was released.
                 if (!request.IsAdoption)
                 {
                     wanted.Add(await ToRequestAsync(request.ContainerId, request.Name, endpoint, cancellation));
                 }
-                else if (
-                    await HeldRequestAsync(request.ContainerId, request.Name, endpoint, Find(endpoint.Network), cancellation) is { } held
-                )
+                else if (await AdoptedRequestAsync(request, endpoint, cancellation) is { } held)
                 {
                     wanted.Add(held);
                 }
@@ -205,6 +202,24 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         var attachment = AttachmentOf(containerId, attached);
         attachments.Put(attachment);
         return Request(endpoint, attachment);
+    }
+
+    /// <summary>An adopted container keeps the interfaces that it has. Returns <c>null</c> for a network that it has lost.</summary>
+    private async Task<Networking.Sandboxes.EndpointRequest?> AdoptedRequestAsync(
+        NetworkRequest request,
+        EndpointRequest endpoint,
+        CancellationToken cancellation
+    )
+    {
+        var known = Find(endpoint.Network);
+        var isConnected = known is not null && networks.Sandboxes.GetValueOrDefault(request.ContainerId)?.On(known.Id) is not null;
+        if (!isConnected && known?.IsGuessFor(endpoint.Network) == true)
+        {
+            return null;
+        }
+
+        var held = await HeldRequestAsync(request.ContainerId, request.Name, endpoint, known, cancellation);
+        return isConnected ? held ?? Request(endpoint) : held;
     }
 
     /// <summary>Returns <c>null</c> if the container needs a new attachment from the managers.</summary>

@@ -72,7 +72,6 @@ public sealed class MisconfiguredNodeTests : IAsyncLifetime
         await using var manager = await DaemonProcess.RunAsync(_environment, "b", "--bridge", "none");
         await manager.DockerOkAsync("swarm", "init", "--listen-addr", "127.0.0.1:2378", "--data-path-port", "4788");
         await ExpectAsync(manager, $"init --force-new-cluster --listen-addr {First} --advertise-addr {First}", "already in use");
-        await holder.StopAsync();
         await manager.StopAsync();
 
         await using var restarted = await DaemonProcess.RunAsync(_environment, "b", "--bridge", "none");
