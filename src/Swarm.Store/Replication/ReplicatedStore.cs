@@ -12,14 +12,14 @@ namespace Swarm.Store.Replication;
 public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposable
 {
     /// <summary>
-    /// Maximum wait of a commit for a leader. A failover takes less than a second. Extended for distant managers
-    /// (<see cref="IConsensus.WithElection"/>).
+    /// Maximum wait for a leader of a commit, and of a read while a majority responds. A failover takes less than a second on idle
+    /// machines. Extended for distant managers (<see cref="IConsensus.WithElection"/>).
     /// </summary>
     public static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Maximum wait of a read for a leader: longer than an election, but shorter than a user's timeout, because without
-    /// a quorum every request takes this long to fail. Extended for distant managers.
+    /// Maximum wait of a read for a majority of the managers. It is short, because without a quorum every request takes this long to
+    /// fail. Extended for distant managers.
     /// </summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(1.7);
 
@@ -76,25 +76,18 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
 
     public async ValueTask<StoreView> ReadAsync(CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(_consensus.WithElection(ReadTimeout), _time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
-        while (true)
+        var started = _time.GetTimestamp();
+        for (var attempt = started; !await TryCatchUpAsync(cancellation); attempt = _time.GetTimestamp())
         {
-            try
-            {
-                await _consensus.ReadBarrierAsync(linked.Token);
-                await Timekeeper.FollowAsync(linked.Token);
-                return View;
-            }
-            catch (NoLeaderException) when (!linked.IsCancellationRequested)
-            {
-                await PauseAsync(linked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (Exception e) when (e is NoLeaderException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+            var isElectionPossible = Fault is null && _consensus.HasHeardMajoritySince(attempt);
+            var isOver = cancellation.IsCancellationRequested || _time.GetElapsedTime(started) >= _consensus.WithElection(LeaderTimeout);
+            if (!isElectionPossible || isOver)
             {
                 throw new NoLeaderException(Fault);
             }
         }
+
+        return View;
     }
 
     public async Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation)
@@ -258,6 +251,30 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
             foreach (var watcher in _watchers)
             {
                 watcher.Writer.TryComplete();
+            }
+        }
+    }
+
+    /// <summary>Waits until this replica has all that a leader has committed. Returns false after <see cref="ReadTimeout"/>.</summary>
+    private async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation)
+    {
+        using var timer = new CancellationTokenSource(_consensus.WithElection(ReadTimeout), _time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        while (true)
+        {
+            try
+            {
+                await _consensus.ReadBarrierAsync(linked.Token);
+                await Timekeeper.FollowAsync(linked.Token);
+                return true;
+            }
+            catch (NoLeaderException) when (!linked.IsCancellationRequested)
+            {
+                await PauseAsync(linked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception e) when (e is NoLeaderException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+            {
+                return false;
             }
         }
     }

@@ -72,10 +72,8 @@ internal sealed class Operator(ScriptedCluster lab, SeededRandom dice, Action<st
             return result.Output;
         }
 
-        // On emulated processors, an election can outlast a request.
-        var isElection = VirtualCluster.IsChosen && result.Output.Contains("does not have a leader");
-        Assert.True(_fault is not null || isElection, $"without any fault, {command}: {result}");
-        await (_fault ?? Task.CompletedTask);
+        Assert.True(_fault is not null, $"without any fault, {command}: {result}");
+        await _fault;
         return await Waiting.UntilAsync(
             $"{command} succeeds after the fault",
             async () =>

@@ -8,7 +8,10 @@ public sealed partial class RaftConsensus
 
     public TimeSpan RoundTrip => _limits.RoundTrip;
 
-    TimeSpan IConsensus.WithElection(TimeSpan near) => near + (IConsensus.ElectionRoundTrips * _limits.Delay);
+    TimeSpan IConsensus.WithElection(TimeSpan near) => near + (IConsensus.ElectionRoundTrips * _limits.ElectionDelay);
+
+    bool IConsensus.HasHeardMajoritySince(long timestamp) =>
+        _cluster.Members is var members && members.Count(peer => peer.HasRespondedSince(timestamp)) > members.Count / 2;
 
     /// <summary>The other members, and the node being added: its distance counts as well.</summary>
     private IEnumerable<RaftPeer> Others =>

@@ -52,6 +52,18 @@ internal sealed class RaftLimits(RaftOptions options)
     /// <summary>The longer of <see cref="RoundTrip"/> and the slowest member's sync. A vote takes one round trip and two syncs.</summary>
     internal TimeSpan Delay => new(Volatile.Read(ref _delay));
 
+    /// <summary><see cref="Delay"/>, or the one at which the timeouts would be as long as the ticks have made them.</summary>
+    internal TimeSpan ElectionDelay
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _ticks.TimeoutFactor > 1 ? Near * _distance * _ticks.TimeoutFactor : Delay;
+            }
+        }
+    }
+
     /// <summary>Returns the extra time for a message of this size, in addition to the timeout for small ones.</summary>
     internal TimeSpan TransferTime(int bytes) =>
         (RoundTrip * (bytes / BytesPerRoundTrip)) + TimeSpan.FromSeconds(bytes / LeastBytesPerSecond);

@@ -27,6 +27,7 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     private readonly RoundTrips _roundTrips = shared.Limits.MeasurementsOf(nodeId);
     private volatile bool _skipNextAppend;
     private int _measuring;
+    private long _measuredAt = long.MinValue;
     private long _syncTicks;
 
     /// <summary>Dependencies shared by all peers of a node.</summary>
@@ -81,6 +82,9 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     internal string NodeId => nodeId;
 
     internal long NextIndex => _state.NextIndex;
+
+    /// <summary>Unlike <see cref="IsReachable"/>, a follower knows this too, because all members measure each other.</summary>
+    internal bool HasRespondedSince(long timestamp) => !IsRemote || Volatile.Read(ref _measuredAt) > timestamp;
 
     public ValueTask<IReadOnlyDictionary<string, string>> GetMetadataAsync(bool refresh, CancellationToken token) =>
         new(System.Collections.Frozen.FrozenDictionary<string, string>.Empty);
@@ -154,6 +158,7 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
             var sent = shared.Time.GetTimestamp();
             var answer = await shared.Transport.CallAsync(nodeId, request, linked.Token);
             _roundTrips.Add(shared.Time.GetElapsedTime(sent));
+            Volatile.Write(ref _measuredAt, shared.Time.GetTimestamp());
             Volatile.Write(ref _syncTicks, ReadSyncTicks(answer));
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
