@@ -24,7 +24,7 @@ public sealed class LogReader(string path, string bundle)
         var ends = files.ConvertAll(file => RandomAccess.GetLength(file.Content));
         var skip = request.Tail is { } tail ? SkipTo(files, ends, tail) : (File: 0, Position: 0L);
         LogFileReader? current = null;
-        var last = DateTimeOffset.MinValue;
+        var (last, hasBegun) = (DateTimeOffset.MinValue, request.Since is null);
         try
         {
             for (var i = skip.File; i < files.Count; i++)
@@ -39,7 +39,7 @@ public sealed class LogReader(string path, string bundle)
                     }
 
                     last = line.Time;
-                    if (Matches(line, request))
+                    if (Matches(line))
                     {
                         yield return line;
                     }
@@ -62,7 +62,7 @@ public sealed class LogReader(string path, string bundle)
                         }
 
                         last = line.Time;
-                        if (Matches(line, request))
+                        if (Matches(line))
                         {
                             yield return line;
                         }
@@ -82,10 +82,14 @@ public sealed class LogReader(string path, string bundle)
             current?.Dispose();
             files.ForEach(f => f.Dispose());
         }
-    }
 
-    private static bool Matches(LogLine line, LogRequest request) =>
-        (line.IsStderr ? request.Stderr : request.Stdout) && (request.Since is null || line.Time >= request.Since);
+        // As in Docker, Since selects only the first line. Later ones have earlier times if the clock was set back.
+        bool Matches(LogLine line)
+        {
+            hasBegun |= line.Time >= request.Since;
+            return hasBegun && (line.IsStderr ? request.Stderr : request.Stdout);
+        }
+    }
 
     private static bool IsPastEnd(LogLine line, LogRequest request) => request.Until is not null && line.Time > request.Until;
 

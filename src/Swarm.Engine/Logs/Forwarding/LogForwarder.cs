@@ -29,11 +29,12 @@ internal sealed class LogForwarder(LogReader log, string positionFile, TimeProvi
         var (alreadySent, saved) = (count, time.GetTimestamp());
         var start = last;
         var request = new LogRequest(Stdout: true, Stderr: true, Follow: true, Timestamps: false, Since: last, Until: null, Tail: null);
+        var earlier = await CountEarlierAsync(request with { Follow = false }, cancellation);
         try
         {
             await foreach (var line in log.ReadAsync(request, cancellation))
             {
-                if (line.Time == start && alreadySent-- > 0)
+                if (earlier-- > 0 || (line.Time == start && alreadySent-- > 0))
                 {
                     continue;
                 }
@@ -54,6 +55,28 @@ internal sealed class LogForwarder(LogReader log, string positionFile, TimeProvi
                 SavePosition(reached, count);
             }
         }
+    }
+
+    /// <summary>Counts the requested lines before the last one that was sent. There are some only if the clock was set back.</summary>
+    private async Task<long> CountEarlierAsync(LogRequest request, CancellationToken cancellation)
+    {
+        if (request.Since is null)
+        {
+            return 0;
+        }
+
+        var count = 0L;
+        await foreach (var line in log.ReadAsync(request, cancellation))
+        {
+            if (line.Time == request.Since)
+            {
+                return count;
+            }
+
+            count++;
+        }
+
+        return 0;
     }
 
     private async Task SendAsync(ILogTarget target, LogLine line, CancellationToken cancellation)

@@ -28,6 +28,32 @@ public sealed class LogForwarderTests : IDisposable
     }
 
     [Fact]
+    public async Task Lines_are_forwarded_after_the_clock_was_set_back()
+    {
+        Write(("one", 5), ("two", 6));
+        var target = new Target();
+        await ForwardAsync(target);
+        Write(("three", 1), ("four", 2));
+        await ForwardAsync(target);
+        Assert.Equal(["one", "two", "three", "four"], target.Received);
+        Write(("five", 3));
+        await ForwardAsync(target);
+        Assert.Equal(["one", "two", "three", "four", "five"], target.Received);
+    }
+
+    [Fact]
+    public async Task Forwarding_resumes_with_the_later_lines_if_the_last_one_is_gone()
+    {
+        Write(("one", 1), ("two", 2));
+        var target = new Target();
+        await ForwardAsync(target);
+        File.Delete(Path.Combine(_folder, "log"));
+        Write(("one", 1), ("three", 3));
+        await ForwardAsync(target);
+        Assert.Equal(["one", "two", "three"], target.Received);
+    }
+
+    [Fact]
     public async Task Lines_are_retried_and_an_outage_is_reported_once()
     {
         Write(("one", 1), ("two", 2));
