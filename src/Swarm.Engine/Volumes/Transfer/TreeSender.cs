@@ -16,18 +16,12 @@ internal sealed class TreeSender
     private readonly byte[] _content = new byte[TreeBlock.MaxLength];
     private readonly TreeReader? _manifest;
     private readonly TreeWriter _output;
-    private readonly Lazy<long> _settledBefore;
+    private readonly Lazy<SettlingTime?> _settled;
     private readonly CancellationToken _cancellation;
     private TreeEntry? _known;
 
-    private TreeSender(TreeReader? manifest, TreeWriter output, Lazy<long> settledBefore, CancellationToken cancellation) =>
-        (_manifest, _output, _settledBefore, _cancellation, _known) = (
-            manifest,
-            output,
-            settledBefore,
-            cancellation,
-            manifest?.ReadEntry()
-        );
+    private TreeSender(TreeReader? manifest, TreeWriter output, Lazy<SettlingTime?> settled, CancellationToken cancellation) =>
+        (_manifest, _output, _settled, _cancellation, _known) = (manifest, output, settled, cancellation, manifest?.ReadEntry());
 
     /// <summary>Writes all entries, but not the end.</summary>
     /// <param name="tryAwaitWrites">
@@ -40,17 +34,17 @@ internal sealed class TreeSender
         TreeWalk.Run(root, new TreeSender(new TreeReader(manifest), changes, new(Settle), cancellation).Write, cancellation);
 
         // Linux sets the times of a file when a write begins, and syncfs(2) does not wait for its end.
-        long Settle()
+        SettlingTime? Settle()
         {
             // Files have the kernel's times, whatever clock the daemon was given.
-            var now = TimeProvider.System.GetUtcNow();
+            var settled = new SettlingTime(TimeProvider.System);
             if (!StampsMappedWrites(path) || !tryAwaitWrites())
             {
-                return long.MinValue;
+                return null;
             }
 
             SyncFileSystem(root);
-            return (now - StampResolution).ToUnixTimeSeconds();
+            return settled;
         }
     }
 
@@ -59,7 +53,7 @@ internal sealed class TreeSender
     {
         using var root = OpenRoot(path);
         var output = new TreeWriter(manifest);
-        TreeWalk.Run(root, new TreeSender(null, output, new(long.MinValue), cancellation).Write, cancellation);
+        TreeWalk.Run(root, new TreeSender(null, output, new(() => null), cancellation).Write, cancellation);
         output.Finish();
     }
 
@@ -105,7 +99,7 @@ internal sealed class TreeSender
         }
 
         var isThere = file is not null && StatOf(file) is { Kind: S_IFREG } stat && stat.Inode == entry.Stamp.Inode;
-        _output.Write(isThere && entry.Stamp.Seconds < _settledBefore.Value ? entry : entry with { Stamp = default });
+        _output.Write(isThere && _settled.Value?.IsAfter(entry.Stamp.Seconds) == true ? entry : entry with { Stamp = default });
         if (!isThere)
         {
             return;
