@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Testing;
 
 namespace Swarm.Daemon.Tests;
 
@@ -16,6 +17,24 @@ public sealed class ChangedCopiesTests : IDisposable
         copies.Add(Directory.CreateDirectory($"{_root}/files").FullName, "web", $"{0:D25}.0");
         Assert.Contains($"{_root}/web.*", Assert.Single(copies.Review()).Message, StringComparison.Ordinal);
         Directory.Delete(Assert.Single(Directory.GetDirectories(_root, "web.*")));
+        Assert.Empty(copies.Review());
+    }
+
+    [Fact]
+    public void Clock_that_jumps_ahead_deletes_nothing_also_after_a_restart()
+    {
+        var error = TimeSpan.Zero;
+        var clock = new WrongClock(_time, () => error);
+        var copies = new ChangedCopies(_root, clock);
+        copies.Add(Directory.CreateDirectory($"{_root}/files").FullName, "web", $"{0:D25}.0");
+
+        error = TimeSpan.FromDays(30);
+        Assert.Single(copies.Review());
+        copies = new ChangedCopies(_root, clock);
+        Assert.Single(copies.Review());
+
+        error = TimeSpan.FromDays(-30);
+        _time.Advance(ChangedCopies.Retention);
         Assert.Empty(copies.Review());
     }
 

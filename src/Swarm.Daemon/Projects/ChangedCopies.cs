@@ -1,4 +1,3 @@
-using System.Globalization;
 using Swarm.Engine.Archives;
 using Swarm.Linux;
 using Swarm.Model;
@@ -12,19 +11,11 @@ internal sealed class ChangedCopies(string root, TimeProvider time)
 
     internal const int MaxPerService = 20;
 
+    /// <summary>Begins again with each start of the daemon, because a clock that has jumped must not delete the only copy.</summary>
     internal static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     private readonly Lock _lock = new();
-
-    private IEnumerable<Copy> All =>
-        from path in Directory.Exists(root) ? Directory.GetDirectories(root) : []
-        where OwnNames.IsChangedCopy(path)
-        let fields = Path.GetFileName(path).Split('.')
-        select new Copy(
-            path,
-            fields[0],
-            DateTimeOffset.FromUnixTimeSeconds(long.Parse(fields[1], CultureInfo.InvariantCulture)) + Retention
-        );
+    private Dictionary<string, Copy> _known = [];
 
     /// <summary>Takes a directory. The smallest copies make room, so that a crash loop does not displace the uploads of a week.</summary>
     /// <param name="name">TASK.N.</param>
@@ -33,9 +24,9 @@ internal sealed class ChangedCopies(string root, TimeProvider time)
         using var scope = _lock.EnterScope();
         Directory.CreateDirectory(root);
         Directory.Move(folder, $"{root}/{service}.{time.GetUtcNow().ToUnixTimeSeconds()}.{name}");
-        if (All.Where(copy => copy.Service == service).ToList() is { Count: > MaxPerService } copies)
+        if (List().Where(copy => copy.Service == service).ToList() is { Count: > MaxPerService } copies)
         {
-            Tree.Delete(copies.OrderByDescending(copy => copy.End).MinBy(copy => TreeSize.Of(copy.Path))!.Path);
+            Tree.Delete(copies.OrderByDescending(copy => copy.Path, StringComparer.Ordinal).MinBy(copy => TreeSize.Of(copy.Path))!.Path);
         }
     }
 
@@ -43,14 +34,14 @@ internal sealed class ChangedCopies(string root, TimeProvider time)
     internal List<Condition> Review()
     {
         using var scope = _lock.EnterScope();
-        foreach (var copy in All.Where(copy => copy.End <= time.GetUtcNow()))
+        foreach (var copy in List().Where(copy => time.GetElapsedTime(copy.Found) >= Retention))
         {
             Tree.Delete(copy.Path);
         }
 
         return
         [
-            .. from copy in All
+            .. from copy in List()
             group copy.End by copy.Service into ends
             select Condition.Warning(
                 Topic,
@@ -63,5 +54,16 @@ internal sealed class ChangedCopies(string root, TimeProvider time)
         ];
     }
 
-    private sealed record Copy(string Path, string Service, DateTimeOffset End);
+    private List<Copy> List()
+    {
+        var paths = Directory.Exists(root) ? Directory.GetDirectories(root) : [];
+        _known = paths.Where(OwnNames.IsChangedCopy).ToDictionary(path => path, path => _known.GetValueOrDefault(path) ?? Find(path));
+        return [.. _known.Values];
+
+        Copy Find(string path) => new(path, Path.GetFileName(path).Split('.')[0], time.GetTimestamp(), time.GetUtcNow() + Retention);
+    }
+
+    /// <param name="Found">The timestamp at which this daemon first saw it.</param>
+    /// <param name="End">Is only displayed.</param>
+    private sealed record Copy(string Path, string Service, long Found, DateTimeOffset End);
 }
