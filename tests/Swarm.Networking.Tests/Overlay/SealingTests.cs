@@ -86,6 +86,19 @@ public sealed class SealingTests
     }
 
     [Fact]
+    public void Next_key_is_accepted_at_once_although_the_clock_was_set_back()
+    {
+        var (next, error) = (Keys with { Current = 2 }, TimeSpan.Zero);
+        using var opener = Opener();
+        using var sealer = new Sealer(Vxlan, new WrongClock(_time, () => error));
+        Assert.NotNull(Open(opener, Networks("n2", Keys), Seal(sealer, Networks("n1", Keys), Packet(1, 2, Vni))));
+
+        error = TimeSpan.FromDays(-1);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.NotNull(Open(opener, Networks("n2", next), Seal(sealer, Networks("n1", next), Packet(1, 2, Vni))));
+    }
+
+    [Fact]
     public void Replay_window_accepts_each_recent_number_once() =>
         Gen.ULong[1, 20000]
             .Array[1, 400]
