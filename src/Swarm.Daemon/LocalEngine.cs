@@ -114,7 +114,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var engineOptions = EngineOf(options, runtimes, facts, conditions);
         var cluster = new ClusterNetworks();
         var attachments = new LocalAttachments(Path.Combine(options.ExecRoot, "network", "places"));
-        var containerNetwork = new ContainerNetwork(bridge, cluster, attachments);
+        var containerNetwork = new ContainerNetwork(bridge, cluster, attachments, conditions);
         var containers = new ContainerEngine(
             engineOptions,
             local.Images,

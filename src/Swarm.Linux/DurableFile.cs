@@ -14,8 +14,18 @@ public static partial class DurableFile
     /// Writes a temporary file next to <paramref name="path"/>, syncs it, renames it and syncs the directory.
     /// </summary>
     /// <param name="mode">Permission bits of the file, set before any content is written.</param>
-    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = UnixFileMode.UserRead | UnixFileMode.UserWrite) =>
-        Replace(WriteBeside(path, content, mode, syncs: true), path);
+    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = UnixFileMode.UserRead | UnixFileMode.UserWrite)
+    {
+        try
+        {
+            Replace(WriteBeside(path, content, mode, syncs: true), path);
+        }
+        catch (UnauthorizedAccessException denied)
+        {
+            // .NET reports EPERM and EACCES apart from other errors. Root gets them too, as from an immutable directory.
+            throw new IOException(denied.Message, denied);
+        }
+    }
 
     /// <summary>Replaces a file that must survive a killed process whole, but means nothing after a power cut.</summary>
     internal static void WriteUnsynced(string path, ReadOnlySpan<byte> content) =>

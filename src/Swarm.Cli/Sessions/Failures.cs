@@ -56,6 +56,7 @@ internal static class Failures
             FileNotFoundException { FileName: { } file } => $"open {file}: no such file or directory",
             DirectoryNotFoundException => $"open {PathIn(error)}: no such file or directory",
             UnauthorizedAccessException => $"open {PathIn(error)}: permission denied",
+            IOException { InnerException: UnauthorizedAccessException denied } => OfFile(denied),
             IOException { HResult: FileExists } => $"open {PathIn(error)}: file exists",
             _ => error.Message,
         };

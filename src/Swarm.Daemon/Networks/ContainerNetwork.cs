@@ -20,8 +20,15 @@ namespace Swarm.Daemon;
 /// networks. Tasks already have theirs; for a standalone container, this class requests an attachment and releases it
 /// when the container stops.
 /// </summary>
-internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks cluster, LocalAttachments attachments) : IContainerNetwork
+internal sealed class ContainerNetwork(
+    BridgeNetworks networks,
+    IClusterNetworks cluster,
+    LocalAttachments attachments,
+    ConditionBoard conditions
+) : IContainerNetwork
 {
+    private const string LostTopic = "lost network";
+
     public ImmutableArray<IPAddress> HostGateways =>
         networks.Records.TryGetValue(networks.DefaultId, out var bridge)
             ? [.. bridge.Pools.Select(pool => pool.Gateway).OfType<IPAddress>()]
@@ -41,6 +48,10 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
                 else if (await AdoptedRequestAsync(request, endpoint, cancellation) is { } held)
                 {
                     wanted.Add(held);
+                }
+                else
+                {
+                    conditions.Raise(LossOf(request, endpoint));
                 }
             }
 
@@ -82,6 +93,7 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
 
     public async Task DetachAsync(string containerId, CancellationToken cancellation)
     {
+        conditions.Clear(LostTopic, containerId);
         await networks.DetachAsync(containerId, cancellation);
         await ReleaseAsync(attachments.Of(containerId), cancellation);
     }
@@ -221,6 +233,14 @@ internal sealed class ContainerNetwork(BridgeNetworks networks, IClusterNetworks
         var held = await HeldRequestAsync(request.ContainerId, request.Name, endpoint, known, cancellation);
         return isConnected ? held ?? Request(endpoint) : held;
     }
+
+    private static Condition LossOf(NetworkRequest request, EndpointRequest endpoint) =>
+        Condition.Warning(
+            LostTopic,
+            request.ContainerId,
+            $"container {request.Name.TrimStart('/')} runs without its network {endpoint.Network}",
+            "restart the container. If the network is gone, stop the container and disconnect it first"
+        );
 
     /// <summary>Returns <c>null</c> if the container needs a new attachment from the managers.</summary>
     private async Task<Networking.Sandboxes.EndpointRequest?> HeldRequestAsync(

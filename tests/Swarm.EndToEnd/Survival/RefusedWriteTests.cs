@@ -50,6 +50,19 @@ public sealed class RefusedWriteTests : IAsyncLifetime
         await _lab.RunAsync("within m1 'chattr -i containers containers/*'; lab restart m1");
         await _lab.ExpectAsync("echo [$(swarm ps -a --format '{{.Names}}')]", "[own]");
         await _lab.RunAsync("swarm exec own true");
+
+        await _lab.ExpectAsync("swarm doctor", "container own runs without its network");
+        await _lab.RunAsync("swarm stop -t 0 own; swarm network disconnect front own; swarm start own");
+        Assert.DoesNotContain("runs without", (await _lab.TryAsync("swarm doctor")).Output);
+    }
+
+    [Fact]
+    public async Task Addresses_that_a_worker_may_not_write_are_reported_and_stored_later()
+    {
+        await _lab.RunAsync("lab add; within w1 'chattr +i swarm'; lab add --manager");
+        await _lab.ExpectAsync("swarm doctor", "cannot write the managers' addresses");
+        await _lab.RunAsync("within w1 'chattr -i swarm'");
+        await _lab.ExpectAsync($"within w1 'grep -aF {_lab.AddressOf("m2")} swarm/managers' >/dev/null && echo is stored", "is stored");
     }
 
     [Fact]
