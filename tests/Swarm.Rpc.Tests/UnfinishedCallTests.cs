@@ -1,4 +1,8 @@
+using System.Net;
 using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Consensus;
@@ -47,6 +51,35 @@ public sealed class UnfinishedCallTests : IAsyncDisposable
 
         var failure = await Assert.ThrowsAsync<RpcException>(() => link.ResponseStream.MoveNext(_cluster.Token));
         Assert.Contains("truncated message", failure.Status.Detail);
+    }
+
+    [Fact]
+    public async Task Truncated_frame_from_the_server_ends_its_link_with_the_reason()
+    {
+        var own = PeerTls.Server(_cluster.Node("m1", NodeRole.Manager).Current, TimeProvider.System);
+        var handshake = new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(own) };
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, port => port.UseHttps(handshake)));
+        await using var server = builder.Build();
+        var ended = new TaskCompletionSource<RpcFault>(TaskCreationOptions.RunContinuationsAsynchronously);
+        server.Run(async context =>
+        {
+            // gRPC puts a flag and the length before each message. An empty one accepts the link.
+            context.Response.ContentType = "application/grpc";
+            await context.Response.BodyWriter.WriteAsync((byte[])[0, 0, 0, 0, 0, 0, 0, 0, 0, 1, .. Truncated.Bytes.Span]);
+            await ended.Task.WaitAsync(_cluster.Token);
+        });
+        await server.StartAsync();
+        var address = new Uri(server.Urls.Single()).Authority;
+        var tls = PeerTls.Client(_cluster.Node("m2", NodeRole.Manager).Current, TimeProvider.System);
+        var channel = new PeerChannel(address, tls, TimeProvider.System, RpcLimits.CallTimeout, RpcLimits.MaxCallSize);
+
+        var link = await PeerLink.OpenAsync(channel, new("m1", address, new PeerSelf("h:1", 0)), ended.SetResult, TimeProvider.System);
+
+        Assert.Contains("truncated message", (await ended.Task.WaitAsync(_cluster.Token)).Message);
+        Assert.False(link.IsOpen);
     }
 
     [Fact]

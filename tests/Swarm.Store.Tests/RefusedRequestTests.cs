@@ -1,4 +1,5 @@
 using Swarm.Store.Consensus;
+using Swarm.Store.Consensus.Raft;
 using Swarm.Store.Replication;
 
 namespace Swarm.Store.Tests;
@@ -55,6 +56,17 @@ public sealed class RefusedRequestTests : IAsyncLifetime
         Assert.Null(await ForwardAsync(forwarder, number: 2));
     }
 
+    [Fact]
+    public async Task Truncated_response_fails_one_write_and_not_the_next()
+    {
+        await using var forwarder = NewForwarder();
+        _cluster.Network.Attach("a", new Truncating(_cluster["a"]));
+        await Assert.ThrowsAsync<InvalidDataException>(() => ForwardAsync(forwarder, number: 1));
+
+        _cluster.Network.Attach("a", _cluster["a"]);
+        Assert.True((await ForwardAsync(forwarder, number: 2))?.IsCommitted);
+    }
+
     private Forwarder NewForwarder() => new(_cluster.Raft("b"), _cluster.Network.For("b"), TimeProvider.System);
 
     private Task<CommitResult?> ForwardAsync(Forwarder forwarder, int number) =>
@@ -64,4 +76,13 @@ public sealed class RefusedRequestTests : IAsyncLifetime
             _cluster["b"].Leadership.Term,
             default
         );
+
+    private sealed class Truncating(IPeerHandler leader) : IPeerHandler
+    {
+        public async Task<ReadOnlyMemory<byte>> HandleAsync(string caller, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+        {
+            var response = await leader.HandleAsync(caller, request, cancellation);
+            return (RaftKind)request.Span[0] == RaftKind.ReadIndex ? response[..2] : response;
+        }
+    }
 }
