@@ -15,14 +15,14 @@ public sealed class SlowElectionTests
         await cluster.GrowAsync("b", "c");
         var reader = cluster["b"];
         cluster.Network.Intercept = (_, _, request) => (RaftKind)request.Span[0] == RaftKind.PreVote ? request : null;
-        await cluster.Until(() => cluster.Up.Values.All(store => !store.Leadership.IsLeader));
+        await cluster.Until(() => cluster.Up.Values.All(store => !store.Leadership.IsLeader) && reader.Consensus.HearsMajority);
 
         var started = Stopwatch.GetTimestamp();
         await Assert.ThrowsAsync<NoLeaderException>(() => reader.ReadAsync(default).AsTask());
         Assert.InRange(Stopwatch.GetElapsedTime(started), ReplicatedStore.LeaderTimeout, TimeSpan.MaxValue);
 
         cluster.Isolate("b");
-        await cluster.Until(() => !reader.Consensus.HasHeardMajoritySince(Stopwatch.GetTimestamp() - Stopwatch.Frequency));
+        await cluster.Until(() => !reader.Consensus.HearsMajority);
     }
 
     [Fact]

@@ -74,8 +74,8 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     /// <param name="near">Timeout for managers close to each other.</param>
     TimeSpan WithElection(TimeSpan near) => near + (ElectionRoundTrips * RoundTrip);
 
-    /// <summary>Returns whether a majority of the members, this node included, is known to have responded after a timestamp.</summary>
-    internal bool HasHeardMajoritySince(long timestamp) => false;
+    /// <summary>Whether a majority of the members, this node included, is known to have responded in the last seconds.</summary>
+    internal bool HearsMajority => false;
 
     /// <summary>Maximum entry size in bytes.</summary>
     int MaxEntrySize { get; }

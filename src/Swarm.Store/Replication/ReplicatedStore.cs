@@ -77,9 +77,9 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
     public async ValueTask<StoreView> ReadAsync(CancellationToken cancellation)
     {
         var started = _time.GetTimestamp();
-        for (var attempt = started; !await TryCatchUpAsync(cancellation); attempt = _time.GetTimestamp())
+        while (!await TryCatchUpAsync(cancellation))
         {
-            var isElectionPossible = Fault is null && _consensus.HasHeardMajoritySince(attempt);
+            var isElectionPossible = Fault is null && _consensus.HearsMajority;
             var isOver = cancellation.IsCancellationRequested || _time.GetElapsedTime(started) >= _consensus.WithElection(LeaderTimeout);
             if (!isElectionPossible || isOver)
             {

@@ -29,7 +29,7 @@ public sealed class OldClusterTests
         await nodes.RunAsync("swarm node demote m1; swarm node rm --force m1; on m1 leave --force");
         await nodes.RunAsync($"on m1 join --token {token} {nodes.Lab.Address("m2")}");
 
-        Assert.Matches("m1 (Reachable|Leader)", await nodes.RunAsync(Managers));
+        await nodes.ExpectAsync($"{Managers} | sed s/Leader/Reachable/", "m1 Reachable");
     }
 
     [Fact]

@@ -4,14 +4,13 @@ namespace Swarm.Store.Consensus.Raft;
 public sealed partial class RaftConsensus
 {
     /// <summary>Interval between two measurements of the same member.</summary>
-    private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(500);
+    internal static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(500);
 
     public TimeSpan RoundTrip => _limits.RoundTrip;
 
     TimeSpan IConsensus.WithElection(TimeSpan near) => near + (IConsensus.ElectionRoundTrips * _limits.ElectionDelay);
 
-    bool IConsensus.HasHeardMajoritySince(long timestamp) =>
-        _cluster.Members is var members && members.Count(peer => peer.HasRespondedSince(timestamp)) > members.Count / 2;
+    bool IConsensus.HearsMajority => _cluster.Members is var members && members.Count(peer => peer.Responds) > members.Count / 2;
 
     /// <summary>The other members, and the node being added: its distance counts as well.</summary>
     private IEnumerable<RaftPeer> Others =>

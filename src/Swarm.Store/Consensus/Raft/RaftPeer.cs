@@ -16,6 +16,9 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     /// <summary>Long enough to connect to a manager at <see cref="RaftLimits.Farthest"/>.</summary>
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>One measurement that times out, and the pauses before and after it.</summary>
+    private static readonly TimeSpan MaxSilence = MeasureTimeout + (2 * RaftConsensus.MeasureEvery);
+
     private IRaftClusterMember.ReplicationState _state;
 
     // Never disposed: it has no timer, and the core still makes the calls that it has queued for a removed member.
@@ -27,7 +30,7 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     private readonly RoundTrips _roundTrips = shared.Limits.MeasurementsOf(nodeId);
     private volatile bool _skipNextAppend;
     private int _measuring;
-    private long _measuredAt = long.MinValue;
+    private long _measuredAt;
     private long _syncTicks;
 
     /// <summary>Dependencies shared by all peers of a node.</summary>
@@ -84,7 +87,8 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     internal long NextIndex => _state.NextIndex;
 
     /// <summary>Unlike <see cref="IsReachable"/>, a follower knows this too, because all members measure each other.</summary>
-    internal bool HasRespondedSince(long timestamp) => !IsRemote || Volatile.Read(ref _measuredAt) > timestamp;
+    internal bool Responds =>
+        !IsRemote || (Volatile.Read(ref _measuredAt) is var at and not 0 && shared.Time.GetElapsedTime(at) < MaxSilence);
 
     public ValueTask<IReadOnlyDictionary<string, string>> GetMetadataAsync(bool refresh, CancellationToken token) =>
         new(System.Collections.Frozen.FrozenDictionary<string, string>.Empty);
