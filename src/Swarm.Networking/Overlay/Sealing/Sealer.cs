@@ -10,10 +10,7 @@ namespace Swarm.Networking.Overlay.Sealing;
 internal sealed class Sealer(int port, TimeProvider time) : IDisposable
 {
     private readonly Dictionary<int, Session> _sessions = [];
-
-    // Receivers take a session with an earlier start for a recording, so the starts must not follow a clock that is set back.
-    private readonly DateTimeOffset _created = time.GetUtcNow();
-    private readonly long _createdTimestamp = time.GetTimestamp();
+    private long _lastStart;
 
     private sealed record Session(long Key, byte[] Secret, UInt128 Id, SessionCipher Cipher)
     {
@@ -67,8 +64,10 @@ internal sealed class Sealer(int port, TimeProvider time) : IDisposable
 
         Span<byte> random = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(random);
-        var start = _created + time.GetElapsedTime(_createdTimestamp);
-        var id = new UInt128((ulong)start.ToUnixTimeMilliseconds(), BinaryPrimitives.ReadUInt64BigEndian(random));
+
+        // Receivers take a session with an earlier start for a recording, so the starts must not follow a clock that is set back.
+        _lastStart = Math.Max(_lastStart + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
+        var id = new UInt128((ulong)_lastStart, BinaryPrimitives.ReadUInt64BigEndian(random));
         return _sessions[network.Vni] = new Session(key.Number, key.Secret, id, new SessionCipher(key.Secret, network.Vni, key.Number, id));
     }
 }
