@@ -37,6 +37,7 @@ internal sealed class ContainerNetwork(
     public async Task<NetworkSandbox> AttachAsync(NetworkRequest request, CancellationToken cancellation)
     {
         var wanted = new List<Networking.Sandboxes.EndpointRequest>();
+        var lost = new List<string>();
         try
         {
             foreach (var endpoint in EndpointsOf(request))
@@ -51,7 +52,8 @@ internal sealed class ContainerNetwork(
                 }
                 else
                 {
-                    conditions.Raise(LossOf(request, endpoint));
+                    lost.Add(endpoint.Network);
+                    conditions.Raise(LossOf(request, lost));
                 }
             }
 
@@ -105,7 +107,9 @@ internal sealed class ContainerNetwork(
         try
         {
             var request = await ToRequestAsync(containerId, name, endpoint, cancellation);
-            return Sandbox(await NetworkFaults.CatchAsync(() => networks.ConnectAsync(containerId, request, cancellation)));
+            var connected = await NetworkFaults.CatchAsync(() => networks.ConnectAsync(containerId, request, cancellation));
+            conditions.Clear(LostTopic, containerId);
+            return Sandbox(connected);
         }
         catch
         {
@@ -234,12 +238,12 @@ internal sealed class ContainerNetwork(
         return isConnected ? held ?? Request(endpoint) : held;
     }
 
-    private static Condition LossOf(NetworkRequest request, EndpointRequest endpoint) =>
+    private static Condition LossOf(NetworkRequest request, List<string> lost) =>
         Condition.Warning(
             LostTopic,
             request.ContainerId,
-            $"container {request.Name.TrimStart('/')} runs without its network {endpoint.Network}",
-            "restart the container. If the network is gone, stop the container and disconnect it first"
+            $"container {request.Name.TrimStart('/')} runs without its network {string.Join(", ", lost)}",
+            "restart or replace the container. If the network is gone, stop the container and disconnect it first"
         );
 
     /// <summary>Returns <c>null</c> if the container needs a new attachment from the managers.</summary>
