@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Engine;
+using Swarm.Engine.Archives;
 using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -98,6 +99,7 @@ internal sealed partial class SwarmMembership
         var (intent, wasBegun) = (new RecoveryIntent(renewed.AdvertiseAddress), RecoveryIntent.Find(directory) is not null);
         try
         {
+            SyncCopiedFiles();
             renewed.Save(directory);
             intent.Save(directory);
             await RecoverAsync(renewed, keys, intent, cancellation);
@@ -153,6 +155,13 @@ internal sealed partial class SwarmMembership
             await member.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>A recovery may begin with files that were just copied. New entries would be durable, and those before them not.</summary>
+    private void SyncCopiedFiles()
+    {
+        using var folder = DirectoryCalls.OpenRoot(directory);
+        DirectoryCalls.SyncFileSystem(folder);
     }
 
     private byte[] ReadRaftMembers()

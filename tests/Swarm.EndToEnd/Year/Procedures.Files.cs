@@ -7,11 +7,11 @@ internal sealed partial class Procedures
     {
         var node = dice.Pick(Nodes);
         UseManagerOtherThan(node);
-        await AlterFilesAsync(node, ": >swarm/node.json; rm swarm/managers");
+        await AlterFilesAsync(node, ": >swarm/node.json; rm swarm/managers; sync -f .");
         await admin.TypeAsync($"on {node} peer add {admin.Lab.AddressOf(admin.Lab.Manager)}:2377");
 
         // The damaged record is kept, and reported until it is deleted.
-        await admin.HandleMachinesAsync($"within {node} 'rm -f swarm/node.json.*'");
+        await admin.HandleMachinesAsync($"within {node} 'rm -f swarm/node.json.*; sync -f .'");
     }
 
     private async Task CopyLogAsync()
@@ -42,14 +42,16 @@ internal sealed partial class Procedures
 
         // Only entries prove a contradiction, so the leader must not replace them by a snapshot.
         await admin.HandleMachinesAsync("swarm swarm update --snapshot-interval 5000");
-        await AlterFilesAsync(restored, "cp -a swarm/raft copy");
+        await AlterFilesAsync(restored, "cp -a swarm/raft copy; sync -f .");
         var kept = shop.Writes.Keys.ToList();
         await admin.Lab.WriteThroughAsync(absent);
         await admin.SwitchOffAsync(KillDaemon, absent);
         await admin.Lab.WriteThroughAsync(ahead, entries: 30);
         var term = await admin.Lab.TermOfAsync(ahead);
         await admin.SwitchOffAsync(KillDaemon, ahead, restored);
-        await admin.HandleMachinesAsync($"within {restored} 'find swarm/raft -type f -delete; cp -a copy/. swarm/raft; rm -r copy'");
+        await admin.HandleMachinesAsync(
+            $"within {restored} 'find swarm/raft -type f -delete; cp -a copy/. swarm/raft; rm -r copy; sync -f .'"
+        );
         shop.Writes.Keys.Except(kept).ToList().ForEach(name => shop.Writes.Remove(name, out _));
         await admin.SwitchOnAsync(absent, restored);
         await admin.Lab.PassTermAsync(absent, term + 1);
@@ -73,7 +75,7 @@ internal sealed partial class Procedures
             $"lab {KillDaemon} {original}; within {original} 'tar -c swarm' >clone.tar; lab restart {original}"
         );
         await admin.Lab.ExpectAsync($"on {original} info", "Swarm: active");
-        await admin.HandleMachinesAsync($"lab {KillDaemon} {clone}; within {clone} 'tar -x' <clone.tar; lab restart {clone}");
+        await admin.HandleMachinesAsync($"lab {KillDaemon} {clone}; within {clone} 'tar -x; sync -f .' <clone.tar; lab restart {clone}");
         await admin.Lab.ExpectAsync("swarm doctor", $"identity of node {original}");
         await admin.TypeAsync($"on {clone} leave --force", done: "not part");
         await JoinAsync(clone);
