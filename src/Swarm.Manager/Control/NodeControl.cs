@@ -104,10 +104,11 @@ public sealed class NodeControl(IObjectStore store)
         }
 
         // Without a response from the leader, reachability is unknown. The role reconciler waits for a safe moment
-        // anyway.
+        // anyway. A manager that was just demoted is still listed, but the leader has stopped calling it.
+        var staying = members.Where(member => view.Nodes.Find(member.NodeId)?.Spec.Role == NodeRole.Manager).ToList();
         if (
-            members.Any(member => member.Reachable is not null)
-            && !Quorum.SurvivesWithout(members, node.Id, store.Leadership.LeaderId ?? "")
+            staying.Any(member => member.Reachable is not null)
+            && !Quorum.SurvivesWithout(staying, node.Id, store.Leadership.LeaderId ?? "")
         )
         {
             throw ControlException.FailedPrecondition("can't remove member from the raft: this would result in a loss of quorum");

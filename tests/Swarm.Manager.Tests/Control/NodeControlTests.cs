@@ -105,6 +105,10 @@ public sealed class NodeControlTests
 
         // Removing the unreachable manager loses nothing.
         await control.UpdateAsync("b", inner.View.Nodes.Find("b")!.Meta.Version, new NodeSpec { Role = NodeRole.Worker }, default);
+
+        // It no longer counts, although it is still a member.
+        await control.UpdateAsync("c", inner.View.Nodes.Find("c")!.Meta.Version, new NodeSpec { Role = NodeRole.Worker }, default);
+        Assert.Equal(NodeRole.Worker, inner.View.Nodes.Find("c")!.Spec.Role);
     }
 
     private static Node Manager(string id) =>
