@@ -55,20 +55,29 @@ internal sealed class Laws(Operator admin, Shop shop)
 
     internal async Task CheckEndAsync()
     {
-        await admin.UntilAsync("doctor is clean, and no alert is open", async () =>
+        await admin.UntilAsync("doctor is clean", async () =>
         {
-            var (doctor, alerts) = (await admin.Lab.TryAsync("swarm doctor"), await admin.Lab.RunAsync("swarm alert ls"));
+            var doctor = await admin.Lab.TryAsync("swarm doctor");
 
             // The machine of a lab need not have a time service, and the clocks of virtual machines are set over ssh.
             string[] excused = VirtualCluster.IsChosen ? ["time service", " clock "] : ["time service"];
             var warns = doctor.Output.Split('\n').Any(line => line.Contains(" warning ") && !excused.Any(line.Contains));
-            return doctor.ExitCode == 0 && !warns && !alerts.Contains("FAILING") ? null : $"{doctor}\n{alerts}";
+            return doctor.ExitCode == 0 && !warns ? null : $"{doctor}";
         });
+
+        // In a year this short, a node can count as flapping. Such an alert ends only after ten calm minutes.
+        await admin.UntilAsync("no alert is open", FindOpenAlertsAsync, seconds: 12 * 60);
 
         var (early, last) = (Usage.Highest(_months[..((_months.Count + 1) / 2)]), _months[^1]);
         Assert.InRange(last.MemoryMiB, 1, early.MemoryMiB * 3 / 2);
         Assert.InRange(last.Descriptors, 1, early.Descriptors * 3 / 2);
         Assert.InRange(last.DiskMiB, 1, early.DiskMiB + 4);
+    }
+
+    private async Task<string?> FindOpenAlertsAsync()
+    {
+        var alerts = await admin.Lab.RunAsync("swarm alert ls");
+        return alerts.Contains("FAILING") ? alerts : null;
     }
 
     /// <summary>The disk is counted without images, which follow the tasks, and volumes, whose former copies stay for a week.</summary>
