@@ -152,6 +152,7 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
     /// <summary>The shop takes no order meanwhile, so the backup must have them all.</summary>
     private async Task RestoreVolumeAsync()
     {
+        const string Advice = "swarm doctor | grep -o 'swarm volume discard --force [^`]*'";
         await shop.Till.WaitAsync();
         try
         {
@@ -159,7 +160,10 @@ internal sealed partial class Procedures(Operator admin, Shop shop, SeededRandom
             await admin.TypeAsync($"swarm {Shop.Sql} 'delete from orders'");
             await admin.TypeAsync("swarm restore db.backup --volume orders --replace");
             await admin.Lab.ExpectAsync("swarm doctor", "swarm volume discard");
-            await admin.TypeAsync("swarm doctor | grep -o 'swarm volume discard --force [^`]*' | sh -e");
+            await admin.TypeAsync($"{Advice} | sh -e");
+
+            // The copies that earlier moves have left count as diverged too, and doctor names one at a time.
+            await admin.Lab.ExpectAsync($"advice=$({Advice}) && $advice || echo \"left: [$advice]\"", "left: []");
         }
         finally
         {
