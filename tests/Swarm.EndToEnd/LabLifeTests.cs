@@ -7,7 +7,8 @@ namespace Swarm.EndToEnd;
 /// <summary>Labs can run side by side, and are removed completely.</summary>
 public sealed class LabLifeTests(SmallLabFixture lab) : IClassFixture<SmallLabFixture>
 {
-    private const string Second = "e2e-second";
+    /// <summary>Leftovers are found by this name, so it must not be part of another lab's.</summary>
+    private static readonly string Second = LabFixture.NewName();
 
     [Fact]
     public async Task Second_lab_with_paused_and_partitioned_nodes_is_removed_completely()
