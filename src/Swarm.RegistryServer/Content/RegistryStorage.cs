@@ -20,6 +20,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
 
     private readonly Lock _opening = new();
     private BlobStore? _blobs;
+    private readonly SteadyClock _clock = new(time, UnassignedLifetime);
     private string _lastVerified = "";
     private readonly SharedDownloads _copies = new(ConcurrentCopies);
     private volatile RegistryMember? _member;
@@ -191,7 +192,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     {
         if (Directory.Exists(folder))
         {
-            Blobs.Sweep(digest => isAssigned(digest.ToString()), time.GetUtcNow() - UnassignedLifetime);
+            Blobs.Sweep(digest => isAssigned(digest.ToString()), _clock.Now() - UnassignedLifetime);
         }
     }
 
