@@ -15,6 +15,9 @@ public sealed record Condition : VersionedRecord
     /// <summary>A node with a failure of this topic cannot start tasks.</summary>
     internal const string StorageTopic = "storage";
 
+    /// <summary>Each node whose proxy cannot serve a site reports this topic.</summary>
+    internal const string SiteTopic = "site";
+
     /// <summary>The kind of problem, such as network or ports.</summary>
     [Key(0)]
     public string Topic { get; init; } = "";

@@ -74,6 +74,10 @@ public sealed record NetworkEndpoint : VersionedRecord
     /// <summary>Whether the leader counts it as serving, but this node knows better. Never set by a manager.</summary>
     [Key(5)]
     public bool IsAvoided { get; init; }
+
+    /// <summary>On the ingress network: how the proxy reaches the task of a site. Managers of earlier versions do not set it.</summary>
+    [Key(6)]
+    public TaskRoute? Route { get; init; }
 }
 
 /// <summary>A service on a network.</summary>

@@ -45,6 +45,29 @@ public sealed record Site : VersionedRecord
 
     [IgnoreMember]
     public IEnumerable<SiteAddress> AllAddresses => Addresses.Concat(Redirects);
+
+    /// <summary>The route to the tasks of the current revision.</summary>
+    internal TaskRoute Route() =>
+        new()
+        {
+            Port = Port,
+            UsesTls = UsesTls,
+            StripsPrefix = StripsPrefix,
+        };
+}
+
+/// <summary>How the proxy reaches a task. The members mean the same as those of <see cref="Site"/>.</summary>
+[MessagePackObject]
+public sealed record TaskRoute : VersionedRecord
+{
+    [Key(0)]
+    public int Port { get; init; }
+
+    [Key(1)]
+    public bool UsesTls { get; init; }
+
+    [Key(2)]
+    public bool StripsPrefix { get; init; }
 }
 
 [MessagePackObject]

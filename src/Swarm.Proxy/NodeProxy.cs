@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
 using Swarm.Model;
+using Swarm.Proxy.Forwarding;
 
 namespace Swarm.Proxy;
 
@@ -53,7 +54,7 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
                     continue;
                 }
 
-                await _changed.WaitAndResetAsync(cancellation);
+                await ProbeUntilChangedAsync(cancellation);
             }
         }
         finally
@@ -62,6 +63,28 @@ public sealed class NodeProxy(ProxyHost host, TimeProvider time, ILogger logger)
             host.SetFloating([], true);
             await StopAsync();
         }
+    }
+
+    /// <summary>A change does not wait for the probes, which can take a second each.</summary>
+    private async Task ProbeUntilChangedAsync(CancellationToken cancellation)
+    {
+        using var interruption = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task[] both = [_changed.WaitAndResetAsync(interruption.Token), ProbeAsync(interruption.Token)];
+        var first = await Task.WhenAny(both);
+        await interruption.CancelAsync();
+        await Task.WhenAny(Task.WhenAll(both));
+        await first;
+    }
+
+    private async Task ProbeAsync(CancellationToken cancellation)
+    {
+        while (_running is { } running)
+        {
+            await running.ProbeAsync(cancellation);
+            await Task.Delay(SiteProbe.Interval, time, cancellation);
+        }
+
+        await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
     }
 
     private async Task StopAsync()

@@ -33,6 +33,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ConditionBoard _conditions;
     private readonly SiteForwarder _forwarder;
+    private readonly SiteProbe _probe;
     private readonly SiteHandler _sites;
     private readonly HookHandler? _hooks;
     private readonly CertificateTable _certificates;
@@ -45,7 +46,9 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     {
         (_host, _logger, _conditions) = (host, logger, host.Conditions.OpenSection());
         Pools = new BackendPools(host.Tables, time);
-        _forwarder = new SiteForwarder(Pools, new TaskDialer(host.BindToIngress, time), time, logger);
+        var dialer = new TaskDialer(host.BindToIngress, time);
+        _forwarder = new SiteForwarder(Pools, dialer, time, logger);
+        _probe = new SiteProbe(Pools, dialer, time);
         _sites = new SiteHandler(_forwarder, host.Traffic, time);
         _hooks = host.Hooks is { } managers ? new HookHandler(managers) : null;
         _certificates = new CertificateTable(time);
@@ -75,6 +78,10 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         return await _http.TryMoveAsync(configuration.HttpPort, cancellation)
             & await _https.TryMoveAsync(needsTls ? configuration.HttpsPort : 0, cancellation);
     }
+
+    /// <summary>Reports the sites that can answer no request.</summary>
+    internal async Task ProbeAsync(CancellationToken cancellation) =>
+        _conditions.Replace(Condition.SiteTopic, await _probe.FindFailuresAsync(_state.Configuration.Sites, cancellation));
 
     public async ValueTask DisposeAsync()
     {

@@ -33,6 +33,7 @@ internal sealed class ProxyRig : IAsyncDisposable
         {
             Address = NextAddress(),
             Hooks = hooks,
+            Conditions = new(time),
             Share = new(maxConnections: 10_000, memory),
         };
         Proxy = new RunningProxy(Host, time, Log);
@@ -176,6 +177,8 @@ internal sealed class ProxyRig : IAsyncDisposable
         _ingress = _ingress with { Peers = _ingress.Peers.SetItem(task, new NetworkPeer { Address = address }) };
         _tables = _tables.SetItem("ingress", _ingress);
     }
+
+    internal void Route(string task, TaskRoute route) => Set(task, _ingress.Endpoints[task] with { Route = route });
 
     /// <summary>Marks a task as no longer serving, as the leader does before the task stops.</summary>
     internal void Retire(string task) => Set(task, _ingress.Endpoints[task] with { IsServing = false });

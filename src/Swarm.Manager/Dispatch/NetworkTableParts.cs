@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -100,6 +101,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             Names = task.Spec.Attached is null ? [task.Name] : attachment.Aliases,
             ServiceId = task.ServiceId,
             IsServing = isServing && node is { Status.State: not NodeState.Down },
+            Route = Network.Ingress ? SiteCatalog.RouteTo(view, task) : null,
         };
         _endpoints = Set(_endpoints, taskId, endpoint);
         if (before is null)

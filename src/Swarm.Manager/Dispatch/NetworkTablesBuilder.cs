@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -42,8 +43,11 @@ internal sealed class NetworkTablesBuilder
                 case Service service:
                     Update(change.Old as Service, change.New as Service);
 
-                    // A label of the service says whether these tasks serve.
-                    foreach (var task in commit.View.TasksOfService(service.Id).Where(task => task.Status.State == TaskState.Starting))
+                    // The service's labels say whether starting tasks serve, and how those of a site are reached.
+                    var isSite = SiteCatalog.IsAffectedBy(change);
+                    foreach (
+                        var task in commit.View.TasksOfService(service.Id).Where(task => isSite || task.Status.State == TaskState.Starting)
+                    )
                     {
                         Update(commit.View, task, task);
                     }

@@ -25,9 +25,14 @@ internal static class IngressFilter
         {
             if (table.Services.GetValueOrDefault(endpoint.ServiceId) is { OpenPorts.IsEmpty: false } service)
             {
+                var ofRevision = new PortConfig { TargetPort = endpoint.Route?.Port ?? 0 };
+                var ports =
+                    endpoint.Route is null || service.OpenPorts.Contains(ofRevision)
+                        ? service.OpenPorts
+                        : service.OpenPorts.Add(ofRevision);
                 foreach (var address in TableServices.Addresses(endpoint))
                 {
-                    open[address] = service.OpenPorts;
+                    open[address] = ports;
                 }
             }
         }

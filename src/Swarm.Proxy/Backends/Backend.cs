@@ -1,4 +1,5 @@
 using System.Net;
+using Swarm.Model;
 
 namespace Swarm.Proxy.Backends;
 
@@ -11,6 +12,9 @@ internal sealed class Backend(string taskId, string nodeId, IPAddress address)
 
     /// <summary>The task's address on the ingress network.</summary>
     internal IPAddress Address { get; } = address;
+
+    /// <summary>Is <c>null</c> under an older leader, and the site's own then applies.</summary>
+    internal TaskRoute? Route { get; set; }
 
     /// <summary>Number of requests in flight, without upgrades.</summary>
     internal int Requests { get; set; }

@@ -16,6 +16,11 @@ internal sealed class BackendPool(TimeProvider time)
     /// <summary>Time since a task was added or removed.</summary>
     internal TimeSpan SinceChange => time.GetElapsedTime(Volatile.Read(ref _changedAt));
 
+    /// <summary>Whether no task has accepted a connection since the tasks changed, or since one was out of reach.</summary>
+    internal bool IsInDoubt { get; set; }
+
+    internal IReadOnlyList<Backend> Serving => Volatile.Read(ref _serving);
+
     /// <summary>Replaces the tasks.</summary>
     /// <returns>For each removed task with requests in flight, a task that completes after the last of them.</returns>
     internal List<Task> Set(IEnumerable<KeyValuePair<string, NetworkEndpoint>> endpoints)
@@ -24,16 +29,10 @@ internal sealed class BackendPool(TimeProvider time)
         {
             var old = _serving.ToDictionary(backend => backend.TaskId);
             var count = old.Count;
-            _serving =
-            [
-                .. endpoints.Select(one =>
-                    old.Remove(one.Key, out var known)
-                        ? known
-                        : new Backend(one.Key, one.Value.NodeId, IpAddresses.ParseCidr(one.Value.Addresses[0]))
-                ),
-            ];
+            _serving = [.. endpoints.Select(one => Updated(old.Remove(one.Key, out var known) ? known : null, one.Key, one.Value))];
             if (old.Count > 0 || _serving.Length != count)
             {
+                IsInDoubt = true;
                 Volatile.Write(ref _changedAt, time.GetTimestamp());
             }
 
@@ -109,6 +108,14 @@ internal sealed class BackendPool(TimeProvider time)
                 backend.FailedAt = time.GetTimestamp();
             }
         }
+    }
+
+    private Backend Updated(Backend? known, string taskId, NetworkEndpoint endpoint)
+    {
+        var backend = known ?? new Backend(taskId, endpoint.NodeId, IpAddresses.ParseCidr(endpoint.Addresses[0]));
+        IsInDoubt |= backend.Route != endpoint.Route;
+        backend.Route = endpoint.Route;
+        return backend;
     }
 
     private Backend? Sticky(string? taskId, IReadOnlyCollection<Backend> tried) =>

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Swarm.Model;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Http1;
 using Yarp.ReverseProxy.Forwarder;
@@ -51,9 +50,9 @@ internal sealed class GrpcForwarder(TaskDialer dialer) : IDisposable
         && type.StartsWith(MediaType, StringComparison.Ordinal)
         && type.AsSpan(MediaType.Length) is [] or ['+' or ';', ..];
 
-    internal async ValueTask<TaskFailure?> SendAsync(TaskRequest request, Site site, Backend backend)
+    internal async ValueTask<TaskFailure?> SendAsync(TaskRequest request, Backend backend)
     {
-        var url = $"{(site.UsesTls ? "https" : "http")}://{new IPEndPoint(backend.Address, site.Port)}";
+        var url = $"{(request.TaskRoute.UsesTls ? "https" : "http")}://{new IPEndPoint(backend.Address, request.TaskRoute.Port)}";
         var error = await _yarp
             .GetRequiredService<IHttpForwarder>()
             .SendAsync(request.Context, url, _client, Http2, new Transformer(request));

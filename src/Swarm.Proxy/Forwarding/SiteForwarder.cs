@@ -54,12 +54,14 @@ internal sealed partial class SiteForwarder(BackendPools pools, TaskDialer diale
                 context.Response.Cookies.Append(CookieOf(site), backend.TaskId, options);
             }
 
-            if (await SendAsync(request, site, pool, backend) is not { } failure)
+            request.TaskRoute = backend.Route ?? site.Route();
+            if (await SendAsync(request, pool, backend) is not { } failure)
             {
+                pool.IsInDoubt = false;
                 return true;
             }
 
-            Report(failure, site, pool, backend);
+            Report(failure, site, pool, backend, request.TaskRoute.Port);
             if (context.Response.HasStarted)
             {
                 context.Abort();
@@ -89,16 +91,16 @@ internal sealed partial class SiteForwarder(BackendPools pools, TaskDialer diale
 
     private static string CookieOf(Site site) => "swarm-" + site.ServiceName;
 
-    private async ValueTask<TaskFailure?> SendAsync(TaskRequest request, Site site, BackendPool pool, Backend backend)
+    private async ValueTask<TaskFailure?> SendAsync(TaskRequest request, BackendPool pool, Backend backend)
     {
         try
         {
             if (GrpcForwarder.IsGrpc(request.Context.Request))
             {
-                return await _grpc.SendAsync(request, site, backend);
+                return await _grpc.SendAsync(request, backend);
             }
 
-            return await _http1.SendAsync(request, site, backend);
+            return await _http1.SendAsync(request, backend);
         }
         finally
         {
@@ -109,12 +111,14 @@ internal sealed partial class SiteForwarder(BackendPools pools, TaskDialer diale
         }
     }
 
-    private void Report(TaskFailure failure, Site site, BackendPool pool, Backend backend)
+    private void Report(TaskFailure failure, Site site, BackendPool pool, Backend backend, int port)
     {
+        pool.IsInDoubt |= !failure.IsDelivered;
+
         // A task that drops one request is not broken for the others.
         if (!failure.IsDelivered && pool.Avoid(backend))
         {
-            LogUnreachable(backend.TaskId, site.ServiceName, site.Port, failure.Cause.Message);
+            LogUnreachable(backend.TaskId, site.ServiceName, port, failure.Cause.Message);
         }
 
         if (failure.IsNodeSilent)
@@ -125,7 +129,7 @@ internal sealed partial class SiteForwarder(BackendPools pools, TaskDialer diale
         if (failure.IsDelivered && pool.CountDrop(backend) is <= MaxLogLines and var count)
         {
             var note = count == MaxLogLines ? " (further failures of this minute are not logged)" : "";
-            LogDropped(backend.TaskId, site.ServiceName, site.Port, failure.Cause.Message + note);
+            LogDropped(backend.TaskId, site.ServiceName, port, failure.Cause.Message + note);
         }
     }
 

@@ -61,12 +61,11 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
     private async Task RespondAsync(HttpContext context, ProxyConfiguration configuration, Route route)
     {
         var needsTls = !route.Address.IsPlain && !context.Request.IsHttps;
-        var removesPrefix = route.IsRedirect || (route.Site.StripsPrefix && !needsTls);
         if (!IsSupported(context))
         {
             await SendTextAsync(context, StatusCodes.Status501NotImplemented, "The method or the transfer coding is not supported.\n");
         }
-        else if (RequestTarget.Of(context, route, removesPrefix) is not { } target)
+        else if (RequestTarget.Of(context, route, removesPrefix: route.IsRedirect) is not { } target)
         {
             await SendTextAsync(context, StatusCodes.Status400BadRequest, "The path has characters that must be percent-encoded.\n");
         }
@@ -79,7 +78,7 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         {
             Redirect(context, configuration, isPlain: false, HostNames.Of(context.Request), target.TrimStart('*'));
         }
-        else if (!await forwarder.TryForwardAsync(new TaskRequest(context, target, removesPrefix ? route.Address.Prefix : ""), route.Site))
+        else if (!await forwarder.TryForwardAsync(RequestOf(context, route, target), route.Site))
         {
             var page = route.Site.UnavailablePage.Length > 0 ? route.Site.UnavailablePage : DefaultUnavailablePage;
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
@@ -88,6 +87,12 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
             context.Response.ContentLength = page.Length;
             await context.Response.Body.WriteAsync(page, context.RequestAborted);
         }
+    }
+
+    private static TaskRequest RequestOf(HttpContext context, Route route, string target)
+    {
+        var prefix = route.Address.Prefix;
+        return new(context, target, prefix, prefix.Length == 0 ? target : RequestTarget.Of(context, route, removesPrefix: true)!);
     }
 
     /// <summary>A task could find the end of any other request elsewhere than the proxy does.</summary>

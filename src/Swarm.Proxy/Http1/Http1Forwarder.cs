@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Http;
-using Swarm.Model;
 using Swarm.Proxy.Backends;
 using Swarm.Proxy.Visitors;
 
@@ -16,11 +15,11 @@ internal sealed class Http1Forwarder(TaskDialer dialer, TimeProvider time) : IDi
     private readonly IdleConnections _idle = new(time);
 
     /// <exception cref="OperationCanceledException">The client is gone.</exception>
-    internal async ValueTask<TaskFailure?> SendAsync(TaskRequest request, Site site, Backend backend)
+    internal async ValueTask<TaskFailure?> SendAsync(TaskRequest request, Backend backend)
     {
-        var (context, head) = (request.Context, request.Head());
+        var (context, head, route) = (request.Context, request.Head(), request.TaskRoute);
         var isSmall = request.Upgrade is null && (request.HasBody ? context.Request.ContentLength : 0) <= SmallRequest - head.Length;
-        var destination = new Destination(backend, site.Port, site.UsesTls ? HostNames.Of(context.Request) : null, isSmall);
+        var destination = new Destination(backend, route.Port, route.UsesTls ? HostNames.Of(context.Request) : null, isSmall);
         if (_idle.Take(destination) is { } used)
         {
             // The task may have closed the connection at the same moment (RFC 9112, section 9.3.1).
@@ -35,7 +34,7 @@ internal sealed class Http1Forwarder(TaskDialer dialer, TimeProvider time) : IDi
         NetworkStream stream;
         try
         {
-            stream = await dialer.ConnectAsync(backend.Address, site.Port, isSmall, context.RequestAborted);
+            stream = await dialer.ConnectAsync(backend.Address, route.Port, isSmall, context.RequestAborted);
         }
         catch (Exception e) when (e is SocketException or IOException)
         {

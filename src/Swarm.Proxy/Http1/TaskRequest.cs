@@ -3,21 +3,29 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Swarm.Model;
 using Swarm.Security.Strangers;
 
 namespace Swarm.Proxy.Http1;
 
 /// <summary>A client's request as tasks get it.</summary>
-/// <param name="target">The path and query for the task.</param>
-/// <param name="removedPrefix">What was removed from the path, or empty.</param>
-internal sealed class TaskRequest(HttpContext context, string target, string removedPrefix)
+/// <param name="target">The path and query, with the prefix.</param>
+/// <param name="prefix">That of the site's address, or empty.</param>
+/// <param name="stripped">The path and query without the prefix.</param>
+internal sealed class TaskRequest(HttpContext context, string target, string prefix, string stripped)
 {
     private const int UsualHeadSize = 512,
         WebSocketKeySize = 16;
 
+    private static readonly TaskRoute Unrouted = new();
+
     internal HttpContext Context => context;
 
-    internal string Target => target;
+    /// <summary>That of the task which is tried. The tasks of two revisions can differ in it.</summary>
+    internal TaskRoute TaskRoute { get; set; } = Unrouted;
+
+    /// <summary>The path and query for that task.</summary>
+    internal string Target => TaskRoute.StripsPrefix ? stripped : target;
 
     internal bool HasBody { get; } =
         !IsConnect(context) && context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody;
@@ -36,16 +44,16 @@ internal sealed class TaskRequest(HttpContext context, string target, string rem
         add("X-Forwarded-For", ClientAddress.Text(context.Connection.RemoteIpAddress));
         add("X-Forwarded-Proto", context.Request.Scheme);
         add("X-Forwarded-Host", context.Request.Headers.Host.ToString());
-        if (removedPrefix.Length > 0)
+        if (TaskRoute.StripsPrefix && prefix.Length > 0)
         {
-            add("X-Forwarded-Prefix", removedPrefix);
+            add("X-Forwarded-Prefix", prefix);
         }
     }
 
     internal ReadOnlyMemory<byte> Head()
     {
         var (head, request) = (new ArrayBufferWriter<byte>(UsualHeadSize), context.Request);
-        head.WriteLine(IsConnect(context) ? "GET" : request.Method, " ", target, " HTTP/1.1");
+        head.WriteLine(IsConnect(context) ? "GET" : request.Method, " ", Target, " HTTP/1.1");
         Copy(request.Headers, head);
         Describe((name, value) => head.WriteField(name, value));
         if (request.Headers.TE.Lists("trailers"))

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Security;
 using Swarm.Store;
@@ -19,6 +20,24 @@ internal static class SiteCatalog
             .OrderBy(service => service.Meta.CreatedAt)
             .Select(service => SiteLabels.Find(service.Spec) is { } site ? site with { ServiceId = service.Id } : null)
             .OfType<Site>();
+
+    /// <summary>Returns how a task is reached, which its own revision says. Returns <c>null</c> if its service is no site.</summary>
+    internal static TaskRoute? RouteTo(StoreView view, SwarmTask task)
+    {
+        if (view.Services.Find(task.ServiceId) is not { } service || SiteLabels.Find(service.Spec) is not { } current)
+        {
+            return null;
+        }
+
+        if (task.Revision == service.History.Current)
+        {
+            return current.Route();
+        }
+
+        // Older managers changed these labels without a revision, so the task's own copy comes last.
+        var own = RevisionArchive.SpecOf(service, task.Revision) ?? new() { Annotations = new() { Labels = task.ServiceLabels } };
+        return (SiteLabels.Find(own) ?? current).Route();
+    }
 
     /// <summary>Returns the host names that need a certificate.</summary>
     internal static IEnumerable<string> SecureHostsOf(StoreView view) =>
