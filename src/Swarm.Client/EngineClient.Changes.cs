@@ -46,10 +46,6 @@ public sealed partial class EngineClient
         string? registryAuth = null
     ) => WhileSpecStaysAsync(read, version => UpdateServiceAsync(read.ID, version, spec, cancellation, registryAuth), cancellation);
 
-    /// <summary>Restores the previous spec of a service, unless its spec has changed since it was read.</summary>
-    internal Task RollbackServiceAsync(Wire.Service read, CancellationToken cancellation) =>
-        WhileSpecStaysAsync(read, version => RollbackServiceAsync(read.ID, version, read.Spec!, cancellation), cancellation);
-
     private static string SpecText(Wire.Service service) => JsonSerializer.Serialize(service.Spec!, Wire.SwarmJson.Default.ServiceSpec);
 
     private async Task<T> WhileSpecStaysAsync<T>(Wire.Service read, Func<ulong, Task<T>> send, CancellationToken cancellation)

@@ -6,11 +6,28 @@ public sealed partial class EngineClient
     public Task<IReadOnlyList<Wire.ServiceRevision>> ServiceHistoryAsync(string service, CancellationToken cancellation) =>
         GetAsync($"/services/{ApiPath.Segment(service)}/history", Wire.SwarmJson.Default.IReadOnlyListServiceRevision, cancellation);
 
+    /// <summary>Returns what a rollback would change, and changes nothing.</summary>
+    /// <param name="revision">A number of the service's history, or <c>null</c> to undo the last change.</param>
+    public Task<Wire.ServiceRollbackPlan> PlanServiceRollbackAsync(string service, int? revision, CancellationToken cancellation) =>
+        GetAsync(
+            $"/services/{ApiPath.Segment(service)}/rollback{(revision is null ? "" : $"?revision={revision}")}",
+            Wire.SwarmJson.Default.ServiceRollbackPlan,
+            cancellation
+        );
+
     /// <summary>Returns a service to a revision of its history, unless its spec has changed since it was read.</summary>
     public Task RollbackServiceToAsync(Wire.Service read, int revision, CancellationToken cancellation) =>
+        RollbackServiceAsync(read, revision, cancellation);
+
+    /// <summary>Rolls a service back, unless its spec has changed since it was read.</summary>
+    /// <param name="revision">A number of the service's history, or <c>null</c> to undo the last change.</param>
+    internal Task<Wire.ServiceUpdateResponse> RollbackServiceAsync(Wire.Service read, int? revision, CancellationToken cancellation) =>
         WhileSpecStaysAsync(
             read,
-            version => PostToServiceAsync(read, $"rollback?revision={revision}&version={version}", cancellation),
+            version =>
+                revision is null
+                    ? RollbackServiceAsync(read.ID, version, read.Spec!, cancellation)
+                    : PostToServiceAsync(read, $"rollback?revision={revision}&version={version}", cancellation),
             cancellation
         );
 

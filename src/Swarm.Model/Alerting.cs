@@ -141,4 +141,8 @@ public sealed record AlertNotice : VersionedRecord
     /// <summary>How bad the failure was then. Only values of the same failure can be compared.</summary>
     [Key(6)]
     public int Extent { get; init; }
+
+    /// <summary>Alertmanager identifies an alert by it, so it never changes, and stays empty if an older manager began the alert.</summary>
+    [Key(7)]
+    public string Severity { get; init; } = "";
 }

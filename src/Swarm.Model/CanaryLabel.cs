@@ -5,7 +5,7 @@ namespace Swarm.Model;
 /// <summary>The label by which an update holds after some slots, until a user promotes it.</summary>
 internal static class CanaryLabel
 {
-    private const string Name = "swarm.update.canary";
+    internal const string Name = "swarm.update.canary";
 
     /// <exception cref="FormatException">The label is invalid.</exception>
     internal static void Check(ServiceSpec spec)
@@ -20,6 +20,11 @@ internal static class CanaryLabel
             throw new FormatException($"label {Name} cannot be used with a job, whose tasks are not updated");
         }
     }
+
+    internal static string? Warning(ServiceSpec spec) =>
+        spec is { Mode: ServiceMode.Replicated, Replicas: > 0 and var replicas } && (ulong?)CountIn(spec) >= replicas
+            ? $"the label {Name} makes every replica a canary, so no task of the earlier revision keeps running beside them"
+            : null;
 
     /// <summary>Returns whether the service has an update that may not go beyond its canaries yet.</summary>
     internal static bool Limits(Service service) =>

@@ -21,6 +21,10 @@ public sealed record CronStatus : VersionedRecord
     /// <summary>Why the leader cannot follow the schedule, or empty.</summary>
     [Key(3)]
     public string Problem { get; init; } = "";
+
+    /// <summary>The latest run that did not succeed, until another does. It may have left <see cref="Runs"/>.</summary>
+    [Key(4)]
+    public CronRun? Unmet { get; init; }
 }
 
 [MessagePackObject]

@@ -25,7 +25,7 @@ internal static class RecordTimes
             ImageUpdates = service.ImageUpdates?.WithTimes(convert),
             Job = service.Job is { } job ? job with { LastExecution = convert(job.LastExecution) } : null,
             Scale = service.Scale is { } scale ? scale with { At = convert(scale.At) } : null,
-            Cron = service.Cron is { } cron ? cron with { Runs = [.. cron.Runs.Select(run => run.WithTimes(convert))] } : null,
+            Cron = service.Cron?.WithTimes(convert),
         };
 
     internal static CronRun WithTimes(this CronRun run, Conversion convert) =>
@@ -33,6 +33,13 @@ internal static class RecordTimes
         {
             StartedAt = convert.IfSet(run.StartedAt),
             EndedAt = convert.IfSet(run.EndedAt),
+        };
+
+    private static CronStatus WithTimes(this CronStatus cron, Conversion convert) =>
+        cron with
+        {
+            Runs = [.. cron.Runs.Select(run => run.WithTimes(convert))],
+            Unmet = cron.Unmet?.WithTimes(convert),
         };
 
     private static ServiceUpdate WithTimes(this ServiceUpdate update, Conversion convert) =>

@@ -2,7 +2,7 @@ using MessagePack;
 
 namespace Swarm.Model;
 
-/// <summary>The revisions of a service. Each change of its tasks makes one, and a rollback returns to one.</summary>
+/// <summary>The revisions of a service. Each release and each restart makes one, and a rollback returns to one.</summary>
 [MessagePackObject]
 public sealed record ServiceHistory : VersionedRecord
 {
@@ -70,6 +70,29 @@ public sealed record Revision : VersionedRecord
     /// <summary>Whether it is stable, and short tasks have run to completion in all slots. The next revision may then do so too.</summary>
     [Key(6)]
     public bool Exits { get; init; }
+
+    /// <summary>Whether a rollback has left its release. The cluster never returns to it by its own choice.</summary>
+    [Key(7)]
+    public bool IsRejected { get; init; }
+
+    /// <summary>Whether <see cref="Spec"/> has received the later changes of settings. Older managers did not carry them there.</summary>
+    [Key(8)]
+    public bool FollowsSettings { get; init; }
+
+    /// <summary>Set if it only restarts the tasks of another revision, which is the way back until this one is stable.</summary>
+    [Key(9)]
+    public RestartOrigin? Restarted { get; init; }
+}
+
+[MessagePackObject]
+public sealed record RestartOrigin : VersionedRecord
+{
+    [Key(0)]
+    public int Revision { get; init; }
+
+    /// <summary>The <see cref="TaskSpec.ForceUpdate"/> of that revision.</summary>
+    [Key(1)]
+    public ulong ForceUpdate { get; init; }
 }
 
 /// <summary>Ordered from worst to best.</summary>

@@ -156,6 +156,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(29)]
     public bool NeedsItsFiles { get; init; }
 
+    /// <summary>How the last of the tasks ended that <see cref="Restarts"/> counts. Its own record may be deleted at once.</summary>
+    [Key(30)]
+    public TaskEnd? EarlierEnd { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -163,4 +167,18 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     public TableKind Table => TableKind.Task;
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
+}
+
+[MessagePackObject]
+public sealed record TaskEnd : VersionedRecord
+{
+    [Key(0), Shared]
+    public string NodeId { get; init; } = "";
+
+    /// <summary>The last status, without its output.</summary>
+    [Key(1)]
+    public TaskStatus Status { get; init; } = new();
+
+    [Key(2)]
+    public TimeSpan Uptime { get; init; }
 }

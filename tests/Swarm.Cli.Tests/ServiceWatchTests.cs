@@ -138,6 +138,17 @@ public sealed class ServiceWatchTests
         );
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void Rollback_is_a_failure_only_if_it_began_after_the_request(int minutesLater, bool hasFailed)
+    {
+        var earlier = new UpdateStatus { State = "rollback_started", StartedAt = DateTime.UnixEpoch };
+        _watch = new ServiceWatch(isRollback: false, earlier);
+        var now = earlier with { State = "rollback_completed", StartedAt = DateTime.UnixEpoch.AddMinutes(minutesLater) };
+        Assert.Equal(hasFailed, Look(0, Replicated with { UpdateStatus = now }, Task("running"))!.Failure is not null);
+    }
+
     [Fact]
     public void Requested_rollback_succeeds_when_it_is_complete()
     {

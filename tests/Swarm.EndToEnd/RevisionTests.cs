@@ -30,7 +30,15 @@ public sealed class RevisionTests : IAsyncLifetime
         Assert.DoesNotContain("hunter2", history);
 
         Assert.Contains("its history has 1, 2, 3", (await SwarmAsync("service rollback --to 9 web", status: 1)).Error);
-        Assert.Contains("from revision 3 to revision 1 (busybox", (await SwarmAsync("service rollback --to 1 web")).Error);
+        Assert.Matches(
+            @"revision 3 to revision 1 \(busybox.*\n  entrypoint\n  env\n  labels swarm.update.canary$",
+            (await SwarmAsync("service rollback --dry-run --to 1 web")).Output.Trim()
+        );
+        Assert.Matches(
+            @"(?s)from revision 3 to revision 1 \(busybox.*restores these settings: labels swarm.update.canary",
+            (await SwarmAsync("service rollback --to 1 web")).Error
+        );
+        Assert.Matches("busybox.* failed, rejected", (await SwarmAsync("service history web")).Output);
         Assert.Equal([1, 1], await RunningAsync());
     }
 

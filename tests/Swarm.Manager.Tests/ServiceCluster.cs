@@ -60,8 +60,7 @@ internal sealed class ServiceCluster
     }
 
     /// <summary>Begins a pass whose changes are not committed.</summary>
-    internal Slots.ServicePass NewPass() =>
-        new(Loops.View, Service, new(100), new(new Random(1)), new(), default, Loops.Time.GetUtcNow(), _ => { });
+    internal Slots.ServicePass NewPass() => new(Loops.View, Service, new(100), new(new Random(1)), new(), default, Loops.Time.GetUtcNow());
 
     /// <summary>Catches up before and after the given time.</summary>
     internal void Pass(TimeSpan time)

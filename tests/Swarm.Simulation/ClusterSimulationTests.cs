@@ -17,6 +17,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     private const int Steps = 40;
     private const int Mishaps = 10;
     private const int Pairs = 4;
+    private const int Releases = 12;
     private static readonly TimeSpan MaxConvergence = TimeSpan.FromMinutes(3);
 
     /// <summary>A drain may take five minutes.</summary>
@@ -60,6 +61,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// <summary>Law 18, with pairs of events, flapping nodes, late reports and the commits of deposed leaders.</summary>
     [Fact]
     public void Slots_serve_the_revision_that_the_user_expects() => SimulateAll(Scenario.Pairs);
+
+    /// <summary>Laws 19 and 20, with changes of settings and releases in any order.</summary>
+    [Fact]
+    public void Settings_outlast_rollbacks_and_the_last_task_keeps_serving() => SimulateAll(Scenario.Releases);
 
     /// <summary>
     /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
@@ -108,6 +113,17 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(70147)]
     [InlineData(70631)]
     public void Previously_failing_seeds_with_an_operator_succeed(int seed) => Simulate(seed, Scenario.Operators);
+
+    /// <summary>
+    /// 29: a correction waited for the next pull of a missing image. 47 and 76: an update and a drain stopped the last task that served.
+    /// 59: a drain made successors without end while the service joined the ingress network.
+    /// </summary>
+    [Theory]
+    [InlineData(29)]
+    [InlineData(47)]
+    [InlineData(59)]
+    [InlineData(76)]
+    public void Previously_failing_seeds_with_releases_succeed(int seed) => Simulate(seed, Scenario.Releases);
 
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
@@ -163,6 +179,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         if (scenario == Scenario.Pairs)
         {
             return SimulatePairs(world);
+        }
+
+        if (scenario == Scenario.Releases)
+        {
+            return SimulateReleases(world);
         }
 
         if (scenario == Scenario.Operators)
@@ -246,6 +267,27 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
                 step();
                 workload.Law.Settle();
             }
+        }
+        catch (Exception error)
+        {
+            throw new InvalidOperationException($"{error.Message}\n{string.Join('\n', workload.Log)}", error);
+        }
+
+        return workload.Log;
+    }
+
+    private static List<string> SimulateReleases(SimulatedCluster world)
+    {
+        var workload = new ReleaseWorkload(world);
+        try
+        {
+            foreach (var step in Enumerable.Repeat(workload.Step, Releases).Prepend(workload.Deploy).Append(workload.Repair))
+            {
+                step();
+            }
+
+            Converge(world, MaxConvergence, () => [.. Aftermath.Differences(world.Store.View)]);
+            Assert.Equal(Model.UpdateState.Completed, world.Store.View.Services.Single().UpdateStatus?.State);
         }
         catch (Exception error)
         {

@@ -67,7 +67,7 @@ internal sealed class VersionFault : IFault
             var old = changed.FindAll(service => !update.IsNew(service) && !Rollout.IsJob(service));
             foreach (var service in old)
             {
-                await manager.RollbackServiceAsync(service, cancellation);
+                await manager.RollbackServiceAsync(service, revision: null, cancellation);
             }
 
             stack.Expect(first);

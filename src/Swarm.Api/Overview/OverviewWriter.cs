@@ -98,7 +98,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
 
     private string? UpdateNote(Service service, ulong desired)
     {
-        if (!ScaleRule.WaitsForUpdate(service))
+        if (Manager.Rollout.RollingUpdate.Unfinished(service) is null)
         {
             return service is { UpdateStatus.State: UpdateState.RollbackCompleted, Update.Cause: not UpdateCause.None }
                 ? "the last update was rolled back"

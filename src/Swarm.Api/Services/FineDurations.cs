@@ -26,8 +26,16 @@ internal static class FineDurations
         return fine;
     }
 
-    internal static Wire.ServiceSpec Restore(Wire.ServiceSpec spec, ImmutableSortedDictionary<string, long> fine) =>
-        fine.IsEmpty ? spec : Visit(spec, (name, value) => fine.TryGetValue(name, out var nanoseconds) ? nanoseconds : value);
+    /// <summary>An entry applies only to the value that it refines, because a rollback can keep a later setting.</summary>
+    internal static Wire.ServiceSpec Restore(Wire.ServiceSpec spec, ImmutableSortedDictionary<string, long> fine)
+    {
+        return fine.IsEmpty ? spec : Visit(spec, Refined);
+
+        long? Refined(string name, long? value) =>
+            fine.TryGetValue(name, out var nanoseconds) && Math.Abs(nanoseconds - (value ?? 0)) < TimeSpan.NanosecondsPerTick
+                ? nanoseconds
+                : value;
+    }
 
     private static Wire.ServiceSpec Visit(Wire.ServiceSpec spec, Func<string, long?, long?> change) =>
         spec with

@@ -18,14 +18,16 @@ internal static class RevisionEndpoints
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {
         routes.MapGet("/services/{id}/history", context => HistoryAsync(context, access));
-        routes.MapPost("/services/{id}/rollback", context => RollBackAsync(context, access));
+        routes.MapGet("/services/{id}/rollback", context => PlanAsync(context, access));
+        routes.MapPost("/services/{id}/rollback", context => ReturnAsync(context, access));
         routes.MapPost("/services/{id}/promote", context => PromoteAsync(context, access));
     }
 
     /// <summary>Returns the revisions, oldest first.</summary>
     internal static IReadOnlyList<ServiceRevision> HistoryOf(Store.StoreView view, Model.Service service)
     {
-        var history = OlderServices.Adopted(service).History;
+        service = OlderServices.Adopted(service);
+        var history = service.History;
         return
         [
             .. history.Revisions.Select(revision => new ServiceRevision
@@ -36,20 +38,46 @@ internal static class RevisionEndpoints
                 Changes = revision.Changes.Split(' ', StringSplitOptions.RemoveEmptyEntries),
                 Outcome = service.Job is null ? OutcomeOf(revision.State) : "",
                 Current = revision.Number == history.Current,
-                RollbackTarget = revision.Number == history.Previous && service.Job is null,
+                RollbackTarget = revision.Number == WayBack.RevisionOf(service) && service.Job is null,
+                Image = RevisionArchive.SpecOf(service, revision.Number)?.Task.Container.Image,
+                Rejected = revision.IsRejected,
             }),
         ];
     }
 
-    /// <summary>Refuses a rollback that cannot restore the files of a project.</summary>
-    internal static async Task CheckFilesAsync(HttpContext context, ManagerAccess access, int? revision)
+    /// <summary>Rolls the service back, and returns a warning that names the settings which that has changed.</summary>
+    internal static async Task<string[]?> RollBackAsync(HttpContext context, ManagerAccess access, int? revision)
     {
-        var service = OlderServices.Adopted((await access.ReadAsync(context.RequestAborted)).Service(context.RouteString("id")));
+        var (service, target) = await CheckAsync(context, access, revision);
+        await access.Services.RollbackAsync(service.Id, context.QueryVersion("service"), revision, context.RequestAborted);
+        var settings = SpecParts.Changed(service.Spec, target.Spec).Where(part => part.Of == PartOf.Settings).Select(SpecChanges.NameOf);
+        return string.Join(", ", settings) is [_, ..] names ? [$"the rollback restores these settings: {names}"] : null;
+    }
+
+    /// <summary>Refuses a rollback that cannot succeed, such as one that cannot restore the files of a project.</summary>
+    private static async Task<(Model.Service, WayBack)> CheckAsync(HttpContext context, ManagerAccess access, int? revision)
+    {
+        var view = await access.ReadAsync(context.RequestAborted);
+        var service = OlderServices.Adopted(view.Service(context.RouteString("id")));
         var target = RollbackTarget.Of(service, revision);
-        if (Model.ProjectLabels.AreIn(target.Task))
+        RollbackTarget.Check(view, service, target.Spec);
+        if (Model.ProjectLabels.AreIn(target.Spec.Task))
         {
-            await access.Tasks.Paths.CheckRollbackAsync(service, target, context.RequestAborted);
+            await access.Tasks.Paths.CheckRollbackAsync(service, target.Spec, context.RequestAborted);
         }
+
+        return (service, target);
+    }
+
+    private static int RevisionIn(HttpContext context)
+    {
+        var text = context.QueryString("revision");
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
+        {
+            throw EngineException.BadRequest($"invalid revision '{text}': not a number of the service's history");
+        }
+
+        return revision;
     }
 
     private static string OutcomeOf(Model.RevisionState state) =>
@@ -69,17 +97,22 @@ internal static class RevisionEndpoints
         );
     }
 
-    private static async Task RollBackAsync(HttpContext context, ManagerAccess access)
+    private static async Task PlanAsync(HttpContext context, ManagerAccess access)
     {
-        var text = context.QueryString("revision");
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
+        var (service, target) = await CheckAsync(context, access, context.QueryString("revision") == "" ? null : RevisionIn(context));
+        var plan = new ServiceRollbackPlan
         {
-            throw EngineException.BadRequest($"invalid revision '{text}': not a number of the service's history");
-        }
+            Revision = target.Revision,
+            Image = target.Spec.Task.Container.Image,
+            Changes = [.. SpecChanges.InDetail(service.Spec, target.Spec)],
+        };
+        await context.WriteJsonAsync(plan, SwarmJson.Default.ServiceRollbackPlan);
+    }
 
-        await CheckFilesAsync(context, access, revision);
-        await access.Services.RollbackAsync(context.RouteString("id"), context.QueryVersion("service"), revision, context.RequestAborted);
-        await context.WriteJsonAsync(new ServiceUpdateResponse(), SwarmJson.Default.ServiceUpdateResponse);
+    private static async Task ReturnAsync(HttpContext context, ManagerAccess access)
+    {
+        var warnings = await RollBackAsync(context, access, RevisionIn(context));
+        await context.WriteJsonAsync(new ServiceUpdateResponse { Warnings = warnings }, SwarmJson.Default.ServiceUpdateResponse);
     }
 
     private static async Task PromoteAsync(HttpContext context, ManagerAccess access)

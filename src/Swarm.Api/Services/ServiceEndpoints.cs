@@ -248,8 +248,7 @@ public static class ServiceEndpoints
 
                 break;
             case "previous":
-                await RevisionEndpoints.CheckFilesAsync(context, access, revision: null);
-                await control.RollbackAsync(id, version, context.RequestAborted);
+                warnings = await RevisionEndpoints.RollBackAsync(context, access, revision: null);
                 break;
             case var other:
                 throw EngineException.BadRequest($"unrecognized rollback option {other}");

@@ -1,4 +1,5 @@
 using Swarm.Manager.Rollout;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;
@@ -17,7 +18,7 @@ internal static class ServiceWriter
             CreatedAt = view.TimeOfDay(service.Meta.CreatedAt).UtcDateTime,
             UpdatedAt = view.TimeOfDay(service.Meta.UpdatedAt).UtcDateTime,
             Spec = Write(service.Spec, defaults),
-            PreviousSpec = service.PreviousSpec is { } previous ? Write(previous) : null,
+            PreviousSpec = (service.PreviousSpec ?? WayBack.Of(service)?.Spec) is { } previous ? Write(previous) : null,
             Endpoint = new Wire.Endpoint
             {
                 Spec = Endpoint(
@@ -68,15 +69,12 @@ internal static class ServiceWriter
             Labels = Nullable(spec.Annotations.Labels),
             TaskTemplate = Template(spec, defaults),
             Mode = Mode(spec),
-            UpdateConfig = Update(spec.Update ?? (defaults ? DefaultUpdate : null)),
-            RollbackConfig = Update(spec.Rollback ?? (defaults ? DefaultUpdate : null)),
+            UpdateConfig = Update(spec.Update ?? (defaults ? UpdateTerms.Default : null)),
+            RollbackConfig = Update(defaults ? UpdateTerms.RollbackOf(spec) : spec.Rollback),
             Networks = NullIfEmpty(spec.Networks, TaskSpecWriter.Network),
             EndpointSpec =
                 spec.Endpoint is { } endpoint || (endpoint = defaults ? new EndpointSpec() : null) is not null ? Endpoint(endpoint) : null,
         };
-
-    /// <summary>Docker's default: one task at a time.</summary>
-    private static readonly UpdateConfig DefaultUpdate = new() { Parallelism = 1 };
 
     private static Wire.ServiceMode Mode(ServiceSpec spec) =>
         spec.Mode switch

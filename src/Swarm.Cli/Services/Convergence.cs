@@ -20,6 +20,9 @@ internal sealed class Convergence(Session session)
     /// <summary>The caller has changed only the number of replicas.</summary>
     public bool IsScaling { get; init; }
 
+    /// <summary>The services as the caller read them before its request.</summary>
+    public IReadOnlyList<Service> Before { get; init; } = [];
+
     /// <param name="isRollback">The caller requested a rollback.</param>
     /// <param name="isForced">The caller forced an update, which runs even a job with a schedule.</param>
     /// <returns>0 if all services converged. The others' failures are printed as errors.</returns>
@@ -46,7 +49,15 @@ internal sealed class Convergence(Session session)
             else if (isForced || !(isScheduled || service.JobStatus?.Held == true))
             {
                 pending.Add(
-                    new PendingService(service.ID, name, new ServiceWatch(isRollback)) { Given = id, IsJob = service.JobStatus is not null }
+                    new PendingService(
+                        service.ID,
+                        name,
+                        new ServiceWatch(isRollback, Before.FirstOrDefault(one => one.ID == service.ID)?.UpdateStatus)
+                    )
+                    {
+                        Given = id,
+                        IsJob = service.JobStatus is not null,
+                    }
                 );
             }
             else if (!quiet)

@@ -19,11 +19,13 @@ internal static class RevisionCommands
                 { "CreatedAt", "CREATED AT", revision => Units.Time(revision.CreatedAt, session.Time.LocalTimeZone) },
                 { "CreatedSince", "CREATED", revision => Units.Age(revision.CreatedAt, session.Time) },
                 { "Author", "AUTHOR", revision => revision.Author },
+                { "Image", "IMAGE", revision => revision.Image?.Split('@')[0] ?? "" },
                 { "Changes", "CHANGES", revision => string.Join(", ", revision.Changes) },
                 { "Outcome", "OUTCOME", revision => revision.Outcome },
+                { "Verdict", "OUTCOME", revision => revision.Rejected ? $"{revision.Outcome}, rejected" : revision.Outcome },
                 { "Role", "ROLE", RoleOf },
             };
-            const string table = "{{.Revision}}\t{{.CreatedSince}}\t{{.Author}}\t{{.Changes}}\t{{.Outcome}}\t{{.Role}}";
+            const string table = "{{.Revision}}\t{{.CreatedSince}}\t{{.Author}}\t{{.Image}}\t{{.Changes}}\t{{.Verdict}}\t{{.Role}}";
             var history = await session.Engine.ServiceHistoryAsync(call.Arguments[0], call.Cancellation);
             await new ListFormat<ServiceRevision>(fields, table).WriteAsync(session, format.Value, history);
             return 0;
@@ -34,10 +36,13 @@ internal static class RevisionCommands
     {
         var flags = new FlagSet();
         var to = flags.Number("to", null, "Return to this revision of the service's history", "uint");
+        var dryRun = flags.Switch("dry-run", null, "Only show where the rollback leads, and what it would change");
         var wait = new WaitFlags(flags);
         return new Command("SERVICE", "Return a service to its previous specification", flags, ArgumentCount.Exactly(1), call =>
-            RollbackAsync(call, wait, to.Value is { } number ? int.CreateSaturating(number) : null)
-        );
+        {
+            int? revision = to.Value is { } number ? int.CreateSaturating(number) : null;
+            return dryRun.Value ? DescribeAsync(call, revision) : RollbackAsync(call, wait, revision);
+        });
     }
 
     public static Command Promote()
@@ -57,15 +62,7 @@ internal static class RevisionCommands
     {
         var (session, name) = (call.Session, call.Arguments[0]);
         var found = await session.Engine.ServiceAsync(name, call.Cancellation);
-        if (revision is { } number)
-        {
-            await session.Engine.RollbackServiceToAsync(found, number, call.Cancellation);
-        }
-        else
-        {
-            await session.Engine.RollbackServiceAsync(found, call.Cancellation);
-        }
-
+        var answer = await session.Engine.RollbackServiceAsync(found, revision, call.Cancellation);
         await session.Out.WriteLineAsync(name);
         if (found.Revision is not null)
         {
@@ -74,7 +71,26 @@ internal static class RevisionCommands
             await session.Error.WriteLineAsync(TargetOf(found, now));
         }
 
+        foreach (var warning in answer.Warnings ?? [])
+        {
+            await session.Error.WriteLineAsync(warning);
+        }
+
         return await wait.WaitAsync(session, call.Arguments, call.Cancellation, isRollback: true);
+    }
+
+    private static async Task<int> DescribeAsync(Invocation call, int? revision)
+    {
+        var found = await call.Session.Engine.ServiceAsync(call.Arguments[0], call.Cancellation);
+        var plan = await call.Session.Engine.PlanServiceRollbackAsync(found.ID, revision, call.Cancellation);
+        var way = plan.Revision == found.Revision ? "stay at" : $"go from revision {found.Revision} to";
+        await call.Session.Out.WriteLineAsync($"would {way} revision {plan.Revision} ({plan.Image.Split('@')[0]}), and change:");
+        foreach (var change in plan.Changes.DefaultIfEmpty("nothing"))
+        {
+            await call.Session.Out.WriteLineAsync($"  {change}");
+        }
+
+        return 0;
     }
 
     private static string TargetOf(Service before, Service now)

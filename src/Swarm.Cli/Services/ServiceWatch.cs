@@ -4,7 +4,8 @@ namespace Swarm.Cli.Services;
 
 /// <summary>Decides from successive snapshots whether a service has converged or failed to.</summary>
 /// <param name="isRollback">The caller requested a rollback. Without it, a rollback is a failure.</param>
-internal sealed class ServiceWatch(bool isRollback)
+/// <param name="earlier">The status before the caller's request. A rollback that it shows is not the failure of that request.</param>
+internal sealed class ServiceWatch(bool isRollback, UpdateStatus? earlier = null)
 {
     /// <summary>Time that a service may make no progress because of a known problem. Long enough for a few restarts.</summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -32,16 +33,17 @@ internal sealed class ServiceWatch(bool isRollback)
     {
         var name = service.Spec?.Name ?? service.ID;
         var update = service.UpdateStatus;
+        var isExpected = isRollback || (earlier?.StartedAt is { } began && began == update?.StartedAt);
         switch (update?.State)
         {
             case "paused" or "rollback_paused":
                 return ServiceVerdict.FailedUpdate($"service {name}: {update.State.Replace('_', ' ')}: {update.Message}");
-            case "rollback_started" when !isRollback:
+            case "rollback_started" when !isExpected:
                 (_highestDone, _progressedAt) = _rollback is null ? (0, now) : (_highestDone, _progressedAt);
                 _rollback = update.Message;
                 break;
             case var _ when _rollback is not null:
-            case "rollback_completed" when !isRollback:
+            case "rollback_completed" when !isExpected:
                 return ServiceVerdict.FailedUpdate($"service {name} was rolled back: {_rollback ?? CauseOf(update!)}");
 
             case "updating" when UpdateFacts.Of(update).Wait == Model.UpdateObstacle.Promotion:
@@ -55,7 +57,8 @@ internal sealed class ServiceWatch(bool isRollback)
             _completeSince ??= quietBefore > TimeSpan.Zero ? now - quietBefore : now;
 
             // An update that tolerated failures proves nothing: a task that keeps crashing also runs now and then.
-            var isSettled = IsJob(service) || (update?.State is "completed" or "rollback_completed" && !HadFailures(update));
+            var isNews = update?.CompletedAt != earlier?.CompletedAt || earlier?.CompletedAt is null;
+            var isSettled = IsJob(service) || (update?.State is "completed" or "rollback_completed" && isNews && !HadFailures(update));
             return isSettled || now - _completeSince >= MonitorOf(service) ? ServiceVerdict.Converged : null;
         }
 

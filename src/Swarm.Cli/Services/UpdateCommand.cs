@@ -50,7 +50,7 @@ internal static class UpdateCommand
 
             await session.Out.WriteLineAsync(name);
             var isForced = (spec.TaskTemplate?.ForceUpdate ?? 0) != (found.Spec!.TaskTemplate?.ForceUpdate ?? 0);
-            return await wait.WaitAsync(session, [name], call.Cancellation, isForced: isForced);
+            return await wait.WaitAsync(session, [name], call.Cancellation, isForced: isForced, before: [found]);
         });
     }
 
@@ -70,7 +70,7 @@ internal static class UpdateCommand
                     _ = Replicas(argument);
                 }
 
-                var scaled = new List<string>();
+                var (scaled, before) = (new List<string>(), new List<Service>());
                 var status = await call.ForEachAsync(async argument =>
                 {
                     var (name, replicas) = Replicas(argument);
@@ -88,9 +88,24 @@ internal static class UpdateCommand
                     }
 
                     scaled.Add(name);
+                    before.Add(found);
+                    if (answer.Warnings?.Count > 0)
+                    {
+                        // The autoscaler may have kept its own number.
+                        var stored = (await call.Session.Engine.ServiceAsync(found.ID, call.Cancellation)).Spec?.Mode?.Replicated?.Replicas;
+                        return (stored ?? replicas) == replicas
+                            ? $"{name} scaled to {replicas}"
+                            : $"{name} has {stored} replicas, not {replicas}";
+                    }
+
                     return $"{name} scaled to {replicas}";
                 });
-                return status == 0 ? await wait.WaitAsync(call.Session, scaled, call.Cancellation) : status;
+                if (status != 0)
+                {
+                    return status;
+                }
+
+                return await wait.WaitAsync(call.Session, scaled, call.Cancellation, before: before);
             }
         );
     }

@@ -8,15 +8,23 @@ internal sealed class WaitFlags(FlagSet flags, bool detaches = false, bool isSca
 
     public bool IsQuiet => _quiet.Value;
 
+    /// <param name="before">The services as the command read them before it changed them.</param>
     /// <returns>The exit status: 1 if a service does not converge.</returns>
     public Task<int> WaitAsync(
         Session session,
         IEnumerable<string> services,
         CancellationToken cancellation,
         bool isRollback = false,
-        bool isForced = false
+        bool isForced = false,
+        IReadOnlyList<Api.Wire.Service>? before = null
     ) =>
         _detach.Value
             ? Task.FromResult(0)
-            : new Convergence(session) { IsScaling = isScaling }.WaitAsync(services, _quiet.Value, cancellation, isRollback, isForced);
+            : new Convergence(session) { IsScaling = isScaling, Before = before ?? [] }.WaitAsync(
+                services,
+                _quiet.Value,
+                cancellation,
+                isRollback,
+                isForced
+            );
 }

@@ -74,7 +74,8 @@ internal static class DeployCommand
                 return 0;
             }
 
-            var status = await wait.WaitAsync(session, await deployment.DeployAsync(call.Cancellation), call.Cancellation);
+            var deployed = await deployment.DeployAsync(call.Cancellation);
+            var status = await wait.WaitAsync(session, deployed, call.Cancellation, before: deployment.Before);
             await deployment.VerifyAsync(call.Cancellation);
             return status;
 

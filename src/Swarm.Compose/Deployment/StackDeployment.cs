@@ -26,6 +26,9 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <summary>Builds these images once the deployment is known to be valid, and updates <see cref="Built"/>.</summary>
     internal Func<Task> Build { get; init; } = () => Task.CompletedTask;
 
+    /// <summary>The stack's services as they were just before the deployment changed them.</summary>
+    internal IReadOnlyList<Service> Before { get; private set; } = [];
+
     /// <returns>The ids of the services.</returns>
     /// <exception cref="EngineClientException">The engine returned an error. Earlier changes are not reverted.</exception>
     /// <exception cref="ComposeException">The stack does not suit the cluster, and nothing was changed.</exception>
@@ -51,11 +54,11 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         await RemoveAsync(inTheWay, cancellation);
 
         // The services may have new versions after a long build.
-        var deployed = await client.ServicesAsync(cancellation, StackFilter(stack.Name));
+        Before = await client.ServicesAsync(cancellation, StackFilter(stack.Name));
         List<string> ids = [];
         foreach (var service in plan.Stack.Services)
         {
-            var existing = deployed.FirstOrDefault(one => one.Spec?.Name == service.Name);
+            var existing = Before.FirstOrDefault(one => one.Spec?.Name == service.Name);
             var spec = await specs.CompleteAsync(service, existing, plan.Secrets.Versions, plan.Configs.Versions, cancellation);
             var auth = options.WithRegistryAuth ? options.CredentialsOf(service.Spec.TaskTemplate!.ContainerSpec!.Image!) : null;
             ids.Add(await DeployAsync(spec, existing, auth, cancellation));

@@ -12,6 +12,7 @@ namespace Swarm.Api.Wire;
 [JsonSerializable(typeof(ServiceUpdateResponse))]
 [JsonSerializable(typeof(ServiceRebalanceResponse))]
 [JsonSerializable(typeof(IReadOnlyList<ServiceRevision>))]
+[JsonSerializable(typeof(ServiceRollbackPlan))]
 [JsonSerializable(typeof(TaskInspect))]
 [JsonSerializable(typeof(IReadOnlyList<TaskInspect>))]
 [JsonSerializable(typeof(IReadOnlyList<NodePruneReport>))]

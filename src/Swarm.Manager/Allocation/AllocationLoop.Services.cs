@@ -130,7 +130,7 @@ internal sealed partial class AllocationLoop
             addresses = [.. addresses, .. taken.Select(address => new VirtualIp { NetworkId = id, Address = address })];
         }
 
-        var spec = keepsPorts ? service.Endpoint.Spec : service.Spec.Endpoint ?? new EndpointSpec();
+        var spec = keepsPorts ? EarlierEndpoint.Ports(service) : service.Spec.Endpoint ?? new EndpointSpec();
         if (
             _ports.Take(
                 service.Id,

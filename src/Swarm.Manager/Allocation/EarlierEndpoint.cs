@@ -34,6 +34,13 @@ internal static class EarlierEndpoint
         return tasks[false].Any() && tasks[false].Count() >= tasks[true].Count(task => task.Status.State == TaskState.Running);
     }
 
+    /// <summary>Returns the ports that are kept. The spec of an update's rollback also has those that were changed meanwhile.</summary>
+    internal static EndpointSpec Ports(Service service) =>
+        service is { Update: { Kind: UpdateKind.Update, Phase: not UpdatePhase.Completed } update, PreviousSpec: { } previous }
+        && update.From == service.History.Previous
+            ? previous.Endpoint ?? new()
+            : service.Endpoint.Spec;
+
     /// <summary>Tasks may keep running with other constraints, and a service may name its networks outside their spec.</summary>
     private static TaskSpec Essence(TaskSpec spec) => ComparableSpec.Of(spec) with { Placement = new(), Networks = [] };
 

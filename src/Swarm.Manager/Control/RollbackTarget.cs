@@ -11,7 +11,7 @@ namespace Swarm.Manager.Control;
 internal static class RollbackTarget
 {
     /// <param name="revision">A number of the history, or <c>null</c> for the previous spec.</param>
-    internal static ServiceSpec Of(Service service, int? revision)
+    internal static WayBack Of(Service service, int? revision)
     {
         var name = service.Spec.Annotations.Name;
         if (service.Spec.Mode.IsJob())
@@ -23,12 +23,13 @@ internal static class RollbackTarget
 
         if (revision is not { } number)
         {
-            var previous = service.PreviousSpec
-                ?? throw ControlException.FailedPrecondition($"service {service.Id} does not have a previous spec");
-            return ScaleRule.WithReplicas(previous, service.Spec);
+            var advice = service.History.Revisions.Length > 1 ? $": choose a revision with swarm service rollback --to N {name}" : "";
+            var back = WayBack.Of(service)
+                ?? throw ControlException.FailedPrecondition($"service {service.Id} does not have a previous spec{advice}");
+            return back with { Spec = ScaleRule.WithReplicas(back.Spec, service.Spec) };
         }
 
-        if (service.History.Find(number) is null)
+        if (service.History.Find(number) is not { } found)
         {
             var kept = string.Join(", ", service.History.Revisions.Select(one => one.Number));
             throw ControlException.FailedPrecondition($"service {name} has no revision {number}: its history has {kept}");
@@ -44,14 +45,26 @@ internal static class RollbackTarget
                 $"the settings of revision {number} were not kept, because the history exceeds {RevisionArchive.MaxBytes >> 10} KiB"
             );
 
+        // Older managers did not record which command had changed a setting, so all stay.
+        if (!found.FollowsSettings && number != service.History.Previous)
+        {
+            spec = SpecParts.Carry(spec, service.Spec, onto: spec);
+        }
+
         // The load and the credentials of that time say nothing about today's.
         spec = UpdateRules.WithCredentialsOf(service.Spec, spec) with { Replicas = service.Spec.Replicas };
-        return ScaleRule.WithReplicas(spec, service.Spec);
+        return new(number, ScaleRule.WithReplicas(spec, service.Spec));
     }
 
     internal static void Check(StoreView view, Service service, ServiceSpec target)
     {
         References.Check(view, target, service.Id);
         VolumeSharing.Check(view, target, service);
+        if (RollbackNeeds.MisfitOf(service.Spec, target) is { } misfit)
+        {
+            throw ControlException.FailedPrecondition(
+                $"a label that was set later does not fit that revision, so change it first: {misfit}"
+            );
+        }
     }
 }

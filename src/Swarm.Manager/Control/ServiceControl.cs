@@ -93,7 +93,7 @@ public sealed class ServiceControl(
                 var spec = WithAuth(
                     ServiceNetworks.Resolve(view, asked, localNetwork),
                     fromPrevious
-                        ? service.PreviousSpec
+                        ? WayBack.Of(service)?.Spec
                             ?? throw new ControlException(400, "rpc error: code = Unknown desc = service does not have a previous spec")
                         : service.Spec
                 );
@@ -127,9 +127,9 @@ public sealed class ServiceControl(
             version,
             (view, service) =>
             {
-                var spec = RollbackTarget.Of(service, revision);
-                RollbackTarget.Check(view, service, spec);
-                return Revisions.Return(service, spec, new() { To = revision ?? service.History.Previous }, store.View.Now);
+                var target = RollbackTarget.Of(service, revision);
+                RollbackTarget.Check(view, service, target.Spec);
+                return Revisions.Return(service, target.Spec, new() { To = target.Revision }, store.View.Now);
             },
             cancellation
         );
@@ -139,13 +139,21 @@ public sealed class ServiceControl(
         ChangeAsync(
             idOrName,
             version,
-            (_, service) =>
+            (view, service) =>
             {
                 if (service.Update?.Phase != UpdatePhase.Holding)
                 {
                     var state = RollingUpdate.Unfinished(service) ?? "no update is in progress";
                     throw ControlException.FailedPrecondition(
                         $"service {service.UniqueName} has no canary that is ready for promotion: {state}"
+                    );
+                }
+
+                var canaries = view.TasksOfService(service.Id).Where(task => task.Revision == service.History.Current);
+                if (!canaries.Any(task => task is { DesiredState: TaskState.Running, Status.IsUp: true }))
+                {
+                    throw ControlException.FailedPrecondition(
+                        $"service {service.UniqueName} has no canary that runs: swarm service ps {service.UniqueName} shows its tasks"
                     );
                 }
 

@@ -21,7 +21,7 @@ public static class LabelFeatures
         new(spec => DependencyLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(DependencyLabel.Name))),
         new(spec => DiscoveryLabel.Check(spec.Annotations.Labels)),
         new(Deadlines.Check),
-        new(CanaryLabel.Check),
+        new(CanaryLabel.Check) { Warn = (spec, _) => CanaryLabel.Warning(spec) },
         new(spec => RebalanceLabel.Parse(spec.Annotations.Labels.GetValueOrDefault(RebalanceLabel.Name)))
         {
             Lead = term => term.RunAsync(new RebalancingLoop()),

@@ -63,15 +63,12 @@ internal static class OlderServices
     /// <summary>Makes the revision with this spec the current one, and adds it if it is unknown.</summary>
     private static ServiceHistory Enter(Service service, ServiceHistory history, ServiceSpec spec, RevisionState state)
     {
-        var known = history.Revisions.LastOrDefault(one => SpecOf(one) is { } kept && !SpecChanges.AffectTasks(kept, spec));
-        var before = service with { History = history, Spec = SpecOf(history.Find(history.Current)) ?? spec };
+        var known = history.Revisions.LastOrDefault(one => RevisionArchive.Read(one) is { } kept && !SpecChanges.MakeRevision(kept, spec));
+        var before = service with { History = history, Spec = RevisionArchive.Read(history.Find(history.Current)) ?? spec };
         var time = history.Current == 0 ? service.Meta.CreatedAt : service.UpdateStatus?.StartedAt ?? service.Meta.UpdatedAt;
         var revision = known ?? RevisionArchive.Next(before, spec, author: "", time) with { State = state };
         return RevisionArchive.Keep(history with { Current = revision.Number }, revision, spec);
     }
-
-    private static ServiceSpec? SpecOf(Revision? revision) =>
-        revision is { Spec: [_, ..] bytes } ? Codec.Deserialize<ServiceSpec>(bytes) : null;
 
     /// <summary>A task that is older than the previous spec gets no number. It still keeps its spec until an update replaces it.</summary>
     private static SwarmTask Numbered(StoreView view, Service service, SwarmTask task)

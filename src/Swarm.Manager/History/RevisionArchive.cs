@@ -23,7 +23,7 @@ internal static class RevisionArchive
     /// <summary>Returns the history with a revision and its latest spec, and without what exceeds the limits.</summary>
     internal static ServiceHistory Keep(ServiceHistory history, Revision revision, ServiceSpec spec)
     {
-        var all = history.With(revision with { Spec = Codec.Serialize(spec) }).Revisions;
+        var all = history.With(WithSpec(revision, spec)).Revisions;
         var stable = all.LastOrDefault(one => one.State == RevisionState.Stable)?.Number;
 
         // Nightly restarts must not displace the releases.
@@ -56,6 +56,29 @@ internal static class RevisionArchive
             return service.PreviousSpec;
         }
 
-        return service.History.Find(number) is { Spec: [_, ..] bytes } ? Codec.Deserialize<ServiceSpec>(bytes) : null;
+        return Read(service.History.Find(number));
+    }
+
+    internal static ServiceSpec? Read(Revision? revision) =>
+        revision is { Spec: [_, ..] bytes } ? Codec.Deserialize<ServiceSpec>(bytes) : null;
+
+    /// <summary>Returns the revision with a spec that has today's settings.</summary>
+    internal static Revision WithSpec(Revision revision, ServiceSpec spec) =>
+        revision with
+        {
+            Spec = Codec.Serialize(spec),
+            FollowsSettings = true,
+        };
+
+    /// <summary>Changes each revision whose spec was kept.</summary>
+    internal static ServiceHistory Rewrite(Service service, Func<Revision, ServiceSpec, Revision> change)
+    {
+        return service.History with { Revisions = [.. service.History.Revisions.Select(Changed)] };
+
+        Revision Changed(Revision revision)
+        {
+            var spec = revision.Number == service.History.Current ? service.Spec : Read(revision);
+            return spec is null ? revision : change(revision, spec);
+        }
     }
 }

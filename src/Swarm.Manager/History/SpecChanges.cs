@@ -1,14 +1,13 @@
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Rollout;
 
-/// <summary>Names the settings in which two specs differ. Each entry copies one setting into an empty record to compare it.</summary>
+/// <summary>Names the fields in which two specs differ. Each entry copies one field into an empty record to compare it.</summary>
 internal static class SpecChanges
 {
-    internal const string Force = "force";
+    internal const string Force = "force",
+        Labels = "labels";
 
     private static readonly (string, Func<ContainerSpec, ContainerSpec>)[] OfContainers =
     [
@@ -51,30 +50,27 @@ internal static class SpecChanges
         (Force, task => new() { ForceUpdate = task.ForceUpdate }),
     ];
 
-    /// <summary>Clients send back the defaults that they have read, which is no change.</summary>
-    private static readonly (string, Func<ServiceSpec, ServiceSpec>)[] OfServices =
-    [
-        ("labels", spec => new() { Annotations = spec.Annotations }),
-        ("replicas", spec => new() { Replicas = spec.Replicas, TotalCompletions = spec.TotalCompletions }),
-        ("ports", spec => new() { Endpoint = spec.Endpoint ?? new() }),
-        ("update-config", spec => new() { Update = spec.Update ?? UpdateTerms.Default }),
-        ("rollback-config", spec => new() { Rollback = spec.Rollback ?? UpdateTerms.Default }),
-    ];
+    /// <summary>Returns the names for the history, such as "image" and "labels".</summary>
+    internal static IEnumerable<string> Of(ServiceSpec before, ServiceSpec after) =>
+        OfTemplates(before, after).Concat(SpecParts.Changed(before, after).Select(part => part.Group).Distinct());
 
-    internal static IEnumerable<string> Of(ServiceSpec before, ServiceSpec after)
-    {
-        var (old, now) = (TasksOf(before), TasksOf(after));
-        return Differences(OfContainers, old.Container, now.Container)
-            .Concat(Differences(OfTasks, old, now))
-            .Concat(Differences(OfServices, before, after));
-    }
+    /// <summary>Also names each label and port. It gives no values, because they may be secret.</summary>
+    internal static IEnumerable<string> InDetail(ServiceSpec before, ServiceSpec after) =>
+        OfTemplates(before, after).Concat(SpecParts.Changed(before, after).Select(NameOf));
 
-    internal static bool AffectTasks(ServiceSpec before, ServiceSpec after) =>
-        !Codec.AreEqual(TasksOf(before), TasksOf(after))
-        || !HostPorts.Of(before).SequenceEqual(HostPorts.Of(after))
+    internal static string NameOf(SpecPart part) => TerminalText.Printable($"{part.Group} {part.Name}".TrimEnd());
+
+    /// <summary>Joining or leaving the ingress network is no release, but needs new tasks like a restart.</summary>
+    internal static bool MakeRevision(ServiceSpec before, ServiceSpec after) =>
+        SpecParts.IsOtherRelease(before, after)
+        || before.Task.ForceUpdate != after.Task.ForceUpdate
         || NetworkNeeds.NeedsIngress(before) != NetworkNeeds.NeedsIngress(after);
 
-    private static TaskSpec TasksOf(ServiceSpec spec) => ComparableSpec.Of(Slots.TaskFactory.SpecOf(spec));
+    private static IEnumerable<string> OfTemplates(ServiceSpec before, ServiceSpec after)
+    {
+        var (old, now) = (SpecParts.TemplateOf(before), SpecParts.TemplateOf(after));
+        return Differences(OfContainers, old.Container, now.Container).Concat(Differences(OfTasks, old, now));
+    }
 
     private static IEnumerable<string> Differences<T>((string Name, Func<T, T> Pick)[] settings, T before, T after)
     {

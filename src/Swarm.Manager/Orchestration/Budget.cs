@@ -36,23 +36,9 @@ internal sealed class Budget
         var placed = group.Where(next => !pass.IsUnplaceable(next)).ToList();
         IsGroupPrepared = placed.TrueForAll(next => Handover.IsPrepared(pass, next));
         StopsAll = pass.Update.IsAllAtOnce && placed.Exists(next => next.Status.State == TaskState.Ready);
-        IsStopping =
-            pass.Update.IsAllAtOnce
-            && (
-                placed.Count > 0
-                || pass.Kept.SelectMany(slot => slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task))
-            );
-        IsBlocked =
-            _stops <= 0
-            && _updates == 0
-            && slots.Exists(slot =>
-                slot
-                    is {
-                        Condition: SlotCondition.Outdated,
-                        Progress: SlotProgress.Outdated,
-                        Slot.Holder: { Restarts: > 0, Status.State: < TaskState.Running }
-                    }
-            );
+        IsStopping = pass.Update.IsAllAtOnce && (placed.Count > 0 || HasStoppingTask(pass));
+        IsBlocked = _stops <= 0 && _updates == 0 && slots.Exists(HasCrashedOldTask);
+        HasCrashLoop = slots.Exists(slot => slot.Slot.Holder is { Restarts: > 1, Status.IsUp: false });
     }
 
     /// <summary>Whether the successors of the update's present group could start, so that their predecessors stop together.</summary>
@@ -66,6 +52,8 @@ internal sealed class Budget
 
     /// <summary>Whether an old task that has crashed keeps the others from being stopped, so that its slot must go first.</summary>
     internal bool IsBlocked { get; }
+
+    internal bool HasCrashLoop { get; }
 
     internal bool TryUpdate() => _updates-- > 0;
 
@@ -83,6 +71,17 @@ internal sealed class Budget
         _stops -= cost;
         return true;
     }
+
+    private static bool HasStoppingTask(ServicePass pass) =>
+        pass.Kept.SelectMany(slot => slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task));
+
+    private static bool HasCrashedOldTask(SlotState slot) =>
+        slot
+            is {
+                Condition: SlotCondition.Outdated,
+                Progress: SlotProgress.Outdated,
+                Slot.Holder: { Restarts: > 0, Status.State: < TaskState.Running }
+            };
 
     /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
     private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)
@@ -110,18 +109,19 @@ internal sealed class Budget
 
     /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>
     private static bool IsDown(ServicePass pass, SlotState slot) =>
-        slot
-            is {
-                Progress: not (SlotProgress.Failed or SlotProgress.Unavailable),
-                Slot.Holder: { } holder,
-                Condition: not SlotCondition.Excluded
-            }
-        && (slot.Condition == SlotCondition.Evicted || !pass.Serves(holder) || MayCrashSoon(pass, holder))
-        && !pass.IsUnplaceable(holder);
+        slot switch
+        {
+            { Progress: SlotProgress.Failed or SlotProgress.Unavailable } => false,
+            { Condition: SlotCondition.Excluded or SlotCondition.Exhausted } => false,
+            { Condition: SlotCondition.Evicted } => true,
+            { Slot.Holder: { } holder } when pass.Serves(holder) => MayCrashSoon(pass, holder),
+            _ => !pass.IsUnplaceable(slot.Slot.Holder!),
+        };
 
     /// <summary>After a failed update, a task that keeps crashing serves for moments. No healthy task is given up for those.</summary>
-    private static bool MayCrashSoon(ServicePass pass, SwarmTask serving) =>
-        pass.Update is { IsActive: true, IsOnTrial: true }
-        && (serving.Restarts > 0 || !pass.HasDrifted(serving))
-        && !pass.HasServedFor(serving, pass.Update.ShortWatch);
+    private static bool MayCrashSoon(ServicePass pass, SwarmTask serving)
+    {
+        var isUnproven = serving.Restarts > 0 || !pass.HasDrifted(serving);
+        return pass.Update is { IsActive: true, IsOnTrial: true } && isUnproven && !pass.HasServedFor(serving, pass.Update.ShortWatch);
+    }
 }

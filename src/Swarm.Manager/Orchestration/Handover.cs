@@ -50,16 +50,11 @@ internal static class Handover
         }
         else if (MayStopFirst(pass, state, next, budget))
         {
-            pass.Stop(holder, state.Reason);
+            StopFirst(pass, state, next);
         }
-        else if (
-            budget.IsBlocked
-            && state.Progress == SlotProgress.Preparing
-            && next is { DesiredState: TaskState.Ready, Status.State: TaskState.Ready }
-            && pass.Serves(holder)
-        )
+        else if (next is { DesiredState: TaskState.Ready, Status.State: TaskState.Ready })
         {
-            pass.Withdraw(next, StopReasons.NotNeeded);
+            Unblock(pass, state, budget);
         }
     }
 
@@ -69,12 +64,10 @@ internal static class Handover
 
     /// <summary>Returns whether the slot's own revision does not start on another node, and the current one might.</summary>
     private static bool NeedsFallback(ServicePass pass, SlotState state, SwarmTask next) =>
-        pass.HasDrifted(next)
-        && (next.Status.State.IsTerminal() || pass.IsUnplaceable(next))
-        && pass.NodesFor(VolumeMap.Prototype(pass.Service, state.Slot.Key.Number)).Any();
+        pass.HasDrifted(next) && pass.IsHopeless(next) && pass.NodesFor(VolumeMap.Prototype(pass.Service, state.Slot.Key.Number)).Any();
 
     private static bool NeedsSuccessor(SlotState state) =>
-        IsPlanned(state) || state.Condition is SlotCondition.Silent or SlotCondition.Awaited;
+        state.Condition is SlotCondition.Leaving or SlotCondition.Outdated or SlotCondition.Silent or SlotCondition.Awaited;
 
     private static bool IsPlanned(SlotState state) => state.Condition is SlotCondition.Leaving or SlotCondition.Outdated;
 
@@ -122,21 +115,86 @@ internal static class Handover
     private static bool StartsFirst(ServicePass pass, SlotState state)
     {
         var holder = state.Slot.Holder!;
-        var isRequestedRebalance = state.Condition == SlotCondition.Outdated && !pass.HasDrifted(holder) && !holder.IsProvisional;
-        return IsPlanned(state)
-            && (pass.Update.Config.Order == UpdateOrder.StartFirst || isRequestedRebalance)
-            && (holder.Status.State == TaskState.Running || pass.IsStable(holder))
-            && pass.Volumes.Of(holder).Count == 0
-            && !(pass.KeepingSlots.Contains(holder.Slot) && KeptVolumes.UsedBy(holder).Any())
-            && state.Slot.Successor?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) != true;
+        var isAsked = pass.Update.Config.Order == UpdateOrder.StartFirst;
+        var wants = state.Condition switch
+        {
+            SlotCondition.Outdated when pass.HasDrifted(holder) => isAsked,
+
+            // A rebalance starts first, unless it only follows a power cut.
+            SlotCondition.Outdated => isAsked || !holder.IsProvisional,
+            SlotCondition.Leaving => isAsked,
+            _ => false,
+        };
+        var isWorthKeeping = holder.Status.State == TaskState.Running || pass.IsStable(holder);
+        return wants && isWorthKeeping && !PassesDataOn(pass, holder, state.Slot.Successor);
     }
 
-    private static bool MayStopFirst(ServicePass pass, SlotState state, SwarmTask next, Budget budget) =>
-        IsPlanned(state)
-        && !StartsFirst(pass, state)
-        && (IsPrepared(pass, next) || (budget.StopsAll && state.Progress == SlotProgress.Preparing))
-        && (state.Condition == SlotCondition.Leaving || budget.IsGroupPrepared)
-        && (state.Slot.Holder!.Status.State != TaskState.Running || (pass.Serves(state.Slot.Holder) && budget.TryStop(pass, state)));
+    private static bool PassesDataOn(ServicePass pass, SwarmTask holder, SwarmTask? next) =>
+        pass.Volumes.Of(holder).Count > 0
+        || (pass.KeepingSlots.Contains(holder.Slot) && KeptVolumes.UsedBy(holder).Any())
+        || next?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) == true;
+
+    /// <summary>The last task that serves stays while the others are down. Its successor starts beside it if that is safe.</summary>
+    private static void StopFirst(ServicePass pass, SlotState state, SwarmTask next)
+    {
+        var holder = state.Slot.Holder!;
+        if (!pass.IsLast(holder) || ServingTasks.StopTogether(pass.View, pass.Service))
+        {
+            pass.Stop(holder, state.Reason);
+        }
+        else if (MayRunBeside(pass, holder, next))
+        {
+            pass.Release(next);
+        }
+    }
+
+    /// <summary>A prepared successor would wait in vain for another slot whose task keeps crashing.</summary>
+    private static void Unblock(ServicePass pass, SlotState state, Budget budget)
+    {
+        var (holder, next) = (state.Slot.Holder!, state.Slot.Successor!);
+        switch (state)
+        {
+            case { Progress: SlotProgress.Preparing } when budget.IsBlocked && pass.Serves(holder):
+                pass.Withdraw(next, StopReasons.NotNeeded);
+                break;
+            case { Condition: SlotCondition.Leaving } when budget.HasCrashLoop && pass.IsLast(holder) && MayRunBeside(pass, holder, next):
+                pass.Release(next);
+                break;
+        }
+    }
+
+    /// <summary>On the holder's own node, the scheduler may have given its place to the successor.</summary>
+    private static bool MayRunBeside(ServicePass pass, SwarmTask holder, SwarmTask next)
+    {
+        var hasRoom = next switch
+        {
+            { Status.State: not TaskState.Ready } => false,
+            _ when next.NodeId != holder.NodeId => true,
+            { Spec: { Reservations: null, Placement.MaxReplicasPerNode: 0 }, Status.HostPorts.IsEmpty: true } => next.Spec.Networks.All(
+                network => network.Target != "host"
+            ),
+            _ => false,
+        };
+        return hasRoom && StuckTasks.MayRunTwice(pass, holder) && !PassesDataOn(pass, holder, next);
+    }
+
+    private static bool MayStopFirst(ServicePass pass, SlotState state, SwarmTask next, Budget budget)
+    {
+        var isPrepared = state switch
+        {
+            { Progress: SlotProgress.Preparing } when budget.StopsAll => budget.IsGroupPrepared,
+            { Condition: SlotCondition.Outdated } => budget.IsGroupPrepared && IsPrepared(pass, next),
+            { Condition: SlotCondition.Leaving } => IsPrepared(pass, next),
+            _ => false,
+        };
+        if (!isPrepared || StartsFirst(pass, state))
+        {
+            return false;
+        }
+
+        var holder = state.Slot.Holder!;
+        return holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop(pass, state));
+    }
 
     /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
     private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)

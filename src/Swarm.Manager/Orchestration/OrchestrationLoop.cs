@@ -71,7 +71,17 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         }
 
         _termStart ??= now;
-        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _termStart.Value, now, wait => MarkWithin(key, wait));
+        var pass = new ServicePass(view, service, batch, _factory, _overcommitted, _termStart.Value, now);
+        Orchestrate(pass);
+        if (pass.Deadline is { } deadline)
+        {
+            MarkWithin(key, deadline - now);
+        }
+    }
+
+    private static void Orchestrate(ServicePass pass)
+    {
+        var service = pass.Service;
         if (service.Run is not null)
         {
             SingleRun.Apply(pass);
@@ -109,6 +119,7 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
         }
 
         var slots = pass.Kept.ConvertAll(slot => SlotClassifier.Classify(pass, slot));
+        pass.ExpireAt(slots.Min(slot => slot.Deadline));
         if (Store(pass, RollingUpdate.Judge(pass, slots)))
         {
             return;

@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
@@ -27,7 +28,8 @@ internal static class ReplicatedSlots
 
     /// <summary>
     /// Orders slots for removal: by their rank, then those on drained nodes, then those on the nodes with the most tasks of the service,
-    /// then the newest. The slot on the node with the service's data stays. Slots with data of their own go by number alone.
+    /// then the newest. The slot on the node with the service's data stays, and so do waiting canaries. Slots with data of their own go by
+    /// number alone.
     /// </summary>
     private static IEnumerable<Slot> InRemovalOrder(ServicePass pass, List<Slot> occupied)
     {
@@ -47,6 +49,7 @@ internal static class ReplicatedSlots
             })
             .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
             .ThenBy(one => pass.KeepingSlots.Contains(one.Slot.Key.Number))
+            .ThenBy(one => Canary.Stays(pass, one.Slot))
             .ThenBy(one => pass.RankOf(one.Slot))
             .ThenBy(one => one.Stays)
             .ThenByDescending(one => one.Position)

@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
@@ -14,46 +15,77 @@ internal static class SlotRevision
     /// <summary>An update that cannot go on gives its revision to no new slot.</summary>
     internal static SwarmTask? OfNew(ServicePass pass)
     {
-        var (update, history) = (pass.Service.Update, pass.Service.History);
-        var isStopped = pass.Update.IsConfined || (pass.Update.IsOnTrial && update!.Wait == UpdateObstacle.Placement);
-        if (!isStopped || history.StateOf(history.Previous) is null or RevisionState.Failed)
+        var findsNoNode = pass.Update.IsOnTrial && pass.Service.Update!.Wait == UpdateObstacle.Placement;
+        var back = pass.Update.IsConfined || findsNoNode ? WayBack.Of(pass.Service) : null;
+        if (back is null || pass.Service.History.StateOf(back.Revision) is null or RevisionState.Failed)
         {
             return null;
         }
 
-        var previous = pass.Service.PreviousSpec!;
         return new SwarmTask
         {
-            Spec = Slots.TaskFactory.SpecOf(previous),
-            Revision = history.Previous,
+            Spec = Slots.TaskFactory.SpecOf(back.Spec),
+            Revision = back.Revision,
 
             // The scheduler groups tasks by this version, so it must be one that no other spec has.
-            SpecVersion = long.MinValue + history.Previous,
-            ServiceLabels = previous.Annotations.Labels,
-            Status = new() { HostPorts = HostPorts.Of(previous) },
+            SpecVersion = long.MinValue + back.Revision,
+            ServiceLabels = back.Spec.Annotations.Labels,
+            Status = new() { HostPorts = HostPorts.Of(back.Spec) },
         };
     }
 
     internal static SwarmTask? Of(ServicePass pass, Slot slot)
     {
         var last = slot.LastHolder!;
+        if (!pass.HasDrifted(last))
+        {
+            return null;
+        }
+
+        if (IsClosed(pass, slot))
+        {
+            return last;
+        }
 
         // An update takes at once a slot that would stay empty, and one whose data has moved to a node for the new revision.
-        var isGiven = !pass.Update.IsUnfinished || !pass.MayRestart(slot, last) || MoveGate.Stops(pass, last);
-        var isKept = !isGiven || pass.Update.IsConfined || pass.Update.HasFailedIn(slot.Key) || EligibleNodes.Exclude(pass, slot.Key);
-        return pass.HasDrifted(last) && isKept ? last : null;
+        var isGiven = !pass.Update.IsUnfinished || WouldStayEmpty(pass, slot, last) || MoveGate.Stops(pass, last);
+        return isGiven ? null : last;
     }
 
     /// <summary>Returns whether the slot may pass to a successor with this revision.</summary>
-    internal static bool Allows(ServicePass pass, SlotState state, SwarmTask next)
+    internal static bool Allows(ServicePass pass, SlotState state, SwarmTask next) =>
+        pass.HasDrifted(next) ? AllowsEarlier(pass, state, next) : AllowsCurrent(pass, state, next);
+
+    /// <summary>Returns whether the slot gets the current revision only if an update chooses it.</summary>
+    private static bool IsClosed(ServicePass pass, Slot slot) =>
+        pass.Update.IsConfined || pass.Update.HasFailedIn(slot.Key) || EligibleNodes.Exclude(pass, slot.Key);
+
+    /// <summary>The delay after a rejection grows to minutes, which a revision that never worked is not worth.</summary>
+    private static bool WouldStayEmpty(ServicePass pass, Slot slot, SwarmTask last) =>
+        !pass.MayRestart(slot, last) || (last.Status.State == TaskState.Rejected && !pass.IsStable(last));
+
+    private static bool AllowsEarlier(ServicePass pass, SlotState state, SwarmTask next)
     {
-        if (pass.HasDrifted(next))
+        if (state.Condition == SlotCondition.Outdated || !pass.HasSpecOf(next, state.Slot.Holder))
         {
-            var isUnderway = next.Status.State >= TaskState.Assigned || Of(pass, state.Slot) is not null;
-            return state.Condition != SlotCondition.Outdated && pass.HasSpecOf(next, state.Slot.Holder) && isUnderway;
+            return false;
         }
 
-        var isOfUpdate = state.Condition is SlotCondition.Outdated or SlotCondition.Ended || next.IsFallback || !pass.Update.IsOnTrial;
-        return Of(pass, state.Slot) is not { } model || pass.HasSpecOf(next, model) || (isOfUpdate && !pass.Update.IsHalted);
+        return next.Status.State >= TaskState.Assigned || Of(pass, state.Slot) is not null;
+    }
+
+    private static bool AllowsCurrent(ServicePass pass, SlotState state, SwarmTask next)
+    {
+        if (Of(pass, state.Slot) is not { } model || pass.HasSpecOf(next, model))
+        {
+            return true;
+        }
+
+        if (pass.Update.IsHalted)
+        {
+            return false;
+        }
+
+        return state.Condition is SlotCondition.Outdated or SlotCondition.Ended || next.IsFallback || !pass.Update.IsOnTrial;
     }
 }

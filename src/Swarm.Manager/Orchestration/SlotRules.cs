@@ -55,7 +55,7 @@ internal static class SlotRules
             case SlotCondition.Leaving when budget.TryMove():
                 Handover.Begin(pass, state, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Excluded when !pass.Update.IsOnTrial && !pass.Update.IsConfined:
+            case SlotCondition.Excluded when pass.Update is { IsOnTrial: false, IsConfined: false } && !pass.IsLast(holder):
                 pass.Stop(holder, state.Reason);
                 break;
             case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):
@@ -66,7 +66,8 @@ internal static class SlotRules
 
     /// <summary>A holder without a node needs no handover, unless its revision is stable and the new one is on trial.</summary>
     private static bool IsExpendable(ServicePass pass, SwarmTask holder) =>
-        holder.Status is { State: < TaskState.Assigned, Error.Length: > 0 } && !(pass.IsStable(holder) && pass.Update.IsOnTrial);
+        holder.Status is { State: < TaskState.Assigned, Obstacle: not TaskObstacle.None }
+        && !(pass.IsStable(holder) && pass.Update.IsOnTrial);
 
     /// <summary>Leaves the slot to its successor. That of an update must earn it, so the holder restarts beside it.</summary>
     private static void Bequeath(ServicePass pass, SlotState state, SwarmTask holder, SwarmTask next)
@@ -115,12 +116,14 @@ internal static class SlotRules
 
     private static void StartIfDue(ServicePass pass, Slot slot, SwarmTask holder, Budget budget)
     {
-        if (
-            holder is { DesiredState: TaskState.Ready, Status.State: <= TaskState.Ready }
-            && slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped)
-            && HasWaited(pass, slot, holder)
-            && (!budget.IsStopping || pass.HasDrifted(holder))
-        )
+        if (holder is not { DesiredState: TaskState.Ready, Status.State: <= TaskState.Ready })
+        {
+            return;
+        }
+
+        var isFree = slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped);
+        var wouldMeetOldTask = budget.IsStopping && !pass.HasDrifted(holder);
+        if (isFree && !wouldMeetOldTask && HasWaited(pass, slot, holder))
         {
             pass.Release(holder);
         }

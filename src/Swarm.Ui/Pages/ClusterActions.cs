@@ -53,7 +53,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         }
 
         yield return Restart;
-        if (service.PreviousSpec is not null && !service.Spec.Mode.IsJob())
+        if (WayBack.Of(service) is not null && !service.Spec.Mode.IsJob())
         {
             yield return RollBack;
         }
@@ -66,7 +66,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
             (RollBack, >= UpdateState.RollbackStarted) when service.History.Previous == service.Update?.From =>
                 "The service was rolled back already. This undoes that rollback.",
             (Restart, UpdateState.Paused) => "This tries the update that has failed again.",
-            (RollBack, _) or (_, UpdateState.Updating or UpdateState.Paused) => null,
+            (RollBack or Restart, _) or (_, UpdateState.Updating or UpdateState.Paused) => null,
             _ when LabelsOf(service).Contains(RollBack) => "Afterwards, a rollback undoes only this action, and no earlier update.",
             _ => null,
         };
@@ -81,13 +81,18 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     private static ActionTarget TargetOf(Service service) =>
         new("service", service.Spec.Annotations.Name, $"{service.SpecVersion}", $"services/{service.Spec.Annotations.Name}");
 
-    private static Html ChangesOf(StoreView view, Service service, int revision, ServiceSpec target) =>
-        $"<p>The service returns to these settings of revision {revision}.</p>{ServiceSettings.Changes(view, service.Spec, target)}";
+    private static Html ChangesOf(StoreView view, Service service, int? revision)
+    {
+        var target = RollbackTarget.Of(service, revision);
+        var names = string.Join(", ", SpecChanges.InDetail(service.Spec, target.Spec).DefaultIfEmpty("nothing"));
+        var values = ServiceSettings.Changes(view, service.Spec, target.Spec);
+        return $"<p>The service returns to revision {target.Revision}, which changes {names}.</p>{values}";
+    }
 
     private IEnumerable<PageAction> ReturnsOf(StoreView view, Service service) =>
         from number in service.History.Revisions.Select(revision => revision.Number)
         where MayReturn(service, number)
-        let effect = ChangesOf(view, service, number, RollbackTarget.Of(service, number))
+        let effect = ChangesOf(view, service, number)
         select new PageAction(ReturnTo(number), TargetOf(service), effect, (_, _, end) =>
             services.RollbackAsync(service.Id, service.Meta.Version, number, end)
         )
@@ -123,7 +128,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
             );
         }
 
-        var changes = ChangesOf(view, service, service.History.Previous, service.PreviousSpec!);
+        var changes = ChangesOf(view, service, revision: null);
         return new(label, target, $"{WarningOf(service, label)}{changes}", (_, _, end) =>
             services.RollbackAsync(service.Id, service.Meta.Version, end)
         );

@@ -121,8 +121,9 @@ internal static class ServicePages
             ("Revision", revision => Text(revision.Current ? $"{revision.Revision} (current)" : $"{revision.Revision}")),
             ("Created", revision => Time(revision.CreatedAt)),
             ("Author", revision => Text(revision.Author)),
+            ("Image", revision => Text(revision.Image?.Split('@')[0])),
             ("Changes", revision => Text(string.Join(", ", revision.Changes))),
-            ("Outcome", revision => State(revision.Outcome)),
+            ("Outcome", revision => State(revision.Rejected ? "rejected" : revision.Outcome)),
             ("", revision => isReadOnly ? Html.Empty : ClusterActions.LinkOf(service, revision.Revision))
         );
 

@@ -235,6 +235,7 @@ internal static class HostileRoutes
         new("GET", "/swarm/data", ["node", "local"]),
         new("POST", "/swarm/data/release", ["name", "node"]),
         new("POST", "/swarm/data/saved", [], """{"At":"2026-01-01T00:00:00Z","Volume":"v","NodeID":"n","DataID":"d","SetFile":"f"}"""),
+        new("GET", "/services/{name}/rollback", ["revision"]),
         new("POST", "/services/{name}/rollback", ["version", "revision"]),
         new("POST", "/services/{name}/promote", ["version"]),
         new("GET", "/services/{name}/logs", ["stdout"], MayWait: true),

@@ -45,6 +45,14 @@ public sealed class AlertMessageTests
         }
     }
 
+    [Fact]
+    public void Slack_gets_the_whole_message_also_for_its_notifications()
+    {
+        var message = Message(ReceiverKind.Slack, "/shop", "node w1 is down", count: 1);
+        using var request = message.ToRequest();
+        Assert.Equal(TextOf(message), $"{JsonNode.Parse(request.Content!.ReadAsStream())!["text"]}");
+    }
+
     private static AlertMessage Message(ReceiverKind kind, string path, string text, int count)
     {
         var receiver = new AlertReceiver

@@ -244,7 +244,7 @@ public sealed class SlotChoiceTests
     {
         var stored = Stored(new() { Replicas = 2 }, "1 drained Running Running, 1 - Pending Ready, 2 a Running Running");
         stored.Loops.Node("drained", node => node with { DrainedAt = stored.Loops.Time.GetUtcNow().AddMinutes(-1) });
-        stored.Change("1", task => task with { Status = task.Status with { Error = "no suitable node" } });
+        stored.Change("1", task => task with { Status = task.Status with { Obstacle = TaskObstacle.NoNode } });
         Assert.Equal("", stored.After(task => task.DesiredState == TaskState.Shutdown));
         stored.Loops.Time.Advance(TimeSpan.FromSeconds(30));
         Assert.Equal("0", stored.After(task => task.DesiredState == TaskState.Shutdown));

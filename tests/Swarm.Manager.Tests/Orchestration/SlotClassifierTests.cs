@@ -50,6 +50,13 @@ public sealed class SlotClassifierTests
     public void Task_that_is_to_leave_says_why(string events, string reason) =>
         Assert.EndsWith(reason, After(ServiceMode.Replicated, events).Reason);
 
+    [Theory]
+    [InlineData("wait", null)]
+    [InlineData("blackout", 45.0)]
+    [InlineData("drain", 300.0)]
+    public void State_says_when_it_ends_by_time_alone(string events, double? seconds) =>
+        Assert.Equal(seconds, (After(ServiceMode.Replicated, events).Deadline - Now) is { } left ? Math.Round(left.TotalSeconds) : null);
+
     [Fact]
     public void Trial_of_a_new_task_does_not_end_while_its_node_is_silent()
     {
@@ -82,10 +89,9 @@ public sealed class SlotClassifierTests
         _cluster.Create(new ServiceSpec { Mode = mode, TotalCompletions = 1 });
         Array.ForEach(events.Split(' '), name => Event(name)());
 
-        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now, _ =>
-        { });
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now);
         var state = SlotClassifier.Classify(pass, pass.Slots.Values.Single());
-        Assert.False(pass.HasActed);
+        Assert.Null(pass.Deadline);
         return state;
     }
 
@@ -100,7 +106,7 @@ public sealed class SlotClassifierTests
             "start" => () => _cluster.Loops.Report(_cluster.Live.Single(), TaskState.Starting),
             "rollback" => () =>
                 _cluster.Loops.Write(change =>
-                    change.Update(Revisions.Return(_cluster.Service, _cluster.Service.PreviousSpec!, new() { To = 1 }, Now))
+                    change.Update(Revisions.Return(_cluster.Service, WayBack.Of(_cluster.Service)!.Spec, new() { To = 1 }, Now))
                 ),
             "relocate" => () => _cluster.Loops.Write(change => change.Update(_cluster.Running.Single() with { IsRelocating = true })),
             "exclude" => () =>

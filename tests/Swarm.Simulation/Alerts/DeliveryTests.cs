@@ -96,6 +96,32 @@ public sealed class DeliveryTests : AlertTest
         Assert.Contains("node node1 is down", Assert.Single(MessagesTo("new")));
     }
 
+    [Fact]
+    public void A_deleted_webhook_of_Discord_is_not_tried_again()
+    {
+        User.AddReceiver("gone", "discord");
+        Receivers.Faults["gone"] = _ =>
+        {
+            _attempts++;
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
+        };
+        Begin(Outage.Cut, Workers[0]);
+        Run(600);
+        Assert.Equal(1, _attempts);
+        Assert.Contains("swarm alert add gone discord", Messages[^1]);
+    }
+
+    [Fact]
+    public void Alertmanager_gets_the_severity_of_a_failure_and_its_end_once()
+    {
+        User.AddReceiver("prometheus", "alertmanager");
+        Interrupt(Outage.Cut, 100, Workers[0]);
+        var open = Receivers.AcceptedBy("prometheus").Count(body => body!.AsArray().Count > 0);
+        Run(300);
+        Assert.Contains(Receivers.AcceptedBy("prometheus"), body => body!.ToJsonString().Contains("\"severity\":\"critical\""));
+        Assert.Equal(open, Receivers.AcceptedBy("prometheus").Count(body => body!.AsArray().Count > 0));
+    }
+
     private void Refuse(TimeSpan? retryAfter) =>
         Receivers.Faults[Chat] = _ =>
         {

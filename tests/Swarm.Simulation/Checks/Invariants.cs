@@ -148,6 +148,7 @@ public sealed class Invariants(SimulatedCluster world)
             {
                 Require(
                     IsLeaving(other)
+                        || _serving.StartsBesideTheLast(task)
                         || other.ServiceId != task.ServiceId
                         || other.Slot != task.Slot
                         || other.Id == task.Id

@@ -5,8 +5,8 @@ using Swarm.Store;
 namespace Swarm.Simulation.Checks;
 
 /// <summary>
-/// Law 10: an update never stops more slots at once than its parallelism allows, and a rollback restores the exact
-/// previous spec.
+/// Law 10: an update never stops more slots at once than its parallelism allows, and a rollback of a release restores
+/// the exact previous spec, apart from the replicas.
 /// </summary>
 internal sealed class RolloutLaws(SimulatedCluster world)
 {
@@ -26,8 +26,9 @@ internal sealed class RolloutLaws(SimulatedCluster world)
                 && old is not null
                 && old.UpdateStatus?.State != UpdateState.RollbackStarted
                 && old.SpecVersion != now.SpecVersion
+                && now.Spec.Task.Container.Image != old.Spec.Task.Container.Image
                 && (now.Update!.Cause != UpdateCause.None || now.Update.To == old.History.Previous)
-                && (old.PreviousSpec is null || !Codec.AreEqual(now.Spec, old.PreviousSpec))
+                && (old.PreviousSpec is null || !Codec.AreEqual(now.Spec with { Replicas = old.PreviousSpec.Replicas }, old.PreviousSpec))
             )
             {
                 yield return $"service {now.Id} was rolled back to a spec other than the previous one";

@@ -6,7 +6,8 @@ namespace Swarm.Simulation.Checks;
 
 /// <summary>
 /// Law 13: the cluster stops a serving task only if a user asked for it, its successor serves, or the budget of an update or a drain
-/// allows it. The task then says why.
+/// allows it. The task then says why. Law 20: no such stop leaves a service without a task that serves, except at a deadline, or because
+/// the service has no more slots than its stop-first parallelism.
 /// </summary>
 internal sealed class ServingLaws(SimulatedCluster world)
 {
@@ -18,7 +19,11 @@ internal sealed class ServingLaws(SimulatedCluster world)
 
     private readonly Queue<(StoreView View, TimeSpan ReplacedAt)> _recent = new();
     private readonly Dictionary<string, TimeSpan> _changedAt = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _startedBeside = [];
     private StoreView _last = StoreView.Empty;
+
+    /// <summary>Returns whether the task may run beside its predecessor despite stop-first, because that was the last to serve.</summary>
+    internal bool StartsBesideTheLast(SwarmTask task) => _startedBeside.Contains(task.Id);
 
     internal IEnumerable<string> OnCommit(StoreCommit commit)
     {
@@ -40,6 +45,14 @@ internal sealed class ServingLaws(SimulatedCluster world)
             }
 
             if (
+                change is { Old: SwarmTask { DesiredState: TaskState.Ready }, New: SwarmTask { DesiredState: TaskState.Running } next }
+                && _recent.Any(recent => !OthersOf(recent.View, commit, next).Any(other => IsTrusted(recent.View, other)))
+            )
+            {
+                _startedBeside.Add(next.Id);
+            }
+
+            if (
                 change is not { Old: SwarmTask { JobIteration: null } old, New: SwarmTask { DesiredState: TaskState.Shutdown } task }
                 || !Serves(old)
             )
@@ -51,6 +64,10 @@ internal sealed class ServingLaws(SimulatedCluster world)
             {
                 yield return $"law 13: the serving task {task.Name} on {task.NodeId} was stopped: {task.Status.Error}";
             }
+            else if (!_recent.Any(recent => OthersOf(recent.View, commit, old).Any() || MayEndService(recent.View, old)))
+            {
+                yield return $"law 20: {task.Name} was the last task that served: {task.Status.Error}";
+            }
             else if (task.Status.Error.Length == 0)
             {
                 yield return $"law 13: the stopped task {task.Name} does not say why";
@@ -59,6 +76,43 @@ internal sealed class ServingLaws(SimulatedCluster world)
     }
 
     private static bool Serves(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+
+    /// <summary>Returns the tasks that serve beside one and its predecessor, and that a commit does not stop.</summary>
+    private static IEnumerable<SwarmTask> OthersOf(StoreView view, StoreCommit commit, SwarmTask task) =>
+        view.TasksOfService(task.ServiceId)
+            .Where(other => other.Id != task.Id && other.Id != task.PredecessorId && Serves(other) && other.Status.IsUp)
+            .Where(other => view.Nodes.Find(other.NodeId)?.Status.State == NodeState.Ready)
+            .Where(other => !commit.Changes.Any(change => change.New is SwarmTask now && now.Id == other.Id && !Serves(now)));
+
+    private static bool IsTrusted(StoreView view, SwarmTask task) =>
+        view.Services.Find(task.ServiceId) is { } service
+        && service.History.StateOf(task.Revision) != RevisionState.Failed
+        && !(service.Update?.To == task.Revision && service.Update.FailedSlots.Contains($"{task.Slot}"));
+
+    private bool MayEndService(StoreView view, SwarmTask task)
+    {
+        var node = view.Nodes.Find(task.NodeId);
+        if (view.Services.Find(task.ServiceId) is not { } service || node?.Status.State != NodeState.Ready || DataLeaves(view, task))
+        {
+            return true;
+        }
+
+        var isDrained = node.Spec.Availability == NodeAvailability.Drain || !Suits(node, task.Spec);
+        var deadline = task.Slot == 0 ? TimeSpan.Zero : Manager.Slots.Deadlines.OfDrain(service.Spec);
+        if (!task.Status.IsUp || (isDrained && _changedAt.GetValueOrDefault(node.Id) + deadline <= world.Time.Elapsed))
+        {
+            return true;
+        }
+
+        var config = service.UpdateStatus?.State == UpdateState.RollbackStarted ? service.Spec.Rollback : service.Spec.Update;
+        var slots = view.TasksOfService(service.Id)
+            .Where(other =>
+                other is { DesiredState: <= TaskState.Running } and not { Status: { State: < TaskState.Assigned, Error.Length: > 0 } }
+            )
+            .Where(other => view.Nodes.Find(other.NodeId)?.Status.State != NodeState.Down)
+            .DistinctBy(other => other.Slot > 0 ? $"{other.Slot}" : other.NodeId);
+        return config?.Parallelism == 0 || (ulong)slots.Count() <= (config?.Parallelism ?? 1);
+    }
 
     private bool MayStop(StoreView view, SwarmTask task)
     {

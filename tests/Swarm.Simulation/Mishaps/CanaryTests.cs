@@ -164,7 +164,49 @@ public sealed class CanaryTests : MishapTest
         Scale(4);
         Run(40);
         AssertServing(4, Images.Slow);
-        Assert.Equal(UpdateState.Completed, Status.State);
+        Assert.Equal(UpdateState.RollbackCompleted, Status.State);
+    }
+
+    [Fact]
+    public void Scaling_down_keeps_the_canary_unless_it_would_be_the_only_task()
+    {
+        Hold(Three);
+        var canary = Serving.Single(task => task.Revision == 2).Id;
+        Scale(2);
+        Run(40);
+        AssertHolds(canaries: 1, others: 1);
+        Assert.Contains(Serving, task => task.Id == canary);
+        Scale(1);
+        Run(40);
+        AssertHolds(canaries: 0, others: 1);
+    }
+
+    [Fact]
+    public void A_canary_that_is_gone_cannot_be_promoted_and_gets_another_slot()
+    {
+        Hold(Three);
+        Scale(0);
+        Run(30);
+        Assert.Contains("no canary that runs", Assert.Throws<ControlException>(() => User.Promote(Name)).Message);
+        Scale(3);
+        Run(60);
+        AssertHolds(canaries: 1, others: 2);
+    }
+
+    [Fact]
+    public void The_earlier_file_needs_no_canary_after_a_promotion_but_a_rejected_one_does()
+    {
+        Hold(Three);
+        User.Promote(Name);
+        Run(60);
+        UpdateTo(Images.Slow);
+        Run(60);
+        AssertServing(3, Images.Slow);
+        RollBack();
+        Run(60);
+        UpdateTo(Images.Slow);
+        Run(60);
+        Assert.Equal((UpdatePhase.Holding, 1), (Service.Update!.Phase, CountOf(Images.Slow)));
     }
 
     private void Hold(ServiceSpec spec)

@@ -199,7 +199,7 @@ public sealed class SlotRevisionTests : MishapTest
     }
 
     [Fact]
-    public void A_rollback_that_never_ran_is_not_the_target_of_the_next()
+    public void A_release_that_a_stuck_rollback_was_to_leave_is_not_the_target_of_the_next()
     {
         Deploy(Web with { Replicas = 1, Update = RollsBack });
         UpdateTo(Next);
@@ -210,7 +210,7 @@ public sealed class SlotRevisionTests : MishapTest
         BreakPulls();
         UpdateTo(Images.Broken);
         Run(40);
-        AssertServing(1, Next);
+        AssertServing(1, Images.Slow);
     }
 
     [Fact]

@@ -34,4 +34,7 @@ public enum Scenario
 
     /// <summary>The workload of <see cref="PairWorkload"/>.</summary>
     Pairs,
+
+    /// <summary>The workload of <see cref="ReleaseWorkload"/>.</summary>
+    Releases,
 }

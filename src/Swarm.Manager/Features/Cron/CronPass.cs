@@ -28,7 +28,7 @@ internal sealed class CronPass
         {
             // A new schedule applies from the request that set it.
             var since = new[] { view.TimeOfDay(service.Meta.UpdatedAt), timeOfDay }.Min();
-            Status = (service.Cron ?? new CronStatus()) with { Schedule = schedule, HandledUntil = since };
+            Status = (service.Cron ?? new CronStatus()) with { Schedule = schedule, HandledUntil = since, Unmet = null };
         }
 
         if (Status.HandledUntil - timeOfDay > MaxSetback)
@@ -103,19 +103,36 @@ internal sealed class CronPass
         if (due > first || isLate)
         {
             var which = due == first ? "" : $" from then until {due.UtcDateTime:u}";
-            Add(
-                new CronRun
-                {
-                    DueAt = first,
-                    State = CronRunState.Missed,
-                    Message = $"no leader, or the clock jumped{which}",
-                }
-            );
+            var missed = new CronRun
+            {
+                DueAt = first,
+                State = CronRunState.Missed,
+                Message = $"no leader, or the clock jumped{which}",
+            };
+            Add(missed);
+            Status = Status with { Unmet = isLate && CronSettings.WhyEmpty(Service.Spec) is null ? missed : Status.Unmet };
         }
 
-        if (!isLate && Request(new CronRun { DueAt = due }) is { State: CronRunState.Skipped } skipped)
+        if (!isLate)
         {
-            Add(skipped);
+            RequestDue(new CronRun { DueAt = due });
+        }
+    }
+
+    /// <summary>A service without replicas is meant not to run, and an update that is going on replaces the tasks anyway.</summary>
+    private void RequestDue(CronRun due)
+    {
+        var isHeldUp = Running is not null || Service.Update?.Phase is UpdatePhase.Paused or UpdatePhase.Holding;
+        var run = Request(due);
+        if (run.State == CronRunState.Skipped)
+        {
+            Add(run);
+        }
+
+        if (isHeldUp && run.State != CronRunState.Queued && CronSettings.WhyEmpty(Service.Spec) is null)
+        {
+            var hasReplaced = run.State == CronRunState.Running;
+            Status = Status with { Unmet = hasReplaced ? Status.Runs.Last(one => one.State == CronRunState.Replaced) : run };
         }
     }
 
@@ -157,7 +174,13 @@ internal sealed class CronPass
     {
         // The entry moves to the end, so that the runs skipped meanwhile do not push it out of the history.
         Status = Status with { Runs = Status.Runs.Remove(run) };
-        Add(run with { State = state, EndedAt = _now, Message = message });
+        var ended = Add(run with { State = state, EndedAt = _now, Message = message });
+        Status = state switch
+        {
+            CronRunState.Succeeded => Status with { Unmet = null },
+            CronRunState.Failed => Status with { Unmet = ended },
+            _ => Status,
+        };
     }
 
     private CronRun Add(CronRun run)

@@ -27,7 +27,7 @@ internal static class CronRuns
 
         var forced = service.Spec with { Task = service.Spec.Task with { ForceUpdate = service.Spec.Task.ForceUpdate + 1 } };
         var changed = Revisions.Change(service, forced, Author, now);
-        return RollingUpdate.Start(changed, new() { From = changed.History.Previous, IsPromoted = true }, now);
+        return RollingUpdate.Start(changed, new() { From = WayBack.RevisionOf(changed), IsPromoted = true }, now);
     }
 
     internal static Service Stop(Service service)

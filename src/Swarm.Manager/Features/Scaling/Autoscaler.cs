@@ -72,7 +72,9 @@ public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimePr
             return new ScaleDemand(rule.Clamp(current), $"the bounds are {rule.Min}-{rule.Max}");
         }
 
-        var demand = ScaleDemand.Of(view, service, rule, load);
+        // A waiting update keeps its canaries, and a slot of the old revision beside them.
+        var needed = service.Update?.Phase == UpdatePhase.Holding ? (ulong)(CanaryLabel.CountIn(service.Spec) ?? 0) + 1 : 0;
+        var demand = ScaleDemand.Of(view, service, rule with { Min = Math.Clamp(needed, rule.Min, current) }, load);
         if (demand.Replicas == current)
         {
             return null;

@@ -54,13 +54,9 @@ public sealed record ScaleRule(ulong Min, ulong Max, ImmutableArray<ScaleTarget>
             ? $"the number of replicas is {stored}, not {asked.Replicas}, because the label {ScaleLabels.Bounds} controls it"
             : null;
 
-    /// <summary>Returns whether an update keeps the service from being scaled. A paused one would spread its failing spec.</summary>
+    /// <summary>Returns whether an update keeps the service from being scaled. Its starting tasks distort the load.</summary>
     public static bool WaitsForUpdate(Service service) =>
-        service.UpdateStatus?.State
-            is UpdateState.Updating
-                or UpdateState.Paused
-                or UpdateState.RollbackStarted
-                or UpdateState.RollbackPaused;
+        service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted && service.Update?.Phase != UpdatePhase.Holding;
 
     internal ulong Clamp(ulong replicas) => Math.Clamp(replicas, Min, Max);
 }

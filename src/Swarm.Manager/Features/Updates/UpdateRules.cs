@@ -62,7 +62,7 @@ internal static class UpdateRules
         };
         var updated = Revisions.Change(OlderServices.Adopted(service), service.Spec with { Task = next }, ImageHistory.Author, now);
         return ImageHistory.Add(
-            isJob ? updated : RollingUpdate.Start(updated, new() { From = updated.History.Previous }, now),
+            isJob ? updated : RollingUpdate.Start(updated, new() { From = WayBack.RevisionOf(updated) }, now),
             new ImageUpdate
             {
                 From = task.Container.Image,

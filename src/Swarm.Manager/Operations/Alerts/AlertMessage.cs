@@ -27,7 +27,12 @@ internal sealed record AlertMessage(AlertReceiver Receiver, string ClusterId, IR
 
     internal static AlertMessage Test(AlertReceiver receiver, string clusterId, DateTimeOffset now)
     {
-        var notice = new AlertNotice { Text = "This is a test. The cluster's alerts arrive here.", Since = now };
+        var notice = new AlertNotice
+        {
+            Text = "This is a test. The cluster's alerts arrive here.",
+            Since = now,
+            Severity = FailureKey.Critical,
+        };
         return new(receiver, clusterId, [new Alert { Topic = TestTopic, Notice = notice }], now);
     }
 
@@ -82,20 +87,27 @@ internal sealed record AlertMessage(AlertReceiver Receiver, string ClusterId, IR
             .Replace('>', '›')
             .Replace('`', '\'')
             .Replace("@everyone", "@ everyone")
+            .Replace("@all", "@ all")
             .Replace("@here", "@ here")
             .Replace("@channel", "@ channel")
             .ToString();
 
+    /// <summary>Slack's notifications on phones show only the field "text", and Mattermost ignores the blocks.</summary>
     private JsonObject ForSlack()
     {
-        var text = Text(escape: text => text.Replace("&", "&amp;", StringComparison.Ordinal));
+        var whole = $"{Title()}\n{Text(escape: text => text.Replace("&", "&amp;", StringComparison.Ordinal))}";
         var plain = new JsonObject
         {
             ["type"] = "plain_text",
-            ["text"] = $"{Title()}\n{text}",
+            ["text"] = whole,
             ["emoji"] = false,
         };
-        return new() { ["text"] = Title(), ["blocks"] = new JsonArray(new JsonObject { ["type"] = "section", ["text"] = plain }) };
+        return new()
+        {
+            ["text"] = whole,
+            ["mrkdwn"] = false,
+            ["blocks"] = new JsonArray(new JsonObject { ["type"] = "section", ["text"] = plain }),
+        };
     }
 
     /// <summary>Discord formats nothing in a block of code.</summary>
@@ -110,16 +122,20 @@ internal sealed record AlertMessage(AlertReceiver Receiver, string ClusterId, IR
     {
         var notice = alert.Notice!;
         var end = notice.EndedAt ?? Now + (IsTest ? TestValidity : Validity);
+        var labels = new JsonObject
+        {
+            ["alertname"] = "SwarmFailure",
+            ["cluster"] = ClusterId,
+            ["topic"] = Inert(alert.Topic),
+            ["subject"] = Inert(alert.Subject),
+            ["node"] = alert.NodeId,
+
+            // An empty label is the same as none.
+            ["severity"] = notice.Severity,
+        };
         return new()
         {
-            ["labels"] = new JsonObject
-            {
-                ["alertname"] = "SwarmFailure",
-                ["cluster"] = ClusterId,
-                ["topic"] = Inert(alert.Topic),
-                ["subject"] = Inert(alert.Subject),
-                ["node"] = alert.NodeId,
-            },
+            ["labels"] = labels,
             ["annotations"] = new JsonObject { ["summary"] = Inert(notice.Text), ["description"] = Inert(notice.Remedy) },
 
             // It refuses an end before the start, which a clock that was set back would give.

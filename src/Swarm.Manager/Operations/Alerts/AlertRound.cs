@@ -179,7 +179,7 @@ internal sealed class AlertRound(StoreView view, Alerting record, IReadOnlyList<
         var notice = new AlertNotice
         {
             Serial = record.Serial + 1,
-
+            Severity = alert.Notice is { EndedAt: null } worsened ? worsened.Severity : failure.Key.Severity,
             Since = view.TimeOfDay(failure.Since ?? alert.Since),
             At = now,
         };

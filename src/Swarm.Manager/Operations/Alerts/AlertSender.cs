@@ -2,11 +2,16 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Swarm.Linux;
+using Swarm.Model;
 
 namespace Swarm.Manager.Alerts;
 
 /// <param name="Reason">Continues a sentence about the receiver. It quotes neither the URL nor the response, which may have it.</param>
-internal sealed record Refusal(string Reason, TimeSpan RetryAfter = default);
+internal sealed record Refusal(string Reason, TimeSpan RetryAfter = default)
+{
+    /// <summary>Whether the receiver forbids further attempts.</summary>
+    internal bool IsFinal { get; init; }
+}
 
 /// <summary>Makes one request to a receiver.</summary>
 internal sealed class AlertSender(Func<HttpMessageHandler> newHandler, TimeProvider time)
@@ -33,7 +38,7 @@ internal sealed class AlertSender(Func<HttpMessageHandler> newHandler, TimeProvi
         try
         {
             using var response = await http.SendAsync(request, either.Token);
-            return RefusalOf(response);
+            return RefusalOf(response, message.Receiver.Kind);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -55,13 +60,16 @@ internal sealed class AlertSender(Func<HttpMessageHandler> newHandler, TimeProvi
             _ => "sends no valid HTTP response",
         };
 
-    private Refusal? RefusalOf(HttpResponseMessage response)
+    private Refusal? RefusalOf(HttpResponseMessage response, ReceiverKind kind)
     {
         var wait = response.Headers.RetryAfter;
         return (int)response.StatusCode switch
         {
             >= 200 and < 300 => null,
             >= 300 and < 400 => new Refusal("responds with a redirect, which is not followed"),
+
+            // Discord blocks the addresses of clients that keep using a deleted webhook.
+            404 when kind == ReceiverKind.Discord => new Refusal("responds with status 404, so its webhook was deleted") { IsFinal = true },
             var status => new Refusal($"responds with status {status}", wait?.Delta ?? (wait?.Date - time.GetUtcNow()) ?? TimeSpan.Zero),
         };
     }

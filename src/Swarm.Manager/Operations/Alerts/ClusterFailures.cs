@@ -89,7 +89,8 @@ internal static class ClusterFailures
 
     private static Failure? Of(Condition condition, Node? node)
     {
-        var key = new FailureKey(condition.Topic, condition.Subject, node?.Id ?? "");
+        // A site that is down on all nodes is one failure.
+        var key = new FailureKey(condition.Topic, condition.Subject, condition.Topic == Condition.SiteTopic ? "" : node?.Id ?? "");
         var text = node is null ? condition.Message : $"node {node.Description.Hostname}: {condition.Message}";
         var urgency = condition.IsIncident ? Urgency.Incident : Urgency.Normal;
         return condition switch

@@ -60,14 +60,15 @@ internal sealed class Courier(IObjectStore store, AlertSender sender, AlertRecei
 
         _refusals++;
         _last = time.GetTimestamp();
-        _pause = TimeSpan.FromTicks(
-            Math.Clamp(refusal.RetryAfter.Ticks, Math.Min(RetryStep.Ticks * _refusals, Period.Ticks), MaxRetryAfter.Ticks)
-        );
+        var ticks = Math.Clamp(refusal.RetryAfter.Ticks, Math.Min(RetryStep.Ticks * _refusals, Period.Ticks), MaxRetryAfter.Ticks);
+        (_pause, var remedy) = refusal.IsFinal
+            ? (TimeSpan.MaxValue, $"give it a new URL: swarm alert add {addressee.Name} discord")
+            : (TimeSpan.FromTicks(ticks), $"repair it, and try it with swarm alert test {addressee.Name}; the leader keeps trying");
         Problem = Condition.Failure(
             ClusterFailures.ReceiverTopic,
             addressee.Name,
             $"the receiver {addressee.Name} {refusal.Reason}",
-            $"repair it, and try it with swarm alert test {addressee.Name}; the leader keeps trying"
+            remedy
         );
     }
 
@@ -75,9 +76,7 @@ internal sealed class Courier(IObjectStore store, AlertSender sender, AlertRecei
     {
         // A leader that was cut off or frozen learns here that it is none.
         var view = await store.ReadWhenLedAsync(time, cancellation);
-        var alerts = record.Alerts.Where(alert =>
-            receiver.Kind == ReceiverKind.Alertmanager ? alert.Notice is not null : receiver.Lacks(alert)
-        );
+        var alerts = record.Alerts.Where(alert => receiver.Lacks(alert) || (receiver.Kind == ReceiverKind.Alertmanager && alert.IsOpen()));
         var refusal = await sender.SendAsync(new AlertMessage(receiver, view.Cluster!.Id, [.. alerts], time.GetUtcNow()), cancellation);
 
         // A ping is recorded too, so that no further one follows if the cluster cannot store changes.

@@ -16,6 +16,12 @@ internal sealed record Failure(FailureKey Key, string Text, string Remedy, Urgen
 
 internal sealed record FailureKey(string Topic, string Subject, string NodeId = "")
 {
+    internal const string Critical = "critical";
+
+    /// <summary>Under some topics, everything still serves.</summary>
+    internal string Severity =>
+        Topic is ServiceFailures.CanaryTopic or ServiceFailures.UpdateTopic or Sites.CertificateExpiry.Topic ? "warning" : Critical;
+
     internal static FailureKey Of(Alert alert) => new(alert.Topic, alert.Subject, alert.NodeId);
 }
 

@@ -1,5 +1,6 @@
 using Swarm.Manager.Checkups;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Rollout;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
@@ -9,6 +10,9 @@ namespace Swarm.Manager.Alerts;
 /// <summary>Follows what <see cref="ServiceTrouble"/> finds. It examines only the services that a change concerns.</summary>
 internal sealed class ServiceFailures
 {
+    internal const string UpdateTopic = "update",
+        CanaryTopic = "canary";
+
     /// <summary>Pulls, health checks and dependencies may delay a task for this long.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(15);
 
@@ -48,7 +52,7 @@ internal sealed class ServiceFailures
     }
 
     private List<Failure> Examine(StoreView view, Service service, DateTimeOffset now) =>
-        [.. OfTasks(view, service, now), .. OfUpdate(view, service, now), .. OfSchedule(service)];
+        [.. OfTasks(view, service, now), .. OfUpdate(view, service, now), .. OfCanaries(service), .. OfSchedule(service)];
 
     private IEnumerable<Failure> OfTasks(StoreView view, Service service, DateTimeOffset now)
     {
@@ -129,7 +133,7 @@ internal sealed class ServiceFailures
         slot switch
         {
             [{ Status.Obstacle: TaskObstacle.Dependency or TaskObstacle.VolumeMove }, ..] => true,
-            [{ Status: { State: < TaskState.Running, Error: "" } }, { Status.IsExitUnknown: true }, ..] => true,
+            [{ Status: { State: < TaskState.Running, Obstacle: TaskObstacle.None } }, { Status.IsExitUnknown: true }, ..] => true,
             [{ Status.State: < TaskState.Running, Restarts: 0 }, ..] => service.Update is { Phase: UpdatePhase.Running },
             _ => false,
         };
@@ -154,7 +158,7 @@ internal sealed class ServiceFailures
 
         var isRollback = update.Kind == UpdateKind.Rollback;
         var revision = isRollback ? update.From : update.To;
-        var key = new FailureKey("update", $"{name} {revision}");
+        var key = new FailureKey(UpdateTopic, $"{name} {revision}");
         var cause = update.Cause == UpdateCause.TaskFailure ? "a new task failed" : "a new task did not start in time";
         var look = $"swarm service ps --no-trunc {name} shows why";
         if (state is UpdateState.Paused or UpdateState.RollbackPaused)
@@ -173,20 +177,34 @@ internal sealed class ServiceFailures
         }
     }
 
-    /// <summary>Skipped runs can push a failed one out of the history, so only a success ends the alert.</summary>
+    /// <summary>Nobody watches an automatic update, and its canaries hold back all later ones.</summary>
+    private static IEnumerable<Failure> OfCanaries(Service service)
+    {
+        if (service is { Update.Phase: UpdatePhase.Holding, UniqueName: var name } && ImageHistory.Current(service) is { } automatic)
+        {
+            var text = $"the automatic update of service {name} to {automatic.To.Split('@')[0]} waits for the promotion of its canaries";
+            yield return new(new(CanaryTopic, name!), text, ServiceTrouble.AdviceToCanaries(name), Urgency.Immediate);
+        }
+    }
+
+    /// <summary>A run that was skipped or replaced gives the one that is going on a minute to succeed.</summary>
     private static IEnumerable<Failure> OfSchedule(Service service)
     {
+        if (ServiceTrouble.OfSchedule(service) is not { } finding)
+        {
+            return [];
+        }
+
         var key = new FailureKey("schedule", service.UniqueName!);
-        if (ServiceTrouble.OfSchedule(service) is { } finding)
+        return (service.Cron!.Problem, ServiceTrouble.UnmetRunOf(service)) switch
         {
-            var text = service.Cron!.Problem.Length > 0 ? finding.Text : $"the last scheduled run of {key.Subject} failed";
-            var run = service.Cron.Runs.LastOrDefault(run => run.State == CronRunState.Failed && service.Cron.Problem.Length == 0);
-            yield return new(key, text, finding.Advice, Urgency.Immediate) { Since = run?.EndedAt };
-        }
-        else if (service.Cron?.Runs.Any(run => run.State == CronRunState.Succeeded) == false)
-        {
-            yield return Failure.Undecided(key);
-        }
+            ("", { State: CronRunState.Failed } run) =>
+            [
+                new(key, $"the last scheduled run of {key.Subject} failed", finding.Advice, Urgency.Immediate) { Since = run.EndedAt },
+            ],
+            ("", _) => [new(key, $"the last scheduled run of {key.Subject} did not take place, or did not end", finding.Advice)],
+            _ => [new(key, finding.Text, finding.Advice, Urgency.Immediate)],
+        };
     }
 
     /// <param name="Tasks">The newest comes first.</param>

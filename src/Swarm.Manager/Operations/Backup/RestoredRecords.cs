@@ -68,7 +68,7 @@ internal static class RestoredRecords
         };
         return ImageHistory.Current(saved) is null && !CanaryLabel.Limits(saved)
             ? restored
-            : RollingUpdate.Start(restored, new() { From = saved.History.Previous }, now);
+            : RollingUpdate.Start(restored, new() { From = WayBack.RevisionOf(saved) }, now);
     }
 
     /// <summary>The data is missing until a node shows it, or an operator restores it.</summary>

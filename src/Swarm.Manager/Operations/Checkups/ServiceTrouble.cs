@@ -72,10 +72,29 @@ internal static class ServiceTrouble
             return Finding.Failure(Topic, $"the schedule of {name} is not followed: {problem}", "remove that cause, or correct its labels");
         }
 
-        var last = service.Cron?.Runs.LastOrDefault(run => run.State is CronRunState.Succeeded or CronRunState.Failed);
-        var advice = $"read swarm service logs {name}, remove the cause, and try again: swarm cron run {name}";
-        return last?.State == CronRunState.Failed ? Finding.Failure(Topic, $"the last run of {name} failed: {last.Message}", advice) : null;
+        if (UnmetRunOf(service) is not { } run)
+        {
+            return null;
+        }
+
+        if (run.State == CronRunState.Failed)
+        {
+            var again = $"read swarm service logs {name}, remove the cause, and try again: swarm cron run {name}";
+            return Finding.Failure(Topic, $"the last run of {name} failed: {run.Message}", again);
+        }
+
+        var advice = $"swarm cron history {name} shows why; the label {CronLabel.Name}.timeout stops a run that hangs";
+        return Finding.Failure(Topic, $"a run of {name} was {$"{run.State}".ToLowerInvariant()}: {run.Message}", advice);
     }
+
+    /// <summary>Returns the latest run that was due and did not succeed. Older managers recorded only the history.</summary>
+    internal static CronRun? UnmetRunOf(Service service)
+    {
+        var ended = service.Cron?.Runs.LastOrDefault(run => run.State is CronRunState.Succeeded or CronRunState.Failed);
+        return service.Cron?.Unmet ?? (ended?.State == CronRunState.Failed ? ended : null);
+    }
+
+    internal static string AdviceToCanaries(string? name) => $"swarm service promote {name}, or go back: swarm service rollback {name}";
 
     /// <summary>Gives only warnings, because the earlier tasks keep running.</summary>
     internal static Finding? OfUpdate(StoreView view, Service service, DateTimeOffset now)
@@ -86,6 +105,7 @@ internal static class ServiceTrouble
         {
             { State: UpdateState.Paused } => $"update it again with a correction, or go back: swarm service rollback {name}",
             { State: UpdateState.RollbackPaused } => $"give it settings that work: swarm service update {name}",
+            not null when wait == UpdateObstacle.Promotion => AdviceToCanaries(name),
             { State: UpdateState.Updating or UpdateState.RollbackStarted } when wait != UpdateObstacle.None && IsStuck() => AdviceToWaiting(
                 name
             ),
@@ -96,7 +116,8 @@ internal static class ServiceTrouble
         bool IsStuck() =>
             now - service.Meta.UpdatedAt >= SettleTime
             || wait is UpdateObstacle.Placement or UpdateObstacle.Dependency or UpdateObstacle.Retry
-            || view.TasksOfService(service.Id).Any(task => task is { DesiredState: <= TaskState.Running, Status.Error.Length: > 0 });
+            || view.TasksOfService(service.Id)
+                .Any(task => task is { DesiredState: <= TaskState.Running, Status.Obstacle: not TaskObstacle.None });
     }
 
     private static string AdviceToWaiting(string? name) => $"provide what it waits for, or change the service: swarm service update {name}";
@@ -111,9 +132,20 @@ internal static class ServiceTrouble
                 .Where(task => task.JobIteration == service.Job?.Iteration)
                 .Where(task => task is { IsWithdrawn: false, DesiredState: not TaskState.Remove } && !(isGlobal && HasLeft(view, task)))
                 .OrderByDescending(task => task.Meta.CreatedAt)
-                .GroupBy(task => (task.Slot, isGlobal ? task.NodeId : ""), (_, tasks) => tasks.ToList())
+                .GroupBy(task => (task.Slot, isGlobal ? task.NodeId : ""), (_, tasks) => WithLastEnd([.. tasks]))
                 .Where(slot => !isGlobal || slot[0].DesiredState <= TaskState.Running || NodeHealth.EndedByItself(slot[0])),
         ];
+    }
+
+    /// <summary>The task history may be off, so a restarted task stands in for the one that it follows.</summary>
+    private static List<SwarmTask> WithLastEnd(List<SwarmTask> slot)
+    {
+        if (slot[0].EarlierEnd is not { } end || slot.Exists(NodeHealth.EndedByItself))
+        {
+            return slot;
+        }
+
+        return [slot[0], slot[0] with { NodeId = end.NodeId, Status = end.Status, Uptime = end.Uptime }, .. slot[1..]];
     }
 
     /// <param name="slot">The tasks of a slot, newest first.</param>
@@ -155,13 +187,26 @@ internal static class ServiceTrouble
                 ReferenceEquals(ended, task)
                 && ended.Status.State == TaskState.Complete
                 && task.Spec.Restart.Condition != RestartCondition.Any;
-            return isDone ? null : Ending(view, task, ended, describe(ended));
+            return isDone ? OfFinished(view, ended) : Ending(view, task, ended, describe(ended));
         }
 
         var state = task.Status.State == TaskState.Starting ? "waiting for its health check" : task.Status.Message;
         return isRecent
             ? null
             : Finding.Warning(Topic, $"a task has not started yet ({state})", $"wait, or read swarm service logs {name}");
+    }
+
+    /// <summary>Status 0 is finished work, unless clients expect the task to answer. Servers exit with it when they are stopped.</summary>
+    private static Finding? OfFinished(StoreView view, SwarmTask ended)
+    {
+        var spec = view.Services.Find(ended.ServiceId)!.Spec;
+        if (SiteLabels.Find(spec) is null && spec.Endpoint is not { Ports: [_, ..] })
+        {
+            return null;
+        }
+
+        var advice = $"swarm service update --restart-condition any {ended.ServiceName}";
+        return Finding.Failure(Topic, "a task has exited with status 0, and its restart policy starts no other", advice);
     }
 
     private static Finding Ending(StoreView view, SwarmTask current, SwarmTask ended, string cause)

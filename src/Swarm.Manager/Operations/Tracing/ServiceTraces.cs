@@ -122,7 +122,7 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
             return "service create";
         }
 
-        if (old.SpecVersion != service.SpecVersion && service.UpdateStatus?.State == UpdateState.RollbackStarted)
+        if (service.UpdateStatus is { State: UpdateState.RollbackStarted } status && status.StartedAt != old.UpdateStatus?.StartedAt)
         {
             return "service rollback";
         }

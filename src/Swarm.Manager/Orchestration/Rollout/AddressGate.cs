@@ -13,7 +13,7 @@ internal static class AddressGate
     /// <summary>Returns whether the successor waits for an address, and gets one if its predecessor stops.</summary>
     internal static bool NeedsAddressOfHolder(ServicePass pass, SwarmTask successor)
     {
-        if (successor.Status is not { State: TaskState.New, Error.Length: > 0 })
+        if (successor.Status is not { State: TaskState.New, Obstacle: TaskObstacle.Allocation })
         {
             return false;
         }
@@ -24,7 +24,7 @@ internal static class AddressGate
             return false;
         }
 
-        pass.WakeIn(Recheck);
+        pass.ExpireAt(pass.Now + Recheck);
         var all = AddressUse.Of(pass.View);
         var needed = AddressUse
             .NetworksOf(pass.Service.Spec, NetworkNeeds.IngressOf(pass.View)?.Id)

@@ -6,46 +6,31 @@ namespace Swarm.Manager.Rollout;
 /// <summary>Records each change of a service's spec, and keeps the target of its next rollback.</summary>
 internal static class Revisions
 {
-    /// <summary>Returns the service with a new spec, which is a new revision if it changes the tasks.</summary>
+    /// <summary>Returns the service with a new spec. That is a new revision, unless only settings change.</summary>
     internal static Service Change(Service service, ServiceSpec spec, string author, DateTimeOffset now)
     {
-        if (service.History.Current == 0 || SpecChanges.AffectTasks(service.Spec, spec))
+        if (service.History.Current > 0 && !SpecChanges.MakeRevision(service.Spec, spec))
         {
-            return Enter(service, spec, RevisionArchive.Next(service, spec, author, now)) with { Update = null, UpdateStatus = null };
+            return AfterSettings(Enter(service, spec, service.History.Find(service.History.Current)!), service.Spec, now);
         }
 
-        var changed = Enter(service, spec, service.History.Find(service.History.Current)!);
-        return service.Update switch
-        {
-            null => changed,
-            ({ Phase: UpdatePhase.Completed } or { Kind: UpdateKind.Rebalance }) and var update => changed with
-            {
-                Update = update with { Phase = UpdatePhase.Completed, FailedSlots = [] },
-                UpdateStatus = null,
-            },
-            { Phase: UpdatePhase.Paused } when spec.Replicas != service.Spec.Replicas => changed,
+        var revision = RevisionArchive.Next(service, spec, author, now);
+        revision = revision with { Restarted = revision.Changes == SpecChanges.Force ? WayBack.OfRestart(service) : null };
+        var changed = Enter(service, spec, revision) with { Update = null, UpdateStatus = null };
+        var update = new ServiceUpdate { From = WayBack.RevisionOf(changed), IsPromoted = NeedsNoCanary(service, spec) };
 
-            // Clients take a rollback for the failure of their own request, so it continues as an update without a way back.
-            { Kind: UpdateKind.Rollback } update => RollingUpdate.Start(changed, new() { From = update.To, IsPromoted = true }, now),
-            { Phase: UpdatePhase.Paused } update => RollingUpdate.Start(
-                changed,
-                new() { From = update.From, IsPromoted = update.IsPromoted },
-                now
-            ),
-            { Phase: UpdatePhase.Holding } update when CanaryLabel.CountIn(spec) != CanaryLabel.CountIn(service.Spec) => changed.With(
-                Canary.Released(update, now)
-            ),
-            _ => changed,
-        };
+        // The orchestrator begins an update only if a task must be replaced, but a trial must not end by a change of labels.
+        var isOnTrial = new UpdateTerms(service).IsOnTrial && revision.Changes == SpecChanges.Labels;
+        return update.IsPromoted || isOnTrial ? RollingUpdate.Start(changed, update, now) : changed;
     }
 
-    /// <summary>Returns the service on its way back to an earlier revision.</summary>
+    /// <summary>Returns the service on its way back to an earlier revision. The release that it leaves is rejected.</summary>
     /// <param name="rollback">Names the cause and that revision, or 0 if the spec is a new one.</param>
     internal static Service Return(Service service, ServiceSpec spec, ServiceUpdate rollback, DateTimeOffset now)
     {
         var revision = service.History.Find(rollback.To) ?? RevisionArchive.Next(service, spec, ImageHistory.Author, now);
-        rollback = rollback with { Kind = UpdateKind.Rollback, From = service.History.Current };
-        var returned = RollingUpdate.Start(Enter(service, spec, revision), rollback, now);
+        var returned = Judged(Enter(Judged(service, isRejected: true), spec, revision), isRejected: false);
+        returned = RollingUpdate.Start(returned, rollback with { Kind = UpdateKind.Rollback, From = service.History.Current }, now);
         return ImageHistory.RolledBack(returned, service.Spec.Task.Container.Image, returned.UpdateStatus!.Message, now);
     }
 
@@ -60,7 +45,8 @@ internal static class Revisions
         foreach (var task in placed.Where(task => task.Revision != service.History.Current && !pass.HasDrifted(task)))
         {
             var spec = task.Spec with { Placement = task.Spec.Placement with { Constraints = constraints } };
-            pass.Write(task with { Revision = service.History.Current, Spec = spec, SpecVersion = service.SpecVersion });
+            var renumbered = task with { Revision = service.History.Current, Spec = spec, SpecVersion = service.SpecVersion };
+            pass.Write(renumbered with { ServiceLabels = SpecParts.WithReleaseOf(service.Spec, task) });
         }
 
         return pass.HasActed;
@@ -75,25 +61,79 @@ internal static class Revisions
                 History = service.History with { BaseVersion = service.Meta.Version },
             };
 
-    /// <summary>The spec that is left becomes the target of a rollback, unless the present target has done better.</summary>
-    private static Service Enter(Service service, ServiceSpec spec, Revision revision)
+    /// <summary>Returns the service with what a change of its settings means for its last update.</summary>
+    private static Service AfterSettings(Service service, ServiceSpec before, DateTimeOffset now)
     {
-        var (history, previous) = (service.History, service.PreviousSpec);
-        var (isSame, update, target) = (revision.Number == history.Current, new UpdateTerms(service), history.StateOf(history.Previous));
-        var isStuck = update.IsOnTrial && (update.IsHalted || service.Update!.Wait != UpdateObstacle.None);
-        var hasDoneBetter = target > history.StateOf(history.Current) || (target == RevisionState.Stable && isStuck);
-        var keepsTarget =
-            history.Current == 0 || hasDoneBetter || (isSame && (update.IsUnfinished || !SpecChanges.Of(service.Spec, spec).Any()));
-        if (!keepsTarget)
+        var isScaled = service.Spec.Replicas != before.Replicas;
+        return service.Update switch
         {
-            (history, previous) = (history with { Previous = history.Current }, service.Spec);
-        }
-        else if (isSame && previous is not null && spec.Replicas != service.Spec.Replicas)
+            null => service,
+            { Phase: UpdatePhase.Completed, Cause: not UpdateCause.None } when isScaled => service,
+            ({ Phase: UpdatePhase.Completed } or { Kind: UpdateKind.Rebalance }) and var ended => service with
+            {
+                Update = ended with { Phase = UpdatePhase.Completed, FailedSlots = [] },
+                UpdateStatus = null,
+            },
+            { Phase: UpdatePhase.Paused } paused when !isScaled => RollingUpdate.Start(service, Repetition(paused), now),
+            { Phase: UpdatePhase.Holding } held when CanaryLabel.CountIn(service.Spec) != CanaryLabel.CountIn(before) => service.With(
+                Canary.Released(held, now)
+            ),
+            _ => service,
+        };
+    }
+
+    /// <summary>Clients take a new rollback for the failure of their request, so a paused one continues as an update.</summary>
+    private static ServiceUpdate Repetition(ServiceUpdate paused) =>
+        paused.Kind == UpdateKind.Rollback
+            ? new() { From = paused.To, IsPromoted = true }
+            : new() { From = paused.From, IsPromoted = paused.IsPromoted };
+
+    /// <summary>Deploying the last stable release again is a way back.</summary>
+    private static bool NeedsNoCanary(Service service, ServiceSpec spec)
+    {
+        if (CanaryLabel.CountIn(spec) is not > 0)
         {
-            previous = previous with { Replicas = spec.Replicas };
+            return false;
         }
 
-        history = RevisionArchive.Keep(history with { Current = revision.Number, SpecVersion = service.Meta.Version }, revision, spec);
-        return service with { Spec = spec, PreviousSpec = previous, SpecVersion = history.SpecVersion, History = history };
+        var proven = service
+            .History.Revisions.Where(revision => revision is { State: RevisionState.Stable, IsRejected: false })
+            .Select(revision => RevisionArchive.SpecOf(service, revision.Number))
+            .OfType<ServiceSpec>()
+            .LastOrDefault(earlier => SpecParts.IsOtherRelease(earlier, service.Spec));
+        return proven is not null && !SpecParts.IsOtherRelease(proven, spec);
+    }
+
+    /// <summary>Records a verdict on the current release, which the revisions of its restarts share.</summary>
+    private static Service Judged(Service service, bool isRejected) =>
+        service with
+        {
+            History = RevisionArchive.Rewrite(service, (revision, spec) =>
+                SpecParts.IsOtherRelease(spec, service.Spec) ? revision : revision with { IsRejected = isRejected }
+            ),
+        };
+
+    /// <summary>A change of settings alone also reaches the earlier revisions, so that no return to them takes it back.</summary>
+    private static Service Enter(Service service, ServiceSpec spec, Revision revision)
+    {
+        var (history, back) = (service.History, WayBack.After(service, spec, revision.Number));
+        if (history.Find(history.Current) is { FollowsSettings: false } left)
+        {
+            history = history.With(RevisionArchive.WithSpec(left, service.Spec));
+        }
+
+        if (!SpecParts.IsOtherRelease(service.Spec, spec))
+        {
+            history = RevisionArchive.Rewrite(service with { History = history }, (earlier, kept) =>
+                earlier with
+                {
+                    Spec = Codec.Serialize(SpecParts.Carry(service.Spec, spec, kept)),
+                }
+            );
+        }
+
+        history = history with { Current = revision.Number, Previous = back?.Revision ?? 0, SpecVersion = service.Meta.Version };
+        history = RevisionArchive.Keep(history, revision, spec);
+        return service with { Spec = spec, PreviousSpec = back?.Spec, SpecVersion = history.SpecVersion, History = history };
     }
 }

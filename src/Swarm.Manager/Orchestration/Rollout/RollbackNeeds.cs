@@ -1,5 +1,6 @@
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Scaling;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
@@ -19,6 +20,31 @@ internal static class RollbackNeeds
         && spec.Task.Container.Configs.All(config => view.Configs.Find(config.Id) is not null)
         && NetworkNeeds.Requested(spec).All(network => view.Networks.Find(network.Target) is not null);
 
+    /// <summary>Returns why a label that the rollback keeps does not fit the rest of its spec, or <c>null</c>.</summary>
+    internal static string? MisfitOf(ServiceSpec current, ServiceSpec target)
+    {
+        // Older managers stored labels unchecked, and a rollback may restore those.
+        var labels = target.Annotations.Labels;
+        var kept = labels.RemoveRange(labels.Except(current.Annotations.Labels).Select(label => label.Key));
+        var isOfKept = ProblemOf(target with { Annotations = target.Annotations with { Labels = kept } }) is not null;
+        return isOfKept && ProblemOf(current) is null ? ProblemOf(target) : null;
+    }
+
+    /// <summary>Only the labels of sites and of autoscaling depend on each other, or on the task's template.</summary>
+    private static string? ProblemOf(ServiceSpec spec)
+    {
+        try
+        {
+            SiteLabels.Parse(spec);
+            ScaleLabels.Parse(spec);
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
+        }
+    }
+
     private static IEnumerable<TaskSpec> EarlierSpecsOf(StoreView view, Service service)
     {
         var (update, drift) = (new UpdateTerms(service), new SpecDrift(view, service));
@@ -26,7 +52,7 @@ internal static class RollbackNeeds
             .Where(task => task.DesiredState <= TaskState.Running && drift.HasDrifted(task))
             .Where(task => !IsGivenUp(task) || update.HasFailedIn(SlotKey.Of(task, service.Spec.Mode)))
             .Select(task => task.Spec);
-        return update.IsUnfinished && service.PreviousSpec is { } previous ? specs.Append(Slots.TaskFactory.SpecOf(previous)) : specs;
+        return update.IsUnfinished && WayBack.Of(service) is { } back ? specs.Append(Slots.TaskFactory.SpecOf(back.Spec)) : specs;
 
         bool IsGivenUp(SwarmTask task) => service.Update?.Phase == UpdatePhase.Completed && NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
     }

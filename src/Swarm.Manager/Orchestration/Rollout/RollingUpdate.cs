@@ -31,9 +31,7 @@ internal static class RollingUpdate
         var (service, held) = (pass.Service, pass.Slots.Values.Where(slot => slot.Holder is not null));
         if (service.Update is null && (held.Any(slot => pass.HasDrifted(slot.Holder!)) || ImageHistory.Current(service) is not null))
         {
-            // Deploying the earlier file again is a way back, which needs no canary.
-            var returns = service.PreviousSpec is { } previous && !SpecChanges.AffectTasks(previous, service.Spec);
-            return Start(service, new() { From = service.History.Previous, IsPromoted = returns }, pass.Now);
+            return Start(service, new() { From = WayBack.RevisionOf(service) }, pass.Now);
         }
 
         var isMoving =
@@ -60,9 +58,12 @@ internal static class RollingUpdate
     internal static Service? Review(ServicePass pass, List<SlotState> slots)
     {
         var (update, history) = (pass.Service.Update, pass.Service.History);
-        if (pass.Update.IsActive)
+        switch (update?.Phase)
         {
-            return update!.Phase == UpdatePhase.Holding ? null : Continue(pass, slots, update);
+            case UpdatePhase.Holding:
+                return Canary.AreLost(pass, slots) ? pass.Service.With(Canary.Released(update, pass.Now)) : null;
+            case UpdatePhase.Running:
+                return Continue(pass, slots, update);
         }
 
         if (pass.Update.IsUnfinished && RevisionVerdict.HasRecovered(pass, slots))

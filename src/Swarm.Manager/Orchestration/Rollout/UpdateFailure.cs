@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
+using Swarm.Manager.Scaling;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 
@@ -108,34 +109,36 @@ internal static class UpdateFailure
         var paused = RevisionVerdict.With(pass, slots, update with { Phase = UpdatePhase.Paused, Wait = UpdateObstacle.None });
         var automatic = AutomaticOf(pass);
         var returns = automatic is not null || pass.Update.Config.FailureAction == FailureAction.Rollback;
-        if (!returns || update.Kind != UpdateKind.Update || update.From == update.To || paused.PreviousSpec is not { } target)
+        if (!returns || update.Kind != UpdateKind.Update || update.From == update.To || WayBack.Of(paused) is not { } back)
         {
             return paused;
         }
 
+        var target = ScaleRule.WithReplicas(back.Spec, paused.Spec);
         var rollback = new ServiceUpdate
         {
-            To = paused.History.Previous,
+            To = back.Revision,
             Cause = update.Cause,
             CauseText = update.CauseText,
         };
         if (automatic is not null)
         {
-            // Only the image returns, because a user may have changed other settings since.
+            // Only the image returns, because a user may have changed the tasks since.
             var task = paused.Spec.Task with { Container = paused.Spec.Task.Container with { Image = automatic.From } };
             target = paused.Spec with { Task = task with { Placement = task.Placement with { ImagePlatforms = automatic.FromPlatforms } } };
-            rollback = SpecChanges.AffectTasks(paused.PreviousSpec, target) ? rollback with { To = 0 } : rollback;
+            rollback = SpecChanges.MakeRevision(back.Spec, target) ? rollback with { To = 0 } : rollback;
         }
 
-        if (!RollbackNeeds.AreMet(pass.View, target))
+        const string gone = "a secret, config or network of the previous spec was removed";
+        if ((RollbackNeeds.AreMet(pass.View, target) ? RollbackNeeds.MisfitOf(paused.Spec, target) : gone) is { } obstacle)
         {
-            const string gone = "; a secret, config or network of the previous spec was removed, so it cannot be rolled back";
-            return paused.With(paused.Update! with { CauseText = update.CauseText + gone });
+            return paused.With(paused.Update! with { CauseText = $"{update.CauseText}; {obstacle}, so it cannot be rolled back" });
         }
 
-        // As in Docker, no further rollback leads to the spec that has failed.
+        // As in Docker, no further rollback leads to the spec that has failed. A restart leaves the way back as it was.
         var returned = Revisions.Return(paused, target, rollback, pass.Now);
-        return rollback.To == 0 ? returned : returned with { PreviousSpec = null, History = returned.History with { Previous = 0 } };
+        var isUsedUp = rollback.To == paused.History.Previous;
+        return isUsedUp ? returned with { PreviousSpec = null, History = returned.History with { Previous = 0 } } : returned;
     }
 
     private static string Detail(string error) => error.Length > 0 ? $": {error[..Math.Min(error.Length, MaxErrorLength)]}" : "";

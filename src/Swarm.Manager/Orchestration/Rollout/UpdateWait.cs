@@ -89,7 +89,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             { Obstacle: TaskObstacle.Dependency } => new(UpdateObstacle.Dependency, error),
             { Obstacle: TaskObstacle.VolumeMove } => new(UpdateObstacle.VolumeMove, error),
             { Obstacle: TaskObstacle.FailedMove } => new(UpdateObstacle.FailedMove, $"waiting, because {error}"),
-            { State: < TaskState.Ready, Error.Length: > 0 } => new(UpdateObstacle.Other, AsWait(error)),
+            { Obstacle: TaskObstacle.Allocation or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch } => Other(error),
             { State: TaskState.Preparing } => Start($"node {node} to prepare task {task.Id}: {task.Status.Message}"),
             { State: TaskState.Starting } => Start($"task {task.Id} on node {node} to become healthy"),
             { State: TaskState.Ready } when slot.Progress == SlotProgress.Preparing => Start("the other replicas to run"),
@@ -98,7 +98,8 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
         };
 
         // This chooses only the wording.
-        static string AsWait(string text) => text.StartsWith("waiting", StringComparison.Ordinal) ? text : $"waiting for a node: {text}";
+        static UpdateWait Other(string text) =>
+            new(UpdateObstacle.Other, text.StartsWith("waiting", StringComparison.Ordinal) ? text : $"waiting for a node: {text}");
 
         static UpdateWait Start(string what) => new(UpdateObstacle.Start, $"waiting for {what}");
     }

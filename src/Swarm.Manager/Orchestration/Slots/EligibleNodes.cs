@@ -15,6 +15,6 @@ internal static class EligibleNodes
     }
 
     /// <summary>Returns whether the slot is that of a node on which the current spec should not run.</summary>
-    internal static bool Exclude(ServicePass pass, SlotKey slot) =>
-        pass.View.Nodes.Find(slot.NodeId) is { } node && !Of(pass.Service.Spec.Task)(node);
+    internal static bool Exclude(ServiceFacts facts, SlotKey slot) =>
+        facts.View.Nodes.Find(slot.NodeId) is { } node && !Of(facts.Service.Spec.Task)(node);
 }

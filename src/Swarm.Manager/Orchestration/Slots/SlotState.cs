@@ -2,7 +2,8 @@ namespace Swarm.Manager.Slots;
 
 /// <summary>What a pass has found out about a slot. Everything that the pass does to the slot follows from it.</summary>
 /// <param name="Reason">Why the holder is to leave its slot, or why it cannot yet, as shown to users.</param>
-internal sealed record SlotState(Slot Slot, SlotCondition Condition, string Reason, SlotProgress Progress);
+/// <param name="Deadline">When this changes by time alone, or <c>null</c> if it does not.</param>
+internal sealed record SlotState(Slot Slot, SlotCondition Condition, string Reason, SlotProgress Progress, DateTimeOffset? Deadline = null);
 
 /// <summary>The situation of the task that holds a slot.</summary>
 internal enum SlotCondition

@@ -21,8 +21,12 @@ internal sealed class SpecDrift(StoreView? view, Service service)
             return task.JobIteration != service.Job?.Iteration;
         }
 
-        return task.SpecVersion != service.SpecVersion
-            && (Differs(task) || (IsOutdated(task) && !IsWellPlaced(task)) || HasOtherPorts(task));
+        if (task.SpecVersion == service.SpecVersion)
+        {
+            return false;
+        }
+
+        return Differs(task) || (IsOutdated(task) && !IsWellPlaced(task)) || HasOtherPorts(task) || NeedsCanaryForRoute(task);
     }
 
     /// <summary>Returns whether a task that has not started yet would be created differently now.</summary>
@@ -56,6 +60,19 @@ internal sealed class SpecDrift(StoreView? view, Service service)
 
     private bool IsWellPlaced(SwarmTask task) =>
         task.Status.State >= TaskState.Assigned && view?.Nodes.Find(task.NodeId) is { } node && Meets(node, service.Spec.Task);
+
+    /// <summary>Without canaries, a new port, scheme or prefix of a site needs no new task.</summary>
+    private bool NeedsCanaryForRoute(SwarmTask task)
+    {
+        if (task.Revision == service.History.Current || CanaryLabel.CountIn(service.Spec) is not > 0)
+        {
+            return false;
+        }
+
+        // The service may have become a site after the task was created.
+        var own = SiteLabels.Find(new() { Annotations = new() { Labels = task.ServiceLabels.SetItem(SiteLabels.Name, "any") } });
+        return SiteLabels.Find(service.Spec) is { } site && site.Route() != own?.Route();
+    }
 
     private bool HasOtherPorts(SwarmTask task) =>
         task.Status.State >= TaskState.Pending

@@ -13,40 +13,35 @@ internal static class StuckTasks
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns whether the task should have stopped by now, and another may run beside it.</summary>
-    internal static bool IsOverdue(ServicePass pass, SwarmTask task)
+    internal static bool IsOverdue(ServiceFacts facts, SwarmTask task)
     {
-        if (task.DesiredState <= TaskState.Running || !MayRunTwice(pass, task))
+        if (task.DesiredState <= TaskState.Running || !MayRunTwice(facts, task))
         {
             return false;
         }
 
         var grace = GraceOf(task);
-        var margin = NodeHealth.IsSick(pass.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
-        return grace >= TimeSpan.Zero && pass.HasPassed(task.Meta.UpdatedAt, grace + margin);
+        var margin = NodeHealth.IsSick(facts.View.Nodes.Find(task.NodeId)) ? TimeSpan.Zero : StopTime;
+        return grace >= TimeSpan.Zero && facts.HasPassed(task.Meta.UpdatedAt, grace + margin);
     }
 
     internal static TimeSpan GraceOf(SwarmTask task) =>
         task.Status.State < TaskState.Starting ? TimeSpan.Zero : task.Spec.Container.StopGracePeriod ?? TaskDefaults.StopGracePeriod;
 
     /// <summary>Returns why a task that has not started must go to another node, or <c>null</c> if it need not or cannot.</summary>
-    internal static string? ReasonToLeave(ServicePass pass, SwarmTask task)
+    internal static string? ReasonToLeave(ServiceFacts facts, SwarmTask task)
     {
-        if (
-            task.Status.State is < TaskState.Assigned or > TaskState.Ready
-            || pass.View.Nodes.Find(task.NodeId) is not { } node
-            || !NodeHealth.IsSick(node)
-            || !MayRunTwice(pass, task)
-            || !pass.HasPassed(task.Meta.UpdatedAt, StartTime)
-        )
+        var node = task.Status.State is >= TaskState.Assigned and <= TaskState.Ready ? facts.View.Nodes.Find(task.NodeId) : null;
+        if (!NodeHealth.IsSick(node) || !MayRunTwice(facts, task) || !facts.HasPassed(task.Meta.UpdatedAt, StartTime))
         {
             return null;
         }
 
-        return pass.NodesFor(task).Any(other => !NodeHealth.IsSick(other)) ? StopReasons.Sick(node) : null;
+        return facts.NodesFor(task).Any(other => !NodeHealth.IsSick(other)) ? StopReasons.Sick(node!) : null;
     }
 
-    private static bool MayRunTwice(ServicePass pass, SwarmTask task) =>
-        pass.Service.Spec.Mode == ServiceMode.Replicated
+    internal static bool MayRunTwice(ServiceFacts facts, SwarmTask task) =>
+        facts.Service.Spec.Mode == ServiceMode.Replicated
         && !task.Spec.Container.Mounts.Any(mount => mount is { Source.Length: > 0, ReadOnly: false })
         && task.ExclusiveVolumes.IsEmpty;
 }

@@ -24,7 +24,10 @@ internal sealed class UpdateTerms(Service service)
 
     internal bool IsRollingBack => IsActive && service.Update!.Kind == UpdateKind.Rollback;
 
-    internal UpdateConfig Config => (IsRollingBack ? service.Spec.Rollback : service.Spec.Update) ?? Default;
+    internal UpdateConfig Config => IsRollingBack ? RollbackOf(service.Spec) : service.Spec.Update ?? Default;
+
+    /// <summary>A user who wants updates to start first has not asked for a rollback that stops first.</summary>
+    internal static UpdateConfig RollbackOf(ServiceSpec spec) => spec.Rollback ?? Default with { Order = (spec.Update ?? Default).Order };
 
     /// <summary>Whether all tasks are replaced together, which is how users keep two versions from meeting.</summary>
     internal bool IsAllAtOnce => IsActive && IsUnfinished && Config is { Parallelism: 0, Order: UpdateOrder.StopFirst };

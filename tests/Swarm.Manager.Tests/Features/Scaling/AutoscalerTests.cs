@@ -1,3 +1,4 @@
+using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
 using Swarm.Manager.Tests.Logs;
 using Swarm.Model;
@@ -116,7 +117,41 @@ public sealed class AutoscalerTests
     }
 
     [Theory]
-    [InlineData(UpdateState.Paused)]
+    [InlineData(UpdatePhase.Paused)]
+    [InlineData(UpdatePhase.Holding)]
+    public async Task Scaling_continues_with_the_earlier_revision_while_an_update_is_halted(UpdatePhase phase)
+    {
+        Create("=1-4 .cpu=0.5", replicas: 2);
+        var update = new UpdateConfig { Parallelism = 1, Monitor = TimeSpan.FromSeconds(100) };
+        _cluster.Update(spec => spec with { Update = update, Task = spec.Task with { ForceUpdate = 1 } });
+        _cluster.CatchUp();
+        _cluster.Loops.Write(change => change.Update(_cluster.Service.With(_cluster.Service.Update! with { Phase = phase })));
+        _load.Cpus = 20;
+
+        Assert.Equal([2, 4], await RunAsync(seconds: 30));
+        Assert.Equal((phase, 3), (_cluster.Service.Update!.Phase, _cluster.Running.Count(task => task.Revision == 1)));
+    }
+
+    [Fact]
+    public async Task Scaling_down_leaves_a_slot_beside_the_canary()
+    {
+        Create("=1-4 .cpu=0.5 .calm=10s", replicas: 3);
+        _cluster.Pass(TimeSpan.FromSeconds(5));
+        _cluster.Update(spec =>
+            spec with
+            {
+                Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.Add("swarm.update.canary", "1") },
+                Task = spec.Task with { ForceUpdate = 1 },
+            }
+        );
+        _cluster.CatchUp();
+
+        Assert.Equal([3, 2], await RunAsync(seconds: 90));
+        Assert.Equal([1, 2], _cluster.Running.Select(task => task.Revision).Order());
+    }
+
+    [Theory]
+    [InlineData(UpdateState.RollbackStarted)]
     [InlineData(UpdateState.Updating)]
     public async Task Scaling_waits_for_an_update_and_keeps_what_a_rollback_needs(UpdateState state)
     {

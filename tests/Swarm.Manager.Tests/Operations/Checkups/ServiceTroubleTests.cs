@@ -105,7 +105,12 @@ public sealed class ServiceTroubleTests
             Slot = 1,
             NodeId = "w1",
             DesiredState = TaskState.Running,
-            Status = new() { State = state, Error = error },
+            Status = new()
+            {
+                State = state,
+                Error = error,
+                Obstacle = state == TaskState.Pending && error != "" ? TaskObstacle.NoNode : TaskObstacle.None,
+            },
         };
 
     private async Task<List<Finding>> FindAsync(Service service, params SwarmTask[] tasks)

@@ -64,13 +64,13 @@ public sealed class FullNetworkTests
     }
 
     [Theory]
-    [InlineData("", false)]
-    [InlineData("no free address", true)]
-    public void A_successor_needs_the_address_of_its_predecessor_only_after_the_allocator_has_tried(string error, bool needs)
+    [InlineData(TaskObstacle.None, false)]
+    [InlineData(TaskObstacle.Allocation, true)]
+    public void A_successor_needs_the_address_of_its_predecessor_only_after_the_allocator_has_tried(TaskObstacle obstacle, bool needs)
     {
         var successor = new SwarmTask
         {
-            Status = new() { State = TaskState.New, Error = error },
+            Status = new() { State = TaskState.New, Obstacle = obstacle },
         };
         Assert.Equal(needs, AddressGate.NeedsAddressOfHolder(_cluster.NewPass(), successor));
     }

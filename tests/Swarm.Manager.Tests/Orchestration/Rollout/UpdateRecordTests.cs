@@ -23,7 +23,6 @@ public sealed class UpdateRecordTests
     [InlineData(TaskState.Assigned, "waiting for room", "room")]
     [InlineData(TaskState.Preparing, "", "node node0 to prepare task {0}: pulling")]
     [InlineData(TaskState.Ready, "", "the predecessor of task {0} to stop")]
-    [InlineData(TaskState.Ready, "no room", "the predecessor of task {0} to stop")]
     public void An_update_says_what_its_new_task_waits_for(TaskState state, string error, string wait)
     {
         Begin(new() { Parallelism = 1 });
@@ -33,6 +32,7 @@ public sealed class UpdateRecordTests
             {
                 State = state,
                 Error = error,
+                Obstacle = error == "" ? TaskObstacle.None : TaskObstacle.VolumeData,
                 Message = "pulling",
             }
         );
@@ -44,7 +44,15 @@ public sealed class UpdateRecordTests
     public void An_obstacle_is_shown_before_an_ordinary_start()
     {
         Begin(new() { Parallelism = 2 });
-        Report(New[1], new() { State = TaskState.Assigned, Error = "no room" });
+        Report(
+            New[1],
+            new()
+            {
+                State = TaskState.Assigned,
+                Error = "no room",
+                Obstacle = TaskObstacle.VolumeData,
+            }
+        );
         Assert.Equal("update is waiting for a node: no room", Message);
     }
 
@@ -244,7 +252,7 @@ public sealed class UpdateRecordTests
     public void The_target_of_a_rollback_keeps_its_replicas_when_a_release_changes_them()
     {
         Begin(new() { Parallelism = 1 });
-        _cluster.Update(spec => Forced(spec) with { Replicas = 5 });
+        _cluster.Update(spec => spec with { Replicas = 5, Task = spec.Task with { PidsLimit = 9 } });
         Assert.Equal((1, 2UL), (_cluster.Service.History.Previous, _cluster.Service.PreviousSpec!.Replicas));
     }
 

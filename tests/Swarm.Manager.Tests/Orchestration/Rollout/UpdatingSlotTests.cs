@@ -184,7 +184,7 @@ public sealed class UpdatingSlotTests
         return stored.Loops.View.Services.Single().Update!;
     }
 
-    /// <summary>Tasks that are Pending or Assigned also report an error.</summary>
+    /// <summary>Tasks that are Pending have found no node.</summary>
     private static StoredTasks Updating(ServiceSpec spec, string phase, string tasks, string updated, params string[] failed)
     {
         var stored = new StoredTasks(new OrchestrationLoop(new Random(1)), spec, tasks);
@@ -213,7 +213,7 @@ public sealed class UpdatingSlotTests
         foreach (var task in loops.View.Tasks)
         {
             var service = updated.Split(' ').Contains(task.Id) ? second : first;
-            var status = task.Status with { Error = task.Status.State is TaskState.Pending or TaskState.Assigned ? "no room" : "" };
+            var status = task.Status with { Obstacle = task.Status.State == TaskState.Pending ? TaskObstacle.NoNode : TaskObstacle.None };
             var numbered = task with { Spec = service.Spec.Task, SpecVersion = service.SpecVersion, Revision = service.History.Current };
             loops.Write(change => change.Update(numbered with { Status = status }));
         }

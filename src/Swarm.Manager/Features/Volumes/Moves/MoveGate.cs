@@ -10,8 +10,8 @@ internal static class MoveGate
     /// <summary>A target can disappear by changes that do not wake the service.</summary>
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
-    internal static bool Stops(ServicePass pass, SwarmTask task) =>
-        task.Status.State >= TaskState.Assigned && (pass.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(pass, task));
+    internal static bool Stops(ServiceFacts facts, SwarmTask task) =>
+        task.Status.State >= TaskState.Assigned && (facts.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(facts, task));
 
     /// <summary>Returns whether the policy `failover` has given a silent task's volume to its successor on another node.</summary>
     internal static bool HasFailedOver(SwarmTask holder, SwarmTask? successor) =>
@@ -20,15 +20,15 @@ internal static class MoveGate
         && successor.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name));
 
     /// <summary>Returns why a task that should be replaced keeps running, or <c>null</c> if no move holds it.</summary>
-    internal static (UpdateObstacle Reason, string Text)? Holds(ServicePass pass, SwarmTask task)
+    internal static (UpdateObstacle Reason, string Text)? Holds(ServiceFacts facts, SwarmTask task)
     {
-        if (task.Status.State is not (TaskState.Starting or TaskState.Running) || pass.Volumes.Of(task) is not [var first, ..] volumes)
+        if (task.Status.State is not (TaskState.Starting or TaskState.Running) || facts.Volumes.Of(task) is not [var first, ..] volumes)
         {
             return null;
         }
 
-        var group = VolumeGroup.Of(pass.Volumes, volumes);
-        var plan = new MovePlan(pass.Volumes, pass.Now);
+        var group = VolumeGroup.Of(facts.Volumes, volumes);
+        var plan = new MovePlan(facts.Volumes, facts.Now);
         if (
             first.NodeId != task.NodeId
             || !plan.IsInReach(group)
@@ -39,16 +39,16 @@ internal static class MoveGate
             return null;
         }
 
-        pass.WakeIn(Recheck);
+        facts.ExpireAt(facts.Now + Recheck);
         if (!group.IsMoving && volumes.FirstOrDefault(volume => volume.Failure is not null) is { } failed)
         {
-            return (UpdateObstacle.FailedMove, $"waiting, because {VolumeTexts.Failed(pass.Volumes, failed, failed.Failure!)}");
+            return (UpdateObstacle.FailedMove, $"waiting, because {VolumeTexts.Failed(facts.Volumes, failed, failed.Failure!)}");
         }
 
         return (UpdateObstacle.VolumeMove, $"waiting for volume {first.Name} to move");
     }
 
     /// <summary>A task that has not started goes back to the scheduler, which names the candidates. One that runs is kept.</summary>
-    private static bool WaitsInDoubt(ServicePass pass, SwarmTask task) =>
-        task.Status.State <= TaskState.Ready && pass.Volumes.Of(task).Any(volume => volume.Doubt != VolumeDoubt.None);
+    private static bool WaitsInDoubt(ServiceFacts facts, SwarmTask task) =>
+        task.Status.State <= TaskState.Ready && facts.Volumes.Of(task).Any(volume => volume.Doubt != VolumeDoubt.None);
 }

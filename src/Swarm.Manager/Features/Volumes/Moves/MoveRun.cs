@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
@@ -182,10 +183,20 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     {
         var map = new VolumeMap(view);
         var volumes = VolumesOf(view);
-        var users = volumes.SelectMany(map.UsersOf).ToList();
-        return !volumes.Exists(volume => map.MountersOf(volume.Name, volume.NodeId).Any(task => task.Status.State == TaskState.Running))
-            || users.TrueForAll(user => view.TasksOfService(user.ServiceId).All(task => task.Slot == user.Slot || !IsComingUp(map, task)));
+        var running = volumes
+            .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId))
+            .Where(task => task.Status.State == TaskState.Running)
+            .ToList();
+        var others = volumes
+            .SelectMany(map.UsersOf)
+            .SelectMany(user => view.TasksOfService(user.ServiceId).Where(task => task.Slot != user.Slot));
+        return running.Count == 0 || !(others.Any(task => IsComingUp(map, task)) || running.Exists(task => IsNeeded(view, task)));
     }
+
+    private static bool IsNeeded(StoreView view, SwarmTask task) =>
+        view.Services.Find(task.ServiceId) is { Job: null } service
+        && ServingTasks.IsLast(view, service, task, isLeaving: _ => false)
+        && !ServingTasks.StopTogether(view, service);
 
     /// <summary>A task whose own data must move first is not waited for, because it waits for this move.</summary>
     private bool IsComingUp(VolumeMap map, SwarmTask task) =>
