@@ -24,6 +24,7 @@ public sealed class LogReader(string path, string bundle)
         var ends = files.ConvertAll(file => RandomAccess.GetLength(file.Content));
         var skip = request.Tail is { } tail ? SkipTo(files, ends, tail) : (File: 0, Position: 0L);
         LogFileReader? current = null;
+        var reading = files.LastOrDefault();
         var (last, hasBegun) = (DateTimeOffset.MinValue, request.Since is null);
         try
         {
@@ -68,11 +69,11 @@ public sealed class LogReader(string path, string bundle)
                         }
                     }
 
-                    next = isRotated ? OpenAfter(identity, last) : null;
+                    next = isRotated ? OpenAfter(identity, reading, last) : null;
                     if (next is not null)
                     {
                         current?.Dispose();
-                        (current, identity) = (new LogFileReader(next.Content, 0), next.Identity);
+                        (current, identity, reading) = (new LogFileReader(next.Content, 0), next.Identity, next);
                     }
                 } while (next is not null);
             }
@@ -120,15 +121,21 @@ public sealed class LogReader(string path, string bundle)
     }
 
     /// <summary>
-    /// Returns the file that follows one that has been read to its end. That one may have been compressed or deleted;
-    /// then the timestamps determine where to continue.
+    /// Returns the file that follows one that has been read to its end. If that one has been compressed, it is known by the time of its
+    /// first line. Only if it has been deleted, the order of the timestamps determines where to continue.
     /// </summary>
     /// <param name="last">Timestamp of the last line that was read.</param>
     /// <returns><c>null</c> if there is no later file yet.</returns>
-    private LogFile? OpenAfter(FileIdentity? read, DateTimeOffset last)
+    private LogFile? OpenAfter(FileIdentity? read, LogFile? reading, DateTimeOffset last)
     {
         var (files, _) = OpenAll();
         var next = files.FindIndex(file => file.Identity == read) + 1;
+        if (next == 0 && reading is not null)
+        {
+            var first = FirstTimestamp(reading);
+            next = files.FindLastIndex(file => FirstTimestamp(file) == first) + 1;
+        }
+
         if (next == 0)
         {
             for (next = files.Count; next > 0 && FirstTimestamp(files[next - 1]) > last; next--) { }

@@ -20,21 +20,15 @@ public sealed class FollowedLogTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("/usr/bin/gzip")]
-    public async Task Slow_follower_gets_every_line_once_despite_rotations(string compressor)
+    public async Task Slow_follower_gets_every_line_once_despite_rotations_and_a_step_of_the_clock(string compressor)
     {
         using var shim = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         shim.Bind(new UnixDomainSocketEndPoint(Path.Combine(_folder, ShimLoop.SocketName)));
         shim.Listen();
         var compression = compressor.Length > 0 ? new LogCompression(compressor) : null;
         var path = Path.Combine(_folder, "c-json.log");
-        var log = new JsonFileLog(
-            path,
-            maximumSize: 1000,
-            maximumFiles: 100,
-            new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) },
-            [],
-            compression
-        );
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) };
+        var log = new JsonFileLog(path, maximumSize: 1000, maximumFiles: 100, time, [], compression);
         log.Open();
         Write(0);
 
@@ -45,6 +39,11 @@ public sealed class FollowedLogTests : IDisposable
         List<string> read = [Encoding.UTF8.GetString(lines.Current.Text.Span)];
         for (var i = 1; i < Lines; i++)
         {
+            if (i == Lines / 2)
+            {
+                time.AdjustTime(time.GetUtcNow().AddHours(-1));
+            }
+
             Write(i);
         }
 

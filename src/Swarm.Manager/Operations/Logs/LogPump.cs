@@ -23,6 +23,7 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
     private readonly Channel<LogBatch> _batches = Channel.CreateBounded<LogBatch>(
         new BoundedChannelOptions(MaxAhead) { SingleReader = true, SingleWriter = true }
     );
+    private readonly LogCursor _cursor = new();
     private ReadOnlyMemory<byte> _rest;
     private bool _isCaughtUp;
 
@@ -78,7 +79,7 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
             var isReported = false;
             while (true)
             {
-                var (failure, last) = await StreamAsync(request, cancellation);
+                var failure = await StreamAsync(request, cancellation);
                 if (!options.Follow || IsOver(failure))
                 {
                     Failure = IsRemoved(failure) ? null : failure?.Message;
@@ -91,7 +92,7 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
                 await _batches.Writer.WriteAsync(isNewFailure ? Notice(failure!) : new LogBatch { IsCaughtUp = true }, cancellation);
                 isReported |= isNewFailure;
                 await System.Threading.Tasks.Task.Delay(Retry, time, cancellation);
-                request = last is { } seen ? request with { Since = seen.AddTicks(1), Tail = null } : request;
+                request = _cursor.Resume(request);
             }
         }
         finally
@@ -111,28 +112,23 @@ internal sealed class LogPump(SwarmTask task, TaskLogOptions options, IObjectSto
         return true;
     }
 
-    /// <returns>
-    /// The error that interrupted the stream, or <c>null</c> if it ended normally, and the time of the last received
-    /// line, if any.
-    /// </returns>
-    private async Task<(RpcFault? Failure, DateTimeOffset? Last)> StreamAsync(TaskLogRequest request, CancellationToken cancellation)
+    /// <returns>The error that interrupted the stream, or <c>null</c> if it ended normally.</returns>
+    private async Task<RpcFault?> StreamAsync(TaskLogRequest request, CancellationToken cancellation)
     {
-        DateTimeOffset? last = null;
         try
         {
             var address = AddressOf(store.View.Nodes.Find(task.NodeId));
             await foreach (var batch in client.LogsAsync(address, task.NodeId, request, cancellation))
             {
-                last = batch.LastTime ?? last;
                 Attributes = batch.Attributes ?? Attributes;
-                await _batches.Writer.WriteAsync(batch, cancellation);
+                await _batches.Writer.WriteAsync(options.Follow ? _cursor.Advance(batch) : batch, cancellation);
             }
 
-            return (null, last);
+            return null;
         }
         catch (RpcFault fault)
         {
-            return (fault, last);
+            return fault;
         }
     }
 

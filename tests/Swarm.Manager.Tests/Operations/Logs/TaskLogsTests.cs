@@ -96,8 +96,11 @@ public sealed class TaskLogsTests : IDisposable
         Assert.Equal("of the new one", await NextAsync(lines));
     }
 
-    [Fact]
-    public async Task Following_reconnects_to_a_node_and_continues_after_the_last_line()
+    [Theory]
+    [InlineData(8)]
+    [InlineData(7)]
+    [InlineData(2)]
+    public async Task Following_reconnects_to_a_node_and_continues_after_the_last_line(int secondOfNext)
     {
         var requests = new List<TaskLogRequest>();
         _nodes.Logs = (node, request, cancellation) =>
@@ -110,13 +113,13 @@ public sealed class TaskLogsTests : IDisposable
             requests.Add(request);
             return requests.Count < 3
                 ? ThenBroken(requests.Count == 1 ? Batch(true, (7, "before")) : Batch(true))
-                : ThenSilent(Batch(true, (8, "after")), cancellation);
+                : ThenSilent(Batch(true, (7, "before"), (secondOfNext, "after")), cancellation);
         };
         await using var lines = Follow().GetAsyncEnumerator(_limit.Token);
         Assert.Equal("before", await NextAsync(lines));
         Assert.Equal("warning: node b is not available: lines may be missing or late\n", await NextAsync(lines));
         Assert.Equal("after", await NextInTimeAsync(lines));
-        Assert.All(requests.Skip(1), request => Assert.Equal((At(7).AddTicks(1), null), (request.Since!.Value, request.Tail)));
+        Assert.All(requests.Skip(1), request => Assert.Equal((At(7), null), (request.Since!.Value, request.Tail)));
     }
 
     [Fact]
