@@ -11,6 +11,9 @@ internal enum PartOf
     /// <summary>It describes a task. A change makes a revision, and a rollback restores it.</summary>
     Release,
 
+    /// <summary>A deployment has noted it about the release. A rollback restores it, but it can change with the replicas alone.</summary>
+    ReleaseNotes,
+
     /// <summary>It describes how the service is operated. A change applies at once, and outlasts the rollback of other changes.</summary>
     Settings,
 }
@@ -22,7 +25,7 @@ internal static class SpecParts
     internal static readonly ILookup<PartOf, string> Labels = new (PartOf Part, string Names)[]
     {
         (PartOf.Release, "swarm.http.port swarm.http.scheme swarm.http.strip-prefix"),
-        (PartOf.Release, "com.docker.stack.image swarm.stack.kinds swarm.stack.node swarm.stack.spec swarm.stack.volumes"),
+        (PartOf.ReleaseNotes, "com.docker.stack.image swarm.stack.kinds swarm.stack.node swarm.stack.spec swarm.stack.volumes"),
         (PartOf.Settings, "swarm.http swarm.http.redirect swarm.http.share swarm.http.share-key swarm.http.sticky swarm.http.unavailable"),
         (PartOf.Settings, "swarm.cron swarm.cron.deadline swarm.cron.history swarm.cron.overlap swarm.cron.timeout swarm.cron.timezone"),
         (PartOf.Settings, "swarm.scale swarm.scale.calm swarm.scale.cpu swarm.scale.memory swarm.scale.requests"),
@@ -112,10 +115,9 @@ internal static class SpecParts
 
     private static SpecPart Label(string name, bool areSites)
     {
-        var describesTasks =
-            Labels[PartOf.Release].Contains(name) && (areSites || !name.StartsWith(SiteLabels.Name, StringComparison.Ordinal));
+        var listed = Labels.FirstOrDefault(names => names.Contains(name))?.Key ?? PartOf.Settings;
         var label = Setting(SpecChanges.Labels, name, spec => spec.Annotations.Labels.GetValueOrDefault(name), Set);
-        return describesTasks ? label with { Of = PartOf.Release } : label;
+        return listed == PartOf.Release && !areSites ? label : label with { Of = listed };
 
         ServiceSpec Set(ServiceSpec spec, string? value)
         {

@@ -59,6 +59,15 @@ public sealed class SpecPartsTests
     }
 
     [Fact]
+    public void The_notes_of_a_deployment_make_no_revision_and_stay_with_their_release()
+    {
+        var noted = Site with { Annotations = new() { Labels = Site.Annotations.Labels.Add("swarm.stack.kinds", "other") } };
+
+        Assert.False(SpecChanges.MakeRevision(Site, noted));
+        Assert.Same(Site, SpecParts.Carry(Site, noted, onto: Site));
+    }
+
+    [Fact]
     public void A_dry_run_names_each_label_and_port_and_no_value()
     {
         var other = Site with
