@@ -64,7 +64,7 @@ public sealed class OutcomeTests : AlertTest
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Canaries_are_announced_if_nobody_has_started_them(bool isAutomatic)
+    public void Only_the_canaries_of_an_automatic_update_raise_an_alert(bool isAutomatic)
     {
         Deploy(Operator.WithLabel(Web, "swarm.update.canary", "1") with { Replicas = 2 });
         UpdateTo(Next);

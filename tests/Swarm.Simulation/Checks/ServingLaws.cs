@@ -7,7 +7,7 @@ namespace Swarm.Simulation.Checks;
 /// <summary>
 /// Law 13: the cluster stops a serving task only if a user asked for it, its successor serves, or the budget of an update or a drain
 /// allows it. The task then says why. Law 20: no such stop leaves a service without a task that serves, except at a deadline, or because
-/// the service has no more slots than its stop-first parallelism.
+/// the parallelism of a stop-first service covers all its slots.
 /// </summary>
 internal sealed class ServingLaws(SimulatedCluster world)
 {
