@@ -49,6 +49,11 @@ public interface ITaskExecutor
     /// </exception>
     Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation);
 
+    /// <summary>Like the other overload, but a container that began with empty data may be unhealthy for a while.</summary>
+    /// <param name="spared">Is called with the reason when it is.</param>
+    Task BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, cancellation);
+
     /// <summary>
     /// Completes when the container has exited, immediately if it already has. Also completes when it has become unhealthy. The result
     /// then has that obstacle, and the caller stops the container.

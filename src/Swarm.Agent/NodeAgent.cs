@@ -81,6 +81,9 @@ public sealed partial class NodeAgent(
     /// <summary>Returns the names for <see cref="Node.LocalVolumes"/>, as the same instance while they stay the same.</summary>
     internal Func<ImmutableArray<string>?> LocalVolumes { get; init; } = () => null;
 
+    /// <summary>Returns <see cref="HeartbeatRequest.Writes"/>, as the same instance while they stay the same.</summary>
+    internal Func<ImmutableArray<Rpc.Volumes.VolumeWrite>> VolumeWrites { get; init; } = () => [];
+
     internal bool HasSession => _contact.AloneFor is null;
 
     /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
@@ -336,19 +339,21 @@ public sealed partial class NodeAgent(
         var roundTrip = TimeSpan.MaxValue;
         var volumes = new VolumeAnswers(ListVolumes);
         ImmutableArray<string>? sentVolumes = null;
+        ImmutableArray<Rpc.Volumes.VolumeWrite> sentWrites = [];
         while (true)
         {
             using var timeoutSource = new CancellationTokenSource(timeout, time);
             using var call = CancellationTokenSource.CreateLinkedTokenSource(session, timeoutSource.Token);
             HeartbeatResponse response;
             var tls = Tls?.Current;
-            var (conditions, local) = (Conditions.Current, LocalVolumes());
+            var (conditions, local, writes) = (Conditions.Current, LocalVolumes(), VolumeWrites());
             var request = new HeartbeatRequest
             {
                 SessionId = sessionId,
                 Tls = ReferenceEquals(tls, reported) ? null : tls,
                 Conditions = conditions.SequenceEqual(known) ? null : conditions,
                 LocalVolumes = local == sentVolumes ? null : local,
+                Writes = writes == sentWrites ? [] : writes,
 
                 // Such tasks are conditions, so the others need not be searched at every heartbeat.
                 UnknownBinds = conditions.Any(one => one.Topic == TaskWorker.UnknownTopic) ? [.. _tasks!.UnknownBinds] : [],
@@ -358,7 +363,7 @@ public sealed partial class NodeAgent(
             {
                 response = await client.HeartbeatAsync(volumes.AddTo(request), call.Token);
                 volumes.Take(response, session);
-                (reported, known, sentVolumes) = (tls, conditions, local);
+                (reported, known, sentVolumes, sentWrites) = (tls, conditions, local, writes);
             }
             catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested && !session.IsCancellationRequested)
             {

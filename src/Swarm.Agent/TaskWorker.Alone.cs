@@ -39,8 +39,8 @@ internal sealed partial class TaskWorker
     }
 
     /// <summary>
-    /// A leader that this node does not reach may have replaced the task. So a job must not run again, nor a task with a volume of its
-    /// own, nor one that ended with its machine.
+    /// A leader that this node does not reach may have replaced the task. So a job must not run again, nor a task with a named volume of
+    /// its own, nor one that ended with its machine.
     /// </summary>
     private bool TryCountRestart(TaskExit exit)
     {
@@ -51,7 +51,8 @@ internal sealed partial class TaskWorker
             || _isUnknown
             || policy.Delay > MaxDelay
             || exit.IsExitUnknown
-            || _task is not { JobIteration: null, ExclusiveVolumes.IsEmpty: true }
+            || _task.JobIteration is not null
+            || _task.ExclusiveVolumes.Except(KeptVolumes.Parse(_task.InheritedVolumes).Select(volume => volume.Name)).Any()
         )
         {
             return false;

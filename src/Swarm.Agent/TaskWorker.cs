@@ -255,11 +255,17 @@ internal sealed partial class TaskWorker
     /// <summary>An adopted container is checked too. Managers that already know it as running ignore the earlier state.</summary>
     private async Task BecomeHealthyAsync(ContainerStatus? container, CancellationToken cancellation)
     {
-        var healthy = _context.Executor.BecomeHealthyAsync(_task, cancellation);
+        var spared = new TaskCompletionSource<string>();
+        var healthy = _context.Executor.BecomeHealthyAsync(_task, reason => spared.TrySetResult(reason), cancellation);
         if (!healthy.IsCompletedSuccessfully)
         {
             // Users look into this container to learn why it is not healthy.
             Report(TaskState.Starting, "starting", container: container);
+        }
+
+        if (await System.Threading.Tasks.Task.WhenAny(healthy, spared.Task) != healthy)
+        {
+            Report(TaskState.Starting, "starting", await spared.Task, obstacle: TaskObstacle.FirstStart);
         }
 
         await healthy;

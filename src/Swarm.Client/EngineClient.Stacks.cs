@@ -28,6 +28,25 @@ public sealed partial class EngineClient
     internal Task<SecretSpec> SendStackFilesAsync(byte[] archive, CancellationToken cancellation) =>
         CallAsync(HttpMethod.Post, "/swarm/stack/files", new ByteArrayContent(archive), SwarmJson.Default.SecretSpec, cancellation);
 
+    /// <summary>Sends the data of a project's path to its volume, and returns when tasks would get it.</summary>
+    internal Task FillVolumeAsync(string volume, string node, QueryString options, HttpContent tree, CancellationToken cancellation) =>
+        PerformAsync(HttpMethod.Post, VolumeAction(volume, "fill", node, options), tree, cancellation);
+
+    /// <summary>Removes a volume from its nodes. Returns <c>null</c> if none is known, or if the engine cannot say.</summary>
+    internal async Task<VolumeRemoved?> RemoveClusterVolumeAsync(string volume, QueryString options, CancellationToken cancellation)
+    {
+        try
+        {
+            var path = $"/swarm/volumes/{ApiPath.Segment(volume)}{options}";
+            return await CallAsync(HttpMethod.Delete, path, null, StackJson.Default.VolumeRemoved, cancellation);
+        }
+        catch (EngineClientException e)
+            when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Forbidden)
+        {
+            return null;
+        }
+    }
+
     private async Task<T?> TryPostAsync<T>(string path, HttpContent body, JsonTypeInfo<T> answer, CancellationToken cancellation)
         where T : class
     {

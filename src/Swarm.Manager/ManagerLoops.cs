@@ -103,7 +103,7 @@ public sealed partial class ManagerLoops(
             term.RunAsync(new AllocationLoop(random)),
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new BindHomeLoop()),
-            term.RunAsync(new AnonymousHomeLoop()),
+            term.RunAsync(new Volumes.AnonymousVolumeLoop()),
             term.RunAsync(new ReapingLoop()),
             term.RunAsync(new KeyRotationLoop()),
             dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),

@@ -2,7 +2,7 @@ using MessagePack;
 
 namespace Swarm.Model;
 
-/// <summary>The anonymous volumes that a node has for one slot of a service. The slot's next task gets them if it runs there.</summary>
+/// <summary>The anonymous volumes that a node has for one slot of a service, as an older leader has recorded them.</summary>
 [MessagePackObject]
 public sealed record KeptVolumes : VersionedRecord
 {
@@ -16,7 +16,7 @@ public sealed record KeptVolumes : VersionedRecord
     [Key(2)]
     public string Mounts { get; init; } = "";
 
-    /// <summary>The named volumes that the slot's last task had to itself, one in each line. If they move, the slot follows.</summary>
+    /// <summary>The named volumes that the slot's last task had to itself, one in each line.</summary>
     [Key(3)]
     public string Beside { get; init; } = "";
 

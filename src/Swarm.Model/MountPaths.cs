@@ -22,6 +22,9 @@ internal static class MountPaths
     internal static bool Contains(string outer, string inner) =>
         (inner + "/").StartsWith(outer.TrimEnd('/') + "/", StringComparison.Ordinal);
 
+    /// <summary>Returns whether a path is Docker's socket, or its directory.</summary>
+    internal static bool HasDockerSocket(string? path) => Path.GetFileName(path) == "docker.sock" || path is "/var/run" or "/run";
+
     /// <summary>Returns whether a path belongs to the machine, and so has no data of a service.</summary>
     internal static bool IsOfSystem(string path) =>
         path == "/" || path.EndsWith(".sock", StringComparison.Ordinal) || Folders.Any(folder => Contains(folder, path));

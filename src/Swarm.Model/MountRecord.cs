@@ -10,8 +10,8 @@ internal enum SourceKind
 }
 
 /// <summary>
-/// What a deployment has decided for one mount. The label <see cref="ProjectLabels.Kinds"/> has an entry SOURCE:TARGET:KIND:HOME for each,
-/// separated by commas. The fields are percent-encoded.
+/// What a deployment has decided for one mount. The label <see cref="ProjectLabels.Kinds"/> has an entry SOURCE:TARGET:KIND:HOME[:NODE]
+/// for each, separated by commas. The fields are percent-encoded.
 /// </summary>
 /// <param name="Source">A path relative to the project, an absolute path on nodes, or the name of a volume.</param>
 /// <param name="Home">The volume or the path that the task mounts. It is empty for a copy.</param>
@@ -22,8 +22,16 @@ internal sealed record MountRecord(string Source, string Target, SourceKind Kind
         "tasks have written to another version of it. Add :files to its mount to get the project's files, "
         + "or :data to keep what is there, and deploy the stack again";
 
+    /// <summary>For a path on nodes: the host name of the only node on which the deployment has found files there.</summary>
+    internal string? Node { get; init; }
+
     internal static string Format(IEnumerable<MountRecord> records) =>
-        string.Join(',', records.Select(one => $"{Escape(one.Source)}:{Escape(one.Target)}:{NameOf(one.Kind)}:{Escape(one.Home)}"));
+        string.Join(
+            ',',
+            from record in records
+            let fields = new[] { record.Source, record.Target, NameOf(record.Kind), record.Home, record.Node }
+            select string.Join(':', fields.OfType<string>().Select(Escape))
+        );
 
     /// <summary>Leaves out entries that it cannot read, because anyone can set a label.</summary>
     internal static IEnumerable<MountRecord> Parse(string? label)
@@ -36,7 +44,7 @@ internal sealed record MountRecord(string Source, string Target, SourceKind Kind
                 && Enum.TryParse<SourceKind>(name, ignoreCase: true, out var kind)
             )
             {
-                yield return new MountRecord(source, target, kind, home);
+                yield return new MountRecord(source, target, kind, home) { Node = fields.ElementAtOrDefault(4) };
             }
         }
     }

@@ -84,7 +84,7 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(12)]
     public ImmutableArray<string> SharedBinds { get; init; } = [];
 
-    /// <summary>The anonymous volumes on this node that outlive their tasks.</summary>
+    /// <summary>Only older leaders write this. The entries become <see cref="ServiceVolume.Anonymous"/>.</summary>
     [Key(13)]
     public ImmutableArray<KeptVolumes> KeptVolumes { get; init; } = [];
 
@@ -182,6 +182,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether its version knows the store's time. Older managers store the time of day.</summary>
     [Key(18)]
     public bool HasStoreTime { get; init; }
+
+    /// <summary>Whether the node reports <see cref="VolumeWrites"/>, takes the data of projects as a stream, and removes volumes.</summary>
+    [Key(19)]
+    public bool ReportsWrites { get; init; }
 }
 
 [MessagePackObject]

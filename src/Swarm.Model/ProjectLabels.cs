@@ -40,11 +40,16 @@ internal static class ProjectLabels
     internal static bool AreIn(TaskSpec spec) => spec.Container.Labels.ContainsKey(Mounts) || spec.Container.Labels.ContainsKey(Ports);
 
     /// <summary>Returns the addresses of a host port. The empty one stands for all.</summary>
-    internal static IEnumerable<string> AddressesOf(ContainerSpec container, PortConfig port)
+    internal static IEnumerable<string> AddressesOf(ContainerSpec container, PortConfig port) =>
+        AddressesOf(container.Labels.GetValueOrDefault(Ports), $"{port.TargetPort}/{port.Protocol}");
+
+    /// <param name="label">The value of <see cref="Ports"/>.</param>
+    /// <param name="port">TARGET/PROTOCOL.</param>
+    internal static IEnumerable<string> AddressesOf(string? label, string port)
     {
-        var key = $"{port.TargetPort}/{port.Protocol}=";
-        var entries = container.Labels.GetValueOrDefault(Ports, "").Split(',');
-        return entries
+        var key = $"{port}=";
+        return (label ?? "")
+            .Split(',')
             .Where(entry => entry.StartsWith(key, StringComparison.OrdinalIgnoreCase))
             .Select(entry => entry[key.Length..])
             .DefaultIfEmpty("");

@@ -78,6 +78,13 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
     [Key(18)]
     public VolumeBackup? Backup { get; init; }
 
+    /// <summary>Set if a slot keeps the volume although no spec names it.</summary>
+    [Key(19)]
+    public AnonymousMount? Anonymous { get; init; }
+
+    [Key(20)]
+    public VolumeWrites Writes { get; init; }
+
     /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
     [IgnoreMember]
     internal VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;
@@ -99,6 +106,30 @@ public sealed record VolumeUser : VersionedRecord
 
     [Key(1)]
     public ulong Slot { get; init; }
+}
+
+/// <summary>Where the tasks of a slot get an anonymous volume. A service that is created again has another id, and starts anew.</summary>
+[MessagePackObject]
+public sealed record AnonymousMount : VersionedRecord
+{
+    [Key(0)]
+    public string ServiceId { get; init; } = "";
+
+    [Key(1)]
+    public ulong Slot { get; init; }
+
+    [Key(2)]
+    public string Target { get; init; } = "";
+}
+
+/// <summary>What the volume's node has reported. Only anonymous volumes and those of undeclared sources are watched.</summary>
+public enum VolumeWrites : byte
+{
+    Unknown = 0,
+
+    /// <summary>It has no files, or only those that a deployment has sent.</summary>
+    None = 1,
+    Seen = 2,
 }
 
 public enum VolumeMoveCause : byte
@@ -186,4 +217,8 @@ public sealed record OtherVolumeCopy : VersionedRecord
     /// <summary>When a file was last written, if the copy has been measured. It is shown, and decides nothing.</summary>
     [Key(7)]
     public DateTimeOffset? ModifiedAt { get; init; }
+
+    /// <summary>Whether this was the data when its node was lost, and the service has started elsewhere without it.</summary>
+    [Key(8)]
+    public bool IsLeftBehind { get; init; }
 }

@@ -148,7 +148,7 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(27)]
     public RunOrigin? Run { get; init; }
 
-    /// <summary>The anonymous volumes of its predecessors on its node, like <see cref="KeptVolumes.Mounts"/>.</summary>
+    /// <summary>The anonymous volumes of its slot, like <see cref="KeptVolumes.Mounts"/>.</summary>
     [Key(28)]
     public string InheritedVolumes { get; init; } = "";
 

@@ -56,4 +56,7 @@ public enum TaskObstacle : byte
 
     /// <summary>Its node lacks the image, and is part of a lab that is offline.</summary>
     Offline = 17,
+
+    /// <summary>It fails its health check, but is not stopped, because it began with empty data and has never been healthy.</summary>
+    FirstStart = 18,
 }

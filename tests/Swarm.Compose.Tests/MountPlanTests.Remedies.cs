@@ -9,6 +9,7 @@ public sealed partial class MountPlanTests
 {
     private const string Copy = "sent ./conf /t";
     private const string Filled = "volume shop_dir_conf /t, sent ./conf /t";
+    private const string Streamed = "volume shop_dir_conf /t, streamed ./conf";
 
     private string Remarks =>
         string.Join(
@@ -17,7 +18,7 @@ public sealed partial class MountPlanTests
         );
 
     [Theory]
-    [InlineData("use one replica", "./conf:/t:data", 1, Filled)]
+    [InlineData("use one replica", "./conf:/t:data", 1, Streamed)]
     [InlineData("a volume on a file server", "server:/t", 2, "volume shop_server /t")]
     [InlineData("- ./conf:/t:files", "./conf:/t:files", 2, Copy)]
     public void Replicas_with_data_have_a_choice(string remedy, string volumes, int replicas, string expected)
@@ -96,8 +97,8 @@ public sealed partial class MountPlanTests
     }
 
     [Theory]
-    [InlineData("./conf/a:/u:ro,data", "volume shop_dir_conf /t, volume shop_dir_conf/a /u, sent ./conf /t, sent ./conf /u")]
-    [InlineData("./conf/a:/u:ro,files", Filled + ", sent ./conf/a /u")]
+    [InlineData("./conf/a:/u:ro,data", "volume shop_dir_conf /t, volume shop_dir_conf/a /u, streamed ./conf")]
+    [InlineData("./conf/a:/u:ro,files", "volume shop_dir_conf /t, sent ./conf/a /u, streamed ./conf")]
     public void Source_inside_data_takes_either_line(string line, string expected)
     {
         Refuses("./conf:/t:data, ./conf/a:/u:ro", $"- {line} ");
@@ -126,7 +127,7 @@ public sealed partial class MountPlanTests
     }
 
     [Theory]
-    [InlineData("./conf:/t:data", Filled)]
+    [InlineData("./conf:/t:data", "volume shop_dir_conf /t")]
     [InlineData("./conf:/t:node", "bind $ROOT/conf /t")]
     public void Recorded_kind_can_be_confirmed(string line, string expected)
     {

@@ -15,11 +15,12 @@ public sealed partial class MountPlanTests : IDisposable
     private readonly List<SentArchive> _archives = [];
     private DeployOptions _options = new(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
     private ProjectPlan _plan = null!;
-    private StackRecords _records = new([], [], [], [], ["m1", "w1"], [], WaitsForVolumes: true);
+    private StackRecords _records = new([], [], [], [], ["m1", "w1"], [], WaitsForVolumes: true) { TakesData = true };
     private bool _isOlderEngine;
     private bool _isWritten = true;
     private bool _isSilent;
     private string[] _onFirstNode = [];
+    private string[] _onSecondNode = [];
 
     public void Dispose() => _files.Dispose();
 
@@ -27,7 +28,7 @@ public sealed partial class MountPlanTests : IDisposable
     [InlineData("./app.conf:/t", 1, "volume shop_file_app.conf/app.conf /t, sent ./app.conf /t")]
     [InlineData("./app.conf:/t:files", 1, "sent ./app.conf /t")]
     [InlineData("{type: bind, source: ./conf, target: /t, x-swarm: files}", 1, "sent ./conf /t")]
-    [InlineData("'./conf:/t:ro,data'", 1, "volume shop_dir_conf /t, sent ./conf /t")]
+    [InlineData("'./conf:/t:ro,data'", 1, "volume shop_dir_conf /t, streamed ./conf")]
     [InlineData("./conf:/t:node", 1, "bind $ROOT/conf /t")]
     [InlineData("./conf:/t, ./conf/db:/t/db", 1, "volume shop_dir_conf /t, volume shop_dir_conf_db /t/db, sent ./conf /t")]
     [InlineData("./conf:/t, ./conf/a:/u:ro", 1, "volume shop_dir_conf /t, volume shop_dir_conf/a /u, sent ./conf /t, sent ./conf /u")]
@@ -204,6 +205,93 @@ public sealed partial class MountPlanTests : IDisposable
         Assert.Equal(expected is null, _warnings.Exists(warning => warning.Contains("--node m1 moves them", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("{}", null)]
+    [InlineData("{replicas: 1}", null)]
+    [InlineData("{mode: replicated}", null)]
+    [InlineData("{placement: {constraints: [node.role==worker]}}", null)]
+    [InlineData("{resources: {limits: {memory: 1g}}}", "m1")]
+    [InlineData("{restart_policy: {delay: 1s}, labels: [a=b]}", "m1")]
+    public void Only_placement_says_that_a_service_was_written_for_a_cluster(string deploy, string? expected)
+    {
+        Plan("/var/run/docker.sock:/s", others: $", b: {{image: b, deploy: {deploy} }}");
+        Assert.Equal(expected, _plan.Stack.Services[1].Records.GetValueOrDefault("swarm.stack.node"));
+    }
+
+    [Fact]
+    public void Global_service_is_no_reason_for_one_machine()
+    {
+        Plan("", others: ", b: {image: b, volumes: ['/var/run:/var/run'], deploy: {mode: global} }");
+        Assert.All(_plan.Stack.Services, service => Assert.DoesNotContain("swarm.stack.node", service.Records.Keys));
+    }
+
+    [Fact]
+    public void Service_that_was_free_keeps_its_node_until_the_user_names_one()
+    {
+        const string socket = "/var/run/docker.sock:/s",
+            limited = ", b: {image: b, deploy: {resources: {limits: {memory: 1g}}} }";
+        Deploy(socket);
+        _deployed.Add(_deployed[0] with { Name = "shop_b", Labels = null });
+        _records = _records with { Placed = [new("shop_a", "m1"), new("shop_b", "w1")] };
+        Plan(socket, others: limited);
+        Assert.DoesNotContain("swarm.stack.node", _plan.Stack.Services[1].Records.Keys);
+        Assert.Contains("shop_b stays where it is: --node m1 moves it", Remarks, StringComparison.Ordinal);
+
+        _options = _options with { Node = "m1" };
+        Plan(socket, others: limited);
+        Assert.Equal("m1", _plan.Stack.Services[1].Records["swarm.stack.node"]);
+    }
+
+    [Fact]
+    public void Services_that_share_a_volume_are_named_with_the_line_that_parts_them()
+    {
+        const string other = ", b: {image: b, volumes: ['./app.conf:/u']}";
+        Plan("./app.conf:/t", others: other);
+        Assert.Equal(
+            "Services a, b run on one node, because they share ./app.conf. If they only read it, write ./app.conf:/t:files",
+            Assert.Single(_plan.Places)
+        );
+        Plan("./app.conf:/t:files", others: other);
+        Assert.Empty(_plan.Places);
+    }
+
+    [Fact]
+    public void New_path_leads_to_the_only_node_with_files_until_another_has_some()
+    {
+        _onSecondNode = ["/srv/db"];
+        Deploy("/srv/db:/t:ro");
+        Assert.Equal(("/srv/db:/t:node:/srv/db:w1", ""), (_deployed[0].Label("swarm.stack.kinds"), Remarks));
+
+        _onFirstNode = ["/srv/db"];
+        Deploy("/srv/db:/t:ro");
+        Assert.Equal("/srv/db:/t:node:/srv/db", _deployed[0].Label("swarm.stack.kinds"));
+
+        _onFirstNode = [];
+        Deploy("/srv/db:/t:ro");
+        Assert.Equal("/srv/db:/t:node:/srv/db", _deployed[0].Label("swarm.stack.kinds"));
+    }
+
+    [Fact]
+    public void Reader_of_a_path_that_another_stack_writes_must_choose()
+    {
+        _records = _records with { Foreign = [new("./conf", "other_tls", "other_acme")] };
+        Refuses("./conf:/t:ro", "writes its ./conf to volume other_tls. To see those files, mount that as an external volume");
+        Accepts("'./conf:/t:ro,files'", Copy);
+    }
+
+    [Fact]
+    public void Older_nodes_get_data_in_an_archive_with_a_warning()
+    {
+        _records = _records with { TakesData = false };
+        Assert.Equal(Filled, Plan("./conf:/t:data"));
+        Assert.Contains("is sent without its times and .git", Remarks, StringComparison.Ordinal);
+
+        // Such a stack keeps its archive, and so its tasks.
+        DeployAndRun("./conf:/t:data", isWritten: false);
+        _records = _records with { TakesData = true };
+        Accepts("./conf:/t:data", Filled);
+    }
+
     [Fact]
     public void Missing_or_large_source_can_keep_its_volume_or_come_from_the_nodes()
     {
@@ -217,6 +305,7 @@ public sealed partial class MountPlanTests : IDisposable
         Assert.StartsWith("volume shop_dir_conf /t", Plan("./conf:/t:data"), StringComparison.Ordinal);
 
         _onFirstNode = [];
+        Assert.Equal(Streamed, Plan("./conf:/t:data"));
         Assert.Contains("write ./conf:/t:node", Files.ErrorOf(() => Plan("./conf:/t")), StringComparison.Ordinal);
         Assert.Equal("bind $ROOT/conf /t", Plan("./conf:/t:node"));
     }
@@ -252,7 +341,7 @@ public sealed partial class MountPlanTests : IDisposable
         var shown = _isSilent ? [] : _onFirstNode;
         ContentAnswer[] contents = [.. shown.Select(source => new ContentAnswer(source, _isWritten, IsEmpty: false, "./conf"))];
         var survey = new StackPaths(
-            [new("m1", !_isSilent, shown, _isWritten ? shown : [], [], contents), new("w1", true, [], [], [])],
+            [new("m1", !_isSilent, shown, _isWritten ? shown : [], [], contents), new("w1", true, _onSecondNode, _onSecondNode, [])],
             _onFirstNode,
             []
         );
@@ -271,6 +360,7 @@ public sealed partial class MountPlanTests : IDisposable
         var spec = _plan.Stack.Services[0].Spec;
         var mounts = spec.Mounts().Select(mount => $"{mount.Type} {Path.Join(mount.Source, mount.VolumeOptions?.Subpath)} {mount.Target}");
         var secrets = spec.Secrets().Select(secret => $"sent {secret.SecretName} {secret.File!.Name}");
-        return string.Join(", ", mounts.Concat(secrets)).Replace(_files.Root, "$ROOT", StringComparison.Ordinal);
+        var uploads = _plan.Uploads.Select(upload => $"streamed {upload.Source}");
+        return string.Join(", ", mounts.Concat(secrets).Concat(uploads)).Replace(_files.Root, "$ROOT", StringComparison.Ordinal);
     }
 }

@@ -94,6 +94,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("rollbacks.snapshot"))), GoldenRollbacks.All);
 
     [Fact]
+    public void Records_of_the_first_reported_writes_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("writes.snapshot"))), GoldenWrites.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

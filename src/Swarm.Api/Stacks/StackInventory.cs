@@ -2,7 +2,6 @@ using Swarm.Api.Services;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Requests;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
@@ -41,8 +40,20 @@ internal sealed class StackInventory(StoreView view, string stack)
             [.. open.Select(node => NameOf(node.Id))],
             [.. view.Nodes.Where(node => node.Description is { KnowsKinds: false, Hostname.Length: > 0 }).Select(node => NameOf(node.Id))],
             view.Cluster?.WaitsForVolumes == true
-        );
+        )
+        {
+            TakesData = view.Nodes.Where(NodeHealth.TakesTasks).All(node => node.Description.ReportsWrites),
+            Foreign = [.. ForeignSources()],
+        };
     }
+
+    private IEnumerable<Wire.ForeignSource> ForeignSources() =>
+        from service in view.Services.In(DataInventory.WithVolumes)
+        where IsDeployed(service) && !IsInStack(service)
+        from mount in service.Spec.Task.Container.Mounts
+        let path = mount.VolumeLabels.GetValueOrDefault(ProjectLabels.Path, "")
+        where !mount.ReadOnly && path.StartsWith("../", StringComparison.Ordinal)
+        select new Wire.ForeignSource(path, mount.Source, service.Spec.Annotations.Name);
 
     private static Service ServiceOf(RemovedService removed) =>
         new()
@@ -72,9 +83,9 @@ internal sealed class StackInventory(StoreView view, string stack)
     }
 
     private IEnumerable<Wire.AnonymousVolume> AnonymousOf(Service service) =>
-        from volume in KeptVolumes.Parse(AnonymousHome.Find(view, service)?.Volumes.Mounts)
+        from volume in AnonymousVolumes.Of(_data.Map, service)
         where service.Spec is { Mode: ServiceMode.Replicated, Replicas: <= 1 }
-        select new Wire.AnonymousVolume(service.Spec.Annotations.Name, TerminalText.Printable(volume.Target), volume.Name);
+        select new Wire.AnonymousVolume(service.Spec.Annotations.Name, TerminalText.Printable(volume.Mount.Target), volume.Name);
 
     private string NameOf(string nodeId) => TerminalText.Printable(_data.Map.NameOfNode(nodeId));
 }

@@ -9,6 +9,7 @@ using Swarm.Engine;
 using Swarm.Manager.Control;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Store;
 
 namespace Swarm.Api.Stacks;
@@ -41,7 +42,10 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
             await TryAsync("service", steps.Services, service => service.Name, DeployAsync);
         }
 
-        return _check;
+        return _check with
+        {
+            Nodes = VolumeControl.NodesFor(copy.Store.View, (steps.Filled ?? []).OfType<string>()),
+        };
     }
 
     private Task<string> CreateAsync(NetworkCreateRequest network)

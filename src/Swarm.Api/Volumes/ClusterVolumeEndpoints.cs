@@ -20,6 +20,8 @@ internal static class ClusterVolumeEndpoints
     {
         routes.MapGet("/swarm/volumes", context => ListAsync(context, access));
         routes.MapGet("/swarm/volumes/{name}", context => InspectAsync(context, access));
+        routes.MapDelete("/swarm/volumes/{name}", context => RemoveAsync(context, access));
+        routes.MapPost("/swarm/volumes/{name}/fill", context => WithBodyAsync(context, () => FillAsync(context, access)));
         routes.MapPost("/swarm/volumes/{name}/move", context =>
             BeginAsync(context, access.Tasks.Volumes.MoveAsync(NameOf(context), NodeOf(context), context.RequestAborted))
         );
@@ -110,19 +112,62 @@ internal static class ClusterVolumeEndpoints
         }
 
         var how = new Replacement(VolumeArchiveEndpoints.DataIdOf(context), context.QueryString("joins"), context.QueryParsedBool("hold"));
-        try
-        {
-            await BeginAsync(
+        await WithBodyAsync(context, () =>
+            BeginAsync(
                 context,
                 access.Tasks.Volumes.ReplaceAsync(NameOf(context), context.QueryString("node"), archive, how, context.RequestAborted)
-            );
-        }
-        catch (Manager.Requests.ControlException) when (archive is not null)
+            )
+        );
+    }
+
+    private static async Task FillAsync(HttpContext context, ManagerAccess access)
+    {
+        await access.Tasks.Volumes.FillAsync(
+            NameOf(context),
+            (context.QueryString("stack"), context.QueryString("path")),
+            NodeOf(context),
+            context.QueryParsedBool("replace"),
+            context.Request.Body,
+            context.RequestAborted
+        );
+        await context.SendEmptyAsync();
+    }
+
+    /// <summary>Reads the whole body before a refusal, because a client that still sends would only see a broken connection.</summary>
+    private static async Task WithBodyAsync(HttpContext context, Func<Task> answer)
+    {
+        try
         {
-            // A client that is still sending would only see a broken connection.
-            await archive.CopyToAsync(Stream.Null, context.RequestAborted);
+            await answer();
+        }
+        catch (Manager.Requests.ControlException)
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
             throw;
         }
+    }
+
+    /// <summary>A name that this engine has means its own volume, as in Docker. Only a recorded one needs a leader.</summary>
+    private static async Task RemoveAsync(HttpContext context, ManagerAccess access)
+    {
+        var name = NameOf(context);
+        var map = new VolumeMap(access.IsManager ? access.Store.View : Store.StoreView.Empty);
+        var holders = map.Named(name).Select(volume => volume.NodeId).Where(id => id.Length > 0).ToList();
+        if (!access.IsManager || (context.QueryParsedBool("local") && !holders.Contains(access.NodeId)))
+        {
+            string[] others = [.. holders.Select(id => $"the data of volume {name} stays on node {map.NameOfNode(id)}")];
+            await context.WriteJsonAsync(new VolumeRemoved(IsLeftToNode: true, others), StackJson.Default.VolumeRemoved);
+            return;
+        }
+
+        var removal = new Manager.Inventory.VolumeRemoval(access.Store, access.Tasks.Volumes, access.Time);
+        var warnings = await removal.RemoveAsync(
+            name,
+            context.QueryParsedBool("force"),
+            context.QueryParsedBool("all"),
+            context.RequestAborted
+        );
+        await context.WriteJsonAsync(new VolumeRemoved(IsLeftToNode: false, [.. warnings]), StackJson.Default.VolumeRemoved);
     }
 
     private static async Task BeginAsync(HttpContext context, Task<(string VolumeId, string NodeId)> beginning)

@@ -25,8 +25,13 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
     public async Task RunAsync()
     {
         var present = (await run.Target.VolumesAsync(run.Cancellation)).ToDictionary(volume => volume.Name);
-        var volumes = (await run.Source.VolumesAsync(run.Cancellation)).Where(one => !IsAnonymous(one) && run.Selects(one.Labels));
-        foreach (var volume in volumes.OrderBy(volume => volume.Name, StringComparer.Ordinal))
+        var named = (await run.Source.VolumesAsync(run.Cancellation)).Where(volume => !IsAnonymous(volume)).ToList();
+        foreach (var stack in run.Stacks.Except(named.Select(StackOf)))
+        {
+            await run.FailAsync("stack", stack!, "the source has no named volume of a stack or a Compose project with this name");
+        }
+
+        foreach (var volume in named.Where(volume => run.Selects(StackOf(volume))).OrderBy(volume => volume.Name, StringComparer.Ordinal))
         {
             var name = volume.Name;
             var exists = present.TryGetValue(name, out var existing);
@@ -80,7 +85,13 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         await CreateImagesAsync();
         await CreateContainerAsync(run.Source, name, isReadOnly: true);
         await CreateVolumeAsync(name + Incomplete, []);
-        await CreateVolumeAsync(name, volume.Labels?.ToDictionary() ?? []);
+        var labels = volume.Labels?.ToDictionary() ?? [];
+        if (StackOf(volume) is { } stack)
+        {
+            labels[Model.StackName.Label] = stack;
+        }
+
+        await CreateVolumeAsync(name, labels);
         await CreateContainerAsync(run.Target, name, isReadOnly: false);
 
         // The archive has the volume's own folder, with its owner and mode.
@@ -148,6 +159,9 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
             .Where(container => (container.Mounts ?? []).Any(mount => mount.Name == volume && mount.RW))
             .Select(container => container.Names[0].TrimStart('/'))
             .FirstOrDefault();
+
+    private static string? StackOf(VolumeView volume) =>
+        volume.Labels?.GetValueOrDefault(Model.StackName.Label) ?? volume.Labels?.GetValueOrDefault("com.docker.compose.project");
 
     private static bool IsOurs(VolumeView? volume) => volume?.Labels?.ContainsKey(ImportRun.Label) == true;
 

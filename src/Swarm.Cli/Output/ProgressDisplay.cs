@@ -42,7 +42,7 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
     {
         // Registries and archives choose parts of both texts.
         var (id, status) = (TerminalText.Printable(message.Id ?? ""), TerminalText.PrintableLines(message.Status ?? ""));
-        var bar = Bar(message.Detail);
+        var bar = Bar(message.Detail?.Current ?? 0, message.Detail?.Total ?? 0, columns);
         if (message.Stream is { Length: > 0 } text)
         {
             _layers.Clear();
@@ -83,9 +83,8 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
         await output.WriteAsync($"\e[{up}A\e[2K\r{line}\r\e[{up}B");
     }
 
-    private string Bar(ProgressDetail? detail)
+    internal static string Bar(long current, long total, int? columns)
     {
-        var (current, total) = (detail?.Current ?? 0, detail?.Total ?? 0);
         if (current <= 0 && total <= 0)
         {
             return "";

@@ -135,7 +135,7 @@ internal sealed class Convergence(Session session)
         if (!quiet)
         {
             var line = $"overall progress: {progress.Done} out of {progress.Wanted} tasks{progress.Unit}";
-            await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line, cancellation);
+            await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line, progress.IsComplete, cancellation);
         }
 
         if (
@@ -186,6 +186,7 @@ internal sealed class Convergence(Session session)
         PendingService waited,
         IReadOnlyList<WireTask> tasks,
         string line,
+        bool isComplete,
         CancellationToken cancellation
     )
     {
@@ -195,10 +196,12 @@ internal sealed class Convergence(Session session)
             await session.Out.WriteLineAsync(line);
         }
 
-        // Why earlier tasks were stopped is no news.
-        var troubled = tasks.Where(task =>
-            task.Status?.State is "failed" or "rejected" || task.DesiredState is not ("shutdown" or "remove")
-        );
+        // Why earlier tasks were stopped is no news, and neither is a failure from which the service had recovered when the wait began.
+        var ended = tasks.Where(task => task.Status?.State is "failed" or "rejected").ToList();
+        waited.Recovered ??= [.. ended.Where(_ => isComplete).Select(task => task.ID)];
+        var troubled = tasks
+            .Where(task => ended.Contains(task) || task.DesiredState is not ("shutdown" or "remove"))
+            .ExceptBy(waited.Recovered, task => task.ID);
         foreach (var task in troubled)
         {
             if (TaskErrors.Of(task) is { } error && waited.Errors.Count < MaxErrors && waited.Errors.Add(error))
@@ -216,6 +219,8 @@ internal sealed class Convergence(Session session)
         internal ServiceWatch Watch { get; } = watch;
 
         internal HashSet<string> Errors { get; } = [];
+
+        internal HashSet<string>? Recovered { get; set; }
 
         internal string Name { get; } = name;
 

@@ -26,6 +26,9 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     /// <summary>A task pulls its image, or waits for a dependency or its data. These may take long, and fail by their own limits.</summary>
     internal bool IsBusy { get; private init; }
 
+    /// <summary>Why a task that began with empty data is not healthy yet, or `null`.</summary>
+    internal string? FirstStart { get; private init; }
+
     /// <summary>The current spec has failed in a slot, and is not tried there again.</summary>
     internal bool HasGivenUp { get; private init; }
 
@@ -75,6 +78,9 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
             || open.Exists(slot => slot.Exists(task => TaskErrors.ObstacleOf(task) == TaskObstacle.Offline));
         return new ServiceProgress(done, wanted, unit, problem, isFinal)
         {
+            FirstStart = open.Select(slot => slot[0])
+                .FirstOrDefault(task => TaskErrors.ObstacleOf(task) == TaskObstacle.FirstStart)
+                ?.Status!.Err,
             HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")

@@ -78,7 +78,12 @@ internal sealed class ServiceWatch(bool isRollback, UpdateStatus? earlier = null
         {
             // The managers have the deadline of an update, and know what counts as progress.
             _progressedAt = progress.IsBusy || update is { ToRevision: not null, CompletedAt: null } ? now : _progressedAt;
-            return IsJob(service) || now - _progressedAt < SilentTimeout + PausesOf(service)
+            if (progress.FirstStart is { } reason && now - _progressedAt >= DeadlineOf(service))
+            {
+                return ServiceVerdict.Failed($"service {name} did not become healthy within {DeadlineOf(service).TotalSeconds}s: {reason}");
+            }
+
+            return IsJob(service) || progress.FirstStart is not null || now - _progressedAt < SilentTimeout + PausesOf(service)
                 ? null
                 : ServiceVerdict.Failed(
                     $"service {name} did not converge ({reached}): no progress for {SilentTimeout.TotalMinutes} minutes"
@@ -90,6 +95,13 @@ internal sealed class ServiceWatch(bool isRollback, UpdateStatus? earlier = null
             ? ServiceVerdict.Failed($"service {name} did not converge ({reached}): {progress.Problem}")
             : null;
     }
+
+    /// <summary>A new service has no update, so the client applies the deadline that the managers would.</summary>
+    private static TimeSpan DeadlineOf(Service service) =>
+        Model.UpdateDeadline.Of(
+            service.Spec?.Labels?.GetValueOrDefault(Model.UpdateDeadline.Label),
+            TimeSpan.FromMicroseconds((service.Spec?.TaskTemplate?.ContainerSpec?.Healthcheck?.StartPeriod ?? 0) / 1000)
+        );
 
     private static bool HadFailures(UpdateStatus update) => UpdateFacts.Of(update).FailedSlots > 0;
 

@@ -107,9 +107,10 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
                 row =>
                     string.Join(
                         ',',
-                        (row.Task.Status?.PortStatus?.Ports ?? []).Select(port =>
-                            $"*:{port.PublishedPort}->{port.TargetPort}/{port.Protocol}"
-                        )
+                        from port in row.Task.Status?.PortStatus?.Ports ?? []
+                        let label = row.Task.Spec?.ContainerSpec?.Labels?.GetValueOrDefault(Model.ProjectLabels.Ports)
+                        from address in Model.ProjectLabels.AddressesOf(label, $"{port.TargetPort}/{port.Protocol}")
+                        select $"{HostOf(address)}:{port.PublishedPort}->{port.TargetPort}/{port.Protocol}"
                     )
             },
         };
@@ -126,6 +127,14 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
         var service = services.GetValueOrDefault(task.ServiceID ?? "", task.ServiceID ?? "");
         return task.Slot is > 0 and var slot ? $"{service}.{slot}" : $"{service}.{task.NodeID}";
     }
+
+    private static string HostOf(string address) =>
+        address switch
+        {
+            "" => "*",
+            _ when address.Contains(':', StringComparison.Ordinal) => $"[{address}]",
+            _ => address,
+        };
 
     private static string Capitalize(string? word) => string.IsNullOrEmpty(word) ? "" : char.ToUpperInvariant(word[0]) + word[1..];
 

@@ -1,4 +1,5 @@
 using Swarm.Cli.Flags;
+using Swarm.Cli.Output;
 using Swarm.Cli.Services;
 using Swarm.Cli.Sessions;
 using Swarm.Compose;
@@ -66,6 +67,7 @@ internal static class DeployCommand
             var deployment = new StackDeployment(session.Engine, stack, options, Say, session.Error.WriteLine)
             {
                 Built = built,
+                Progress = new UploadBar(progress, session.Streams.IsTerminal ? session.Streams.Columns : null, session.Time).Show,
                 Build = () => StackBuilds.RunAsync(call, stack.Builds, built, wait.IsQuiet),
             };
             if (dryRun.Value)

@@ -66,28 +66,46 @@ internal static class StackCommands
     {
         var flags = new FlagSet();
         var detach = flags.Switch("detach", 'd', "Do not wait until the stack is gone", initial: true);
+        var volumes = flags.Switch("volumes", 'v', "Also delete its named and anonymous volumes on all nodes, as compose down does");
         return new Command("STACK [STACK...]", "Remove one or more stacks", flags, ArgumentCount.AtLeast(1), call => call.ForEachAsync(
                 async stack =>
                 {
-                    var removal = new StackRemoval(call.Session.Engine, call.Session.Time, call.Session.Out.WriteLine);
-                    try
-                    {
-                        await removal.RemoveAsync(NameOf(stack), call.Cancellation);
-                    }
-                    catch (ComposeException)
+                    if (!await RemoveAsync(call.Session, NameOf(stack), waits: !detach.Value, volumes.Value, call.Cancellation))
                     {
                         await call.Session.Error.WriteLineAsync(Missing([stack]));
-                        return null;
-                    }
-
-                    if (!detach.Value)
-                    {
-                        await removal.WaitAsync(stack, call.Cancellation);
                     }
 
                     return null;
                 }
             ));
+    }
+
+    /// <summary>Returns whether anything of the stack was found.</summary>
+    private static async Task<bool> RemoveAsync(Session session, string stack, bool waits, bool withVolumes, CancellationToken cancellation)
+    {
+        var removal = new StackRemoval(session.Engine, session.Time, session.Out.WriteLine);
+        StackVolumes? volumes = null;
+        if (withVolumes)
+        {
+            volumes = await StackVolumes.FindAsync(session.Engine, stack, cancellation);
+        }
+
+        var isFound = true;
+        try
+        {
+            await removal.RemoveAsync(stack, cancellation);
+        }
+        catch (ComposeException)
+        {
+            isFound = false;
+        }
+
+        if (withVolumes || (waits && isFound))
+        {
+            await removal.WaitAsync(stack, cancellation);
+        }
+
+        return (volumes is not null && await volumes.RemoveAsync(session.Out.WriteLine, session.Warn, cancellation)) || isFound;
     }
 
     private static string Missing(IReadOnlyList<string> arguments) => $"Nothing found in stack: {arguments[0]}";

@@ -1,3 +1,5 @@
+using System.Net;
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 
@@ -39,6 +41,24 @@ internal static class ClusterVolumeCommands
         foreach (var sentence in found.Missing)
         {
             session.Warn(sentence);
+        }
+    }
+
+    /// <summary>Returns false if the name can only mean a volume of the engine's own node.</summary>
+    public static async Task<bool> TryRemoveAsync(Session session, string volume, bool force, CancellationToken cancellation)
+    {
+        var isLocal = await IsLocalAsync(session.Engine, volume, cancellation);
+        try
+        {
+            var options = new QueryString().Add("force", force).Add("local", isLocal);
+            var result = await session.Engine.RemoveClusterVolumeAsync(volume, options, cancellation);
+            Array.ForEach(result?.Warnings ?? [], session.Warn);
+            return result is { IsLeftToNode: false };
+        }
+        catch (EngineClientException e) when (isLocal && e.Status == HttpStatusCode.ServiceUnavailable)
+        {
+            // Without a leader, the node decides by what it last heard.
+            return false;
         }
     }
 
@@ -147,6 +167,19 @@ internal static class ClusterVolumeCommands
                 return 0;
             }
         );
+
+    private static async Task<bool> IsLocalAsync(EngineClient engine, string volume, CancellationToken cancellation)
+    {
+        try
+        {
+            using var response = await engine.RequestAsync(HttpMethod.Get, $"/volumes/{ApiPath.Segment(volume)}", cancellation);
+            return true;
+        }
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+        {
+            return e.Status == HttpStatusCode.Forbidden;
+        }
+    }
 
     private static async Task<ClusterVolumeChange> PromoteAsync(Session session, string volume, CancellationToken cancellation)
     {

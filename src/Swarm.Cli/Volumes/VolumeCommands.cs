@@ -86,10 +86,18 @@ internal static class VolumeCommands
     public static Command Remove()
     {
         var flags = new FlagSet();
-        var force = flags.Switch("force", 'f', "Do not fail if a volume does not exist");
+        var force = flags.Switch("force", 'f', "Do not fail if a volume does not exist, or if a service without tasks needs it");
         return new Command("VOLUME [VOLUME...]", "Remove one or more volumes", flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(volume => call.Session.Engine.RemoveVolumeAsync(volume, force.Value, call.Cancellation))
+            call.ForEachAsync(volume => RemoveAsync(call.Session, volume, force.Value, call.Cancellation))
         );
+    }
+
+    private static async Task RemoveAsync(Session session, string volume, bool force, CancellationToken cancellation)
+    {
+        if (session.IsDocker || !await ClusterVolumeCommands.TryRemoveAsync(session, volume, force, cancellation))
+        {
+            await session.Engine.RemoveVolumeAsync(volume, force, cancellation);
+        }
     }
 
     public static Command PruneUnused()

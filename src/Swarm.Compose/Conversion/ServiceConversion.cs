@@ -108,7 +108,8 @@ internal static class ServiceConversion
             CanBeBuilt = section.Has("build") && context.Builds?.Exists(build => build.Image == image) == false,
             Place = section.Place,
             Mounts = [.. MountConversion.DetailsOf(section)],
-            HasDeploySection = section.Has("deploy"),
+            IsForCluster =
+                section.Has("deploy") && (!deploy.Keys.Any() || deploy.Keys.Any(name => name is "replicas" or "mode" or "placement")),
         };
     }
 

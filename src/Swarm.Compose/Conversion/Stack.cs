@@ -43,7 +43,8 @@ public sealed record StackService(string Key, ServiceSpec Spec)
 
     internal IReadOnlyList<StackMount> Mounts { get; init; } = [];
 
-    internal bool HasDeploySection { get; init; }
+    /// <summary>Whether its deploy section says where or how often it runs, or is empty.</summary>
+    internal bool IsForCluster { get; init; }
 
     /// <summary>The labels in which the deployment records its decisions. They are no reason to run a job again.</summary>
     internal ImmutableDictionary<string, string?> Records { get; init; } = [];

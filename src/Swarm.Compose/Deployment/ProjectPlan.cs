@@ -4,6 +4,8 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Mounts;
+using Swarm.Compose.Placing;
+using Swarm.Compose.Transport;
 
 namespace Swarm.Compose.Deployment;
 
@@ -25,7 +27,9 @@ internal sealed class ProjectPlan
         Remarks.Problems.AddRange(Unforced(_losses.Describe(LossesOf(keeping))));
         Remarks.Warnings.AddRange(_losses.Notes());
 
-        var rewritten = chosen.Apply(Remarks, options.Forces, (mark, archive) => ContentMark.Matches(mark, archive));
+        var delivery = new FileDelivery(state, Remarks, options.Forces, (mark, archive) => ContentMark.Matches(mark, archive));
+        var rewritten = chosen.Apply(delivery, Remarks, options.Forces);
+        Uploads = delivery.Uploads;
         (Stack, _placement) = new OneMachine(rewritten, state, Mounts, Remarks).Place(options.Node);
         if (state.Records.OlderNodes is [_, ..] older)
         {
@@ -44,10 +48,14 @@ internal sealed class ProjectPlan
 
     internal List<PlacedMount> Mounts { get; }
 
+    internal List<DataUpload> Uploads { get; }
+
     internal IEnumerable<PlacedMount> WrittenCopies =>
         _state.Current.Where(mount =>
             mount is { Kind: Model.SourceKind.Undeclared, Home: InCopy } && _state.ContentOf(mount.ContentKey) is { IsWritten: true }
         );
+
+    internal IEnumerable<string> Places => new DataPlaces(_state, Mounts).Lines(Uploads.Select(upload => upload.Volume));
 
     internal string[] LostSecrets => _state.Survey.LostSecrets;
 
@@ -134,8 +142,8 @@ internal sealed class ProjectPlan
             select Remarks.Choice(mount.Use!, $"the edits of {mount.Source} have not arrived, because a task wrote to it first");
     }
 
-    /// <summary>Returns the table of mounts, and the node of the project.</summary>
-    internal async Task<List<string>> DescribeAsync(EngineClient client, CancellationToken cancellation)
+    /// <summary>Returns the table of mounts, and says where the services and their data are.</summary>
+    internal async Task<List<string>> DescribeAsync(EngineClient client, bool namesRules, CancellationToken cancellation)
     {
         var mounts = Mounts.UnionBy(_state.Current.Where(mount => mount is { Home: InAnonymous, Mount: null }), KeyOf).ToList();
         var created = Stack.Services.ExceptBy(_state.Deployed.Select(spec => spec.Name), service => service.Name);
@@ -147,7 +155,8 @@ internal sealed class ProjectPlan
             );
         }
 
-        return [.. new MountTable(_state).Lines(Stack, [.. mounts.DistinctBy(KeyOf)]).Append(_placement).OfType<string>()];
+        var table = new MountTable(_state).Lines(Stack, [.. mounts.DistinctBy(KeyOf)], namesRules);
+        return [.. table.Concat(Places).Append(_placement).OfType<string>()];
 
         static (string, string) KeyOf(PlacedMount mount) => (mount.Service, mount.Point);
     }
@@ -199,9 +208,9 @@ internal sealed class ProjectPlan
             && Mounts.TrueForAll(mount => mount.Source != next.Source || mount.Spec.IsSingle())
         )
         {
-            var files = use.Path!.IsFile ? copy.Point : $"{copy.Point}/.";
+            var files = _state.OnClient(use.Path!).IsFile ? copy.Point : $"{copy.Point}/.";
             var remedy =
-                $"To keep that, fetch it with `swarm cp {copy.Service}:{files} {use.Path.Full}`, "
+                $"To keep that, fetch it with `swarm cp {copy.Service}:{files} {use.Path!.Full}`, "
                 + $"and write {use.LineFor(Model.SourceKind.Data)}. "
                 + $"Otherwise write {use.LineFor(Model.SourceKind.Files)}";
             Remarks.Problems.AddRange(Unforced([$"{text}. {remedy}"]));

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Transport;
 
 namespace Swarm.Compose.Deployment;
 
@@ -26,6 +27,9 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <summary>Builds these images once the deployment is known to be valid, and updates <see cref="Built"/>.</summary>
     internal Func<Task> Build { get; init; } = () => Task.CompletedTask;
 
+    /// <summary>Is told for a source of data how many of its bytes have been sent, and how many it has.</summary>
+    internal Action<string, long, long> Progress { get; init; } = (_, _, _) => { };
+
     /// <summary>The stack's services as they were just before the deployment changed them.</summary>
     internal IReadOnlyList<Service> Before { get; private set; } = [];
 
@@ -36,10 +40,10 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     {
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var specs = new ServiceSpecs(client, options, Built, Warn);
-        var inTheWay = plan.Removed.ToList();
+        var (check, inTheWay) = (default(StackCheck), plan.Removed.ToList());
         if (plan.Project is not null)
         {
-            (_, inTheWay) = await plan.CheckAsync(client, specs, cancellation);
+            (check, inTheWay) = await plan.CheckAsync(client, specs, cancellation);
         }
 
         await Build();
@@ -49,7 +53,8 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             await plan.CheckAsync(client, specs, cancellation);
         }
 
-        await ReportAsync(plan, cancellation);
+        await ReportAsync(plan, namesRules: false, cancellation);
+        await SendDataAsync(plan, check, cancellation);
         await PrepareAsync(plan, cancellation);
         await RemoveAsync(inTheWay, cancellation);
 
@@ -91,14 +96,39 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     internal async Task DescribeAsync(CancellationToken cancellation)
     {
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
-        var changes = (await plan.CheckAsync(client, new ServiceSpecs(client, options, Built, Warn), cancellation)).Changes
+        var changes = (await plan.CheckAsync(client, new ServiceSpecs(client, options, Built, Warn), cancellation)).Check?.Services
             ?? throw new ComposeException("this engine cannot do a dry run: upgrade it");
-        await ReportAsync(plan, cancellation);
+        await ReportAsync(plan, namesRules: true, cancellation);
         changes.ForEach(change => Warn(change.Name, change.Warnings));
+        plan.Project?.Uploads.ForEach(upload => say($"Would send {TextOf(upload, upload.Open(cancellation).Size)}"));
         plan.Describe(changes, await InventoryAsync(plan, cancellation)).ToList().ForEach(say);
     }
 
-    private async Task ReportAsync(StackPlan plan, CancellationToken cancellation)
+    private static string TextOf(DataUpload upload, long size) => $"{upload.Source} ({HumanSize.Format(size)}) to volume {upload.Volume}";
+
+    /// <summary>The data arrives before any service changes, so that no task can start without it.</summary>
+    private async Task SendDataAsync(StackPlan plan, StackCheck? check, CancellationToken cancellation)
+    {
+        foreach (var (upload, tree) in (plan.Project?.Uploads ?? []).ConvertAll(upload => (upload, upload.Open(cancellation))))
+        {
+            if (check?.Nodes?.GetValueOrDefault(upload.Volume) is not [_, ..] node)
+            {
+                throw new ComposeException($"cannot send {upload.Source}: no node is ready and active");
+            }
+
+            say($"Sending {TextOf(upload, tree.Size)}");
+            await upload.SendAsync(
+                client,
+                tree,
+                stack.Name,
+                node,
+                sent => Progress(upload.Source, Math.Min(sent, tree.Size), tree.Size),
+                cancellation
+            );
+        }
+    }
+
+    private async Task ReportAsync(StackPlan plan, bool namesRules, CancellationToken cancellation)
     {
         if (plan.Project is not { } project)
         {
@@ -111,7 +141,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             Warn($"service {service.Spec!.Name} is not in the compose files, and keeps running: --prune removes it");
         }
 
-        (await project.DescribeAsync(client, cancellation)).ForEach(say);
+        (await project.DescribeAsync(client, namesRules, cancellation)).ForEach(say);
     }
 
     private async Task RemoveAsync(IEnumerable<Service> services, CancellationToken cancellation)

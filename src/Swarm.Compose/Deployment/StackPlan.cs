@@ -60,10 +60,10 @@ internal sealed record StackPlan(
         return plan;
     }
 
-    /// <summary>Lets the manager try all steps. The changes are <c>null</c> if the engine cannot.</summary>
+    /// <summary>Lets the manager try all steps. The check is <c>null</c> if the engine cannot.</summary>
     /// <returns>Also the removed services that must go first, because others take over their data, their ports or their sites.</returns>
     /// <exception cref="ComposeException">The cluster would refuse steps. The message has a line for each.</exception>
-    internal async Task<(List<ServiceChange>? Changes, List<Service> InTheWay)> CheckAsync(
+    internal async Task<(StackCheck? Check, List<Service> InTheWay)> CheckAsync(
         EngineClient client,
         ServiceSpecs specs,
         CancellationToken cancellation
@@ -81,7 +81,8 @@ internal sealed record StackPlan(
             Networks,
             [.. Secrets.New.Select(file => SecretOf(file) with { Data = Sample(file) })],
             [.. Configs.New.Select(file => ConfigOf(file) with { Data = Sample(file) })],
-            [.. services]
+            [.. services],
+            [.. Project?.Uploads.Select(upload => upload.Volume) ?? []]
         );
         var check = await client.CheckStackAsync(steps, cancellation);
         if (check is not { Refusals: [] } && inTheWay.Count < Removed.Count())
@@ -101,7 +102,7 @@ internal sealed record StackPlan(
 
         Project?.Review(check?.Services ?? []);
         Refuse(Project?.Remarks.Problems ?? []);
-        return (check?.Services, inTheWay);
+        return (check, inTheWay);
 
         static byte[] Sample(StackFile file) => file.Content!.Length <= MaxCheckedBytes || file.Templating is not null ? file.Content : [0];
     }
@@ -148,7 +149,7 @@ internal sealed record StackPlan(
     private string Describe(ServiceChange change, StackService service)
     {
         var isBuilt = Stack.Builds.Any(build => build.Image == service.Spec.TaskTemplate!.ContainerSpec!.Image);
-        var (unless, fields) = (isBuilt ? ", unless the build changes its image" : "", string.Join(", ", change.Fields));
+        var (unless, fields) = (isBuilt ? ", unless the build changes its image" : "", string.Join(", ", change.Fields.Select(NameOf)));
         return change switch
         {
             _ when Find(change.Name) is null => $"Would create service {change.Name}",
@@ -157,6 +158,14 @@ internal sealed record StackPlan(
             { ReplacesTasks: true } => $"Would update service {change.Name}, and restart its tasks: {fields}",
             _ => $"Would update service {change.Name}, and keep its tasks{unless}: {fields}",
         };
+
+        // Sent files travel as secrets, which the compose file does not name.
+        string NameOf(string field)
+        {
+            var keys = service.Spec.TaskTemplate!.ContainerSpec!.Secrets?.Select(secret => secret.SecretName) ?? [];
+            var sent = Secrets.New.Where(file => FilePlan.ArchiveText(file) is not null).Select(file => file.Key).Intersect(keys).ToList();
+            return field == "Secrets" && sent.Count > 0 ? $"Secrets (the content, modes or owners of {string.Join(", ", sent)})" : field;
+        }
     }
 
     private Service? Find(string name) => Deployed.FirstOrDefault(one => one.Spec?.Name == name);

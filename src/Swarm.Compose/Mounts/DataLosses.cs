@@ -96,7 +96,9 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
 
     private bool IsSentAgain(PlacedMount old) =>
         old.Kind == SourceKind.Undeclared
-        && planned.All(next => next.Service != old.Service || next.Point != old.Point || next.Use!.Path?.HasContent == true);
+        && planned.All(next =>
+            next.Service != old.Service || next.Point != old.Point || (next.Use!.Path is { } path && state.OnClient(path).HasContent)
+        );
 
     /// <summary>The managers record no paths of the system, but a project may lie among them.</summary>
     private bool MayHoldData(PlacedMount bind)

@@ -1,46 +1,45 @@
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Transport;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
 
-/// <summary>Chooses the version of the files for each source, and refuses edits that cannot arrive without a loss.</summary>
+/// <summary>Does with the files of each source what the rules say, and words their refusals.</summary>
 /// <param name="matches">Returns whether the hash of a secret belongs to an archive.</param>
 internal sealed class FileDelivery(StackState state, Remarks remarks, bool forces, Func<string?, byte[], bool> matches)
 {
-    private readonly Dictionary<string, StackFile> _secrets = [];
-
     /// <summary>The kind of the source that fills each volume, and the key of its secret.</summary>
     private readonly Dictionary<string, (SourceKind Kind, string? Key)> _roots = [];
 
-    internal IEnumerable<StackFile> Secrets => _secrets.Values;
+    internal Dictionary<string, StackFile> Secrets { get; } = [];
+
+    internal List<DataUpload> Uploads { get; } = [];
 
     /// <summary>Returns the key of the secret with the files of a source, if it has one. A directory comes before its parts.</summary>
     /// <param name="omitted">The paths inside it that have volumes of their own.</param>
-    internal string? Choose(ProjectSource source, IReadOnlyCollection<string> omitted)
+    internal (string? Key, ProjectSource Source) Choose(ProjectSource source, IReadOnlyCollection<string> omitted)
     {
         try
         {
             CompareWithFormerHome(source);
-            if (source.IsRoot)
+            if (!source.IsRoot)
             {
-                _roots[source.Home.Name] = (source.Kind, ForVolume(source, omitted));
-                return _roots[source.Home.Name].Key;
+                return (source is { Home: InCopy, Here.Exists: true } ? Send(source, omitted) : ForPart(source), source);
             }
 
-            return source.Home switch
-            {
-                InCopy when source.Path.Exists => Send(source.Path, omitted),
-                InVolume => ForPart(source),
-                _ => null,
-            };
+            var isUnchanged = new Lazy<bool>(() => matches(state.MarkOf(source.Home.Name), source.Here.Pack(omitted)));
+            (var delivery, source) = MountRules.Apply(MountRules.Deliveries, source with { IsUnchanged = isUnchanged });
+            _roots[source.Home.Name] = (source.Kind, Deliver(delivery, source, omitted));
+            return (_roots[source.Home.Name].Key, source);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            var (remedy, kind) = state.HasData(source.Home.Name)
-                ? ("To keep what the cluster has, write", SourceKind.Data)
-                : ("Mount only what the task needs, build it into the image, or put it on the nodes and write", SourceKind.Node);
-            remarks.Refuse(source.Main, $"cannot send {source.Path}: {e.Message}. {remedy} {source.Main.LineFor(kind)}");
-            return null;
+            var (use, data) = (source.Main, source.Main.LineFor(SourceKind.Data));
+            var first =
+                source.Kind == SourceKind.Data ? "Only a single replica on upgraded nodes gets more" : $"If it is data, write {data}";
+            const string others = "Mount only what the task needs, build it into the image, or put it on the nodes and write";
+            remarks.Refuse(use, $"cannot send {source.Path}: {e.Message}. {first}. {others} {use.LineFor(SourceKind.Node)}");
+            return (null, source);
         }
     }
 
@@ -54,104 +53,95 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
     private void CompareWithFormerHome(ProjectSource source)
     {
         var use = source.Main;
-        var atTarget = state.Former.Where(mount =>
-            mount.Target == use.Target && (mount.Service == use.Service.Name || state.HasLeft(mount.Service))
-        );
+        var former = source.Former
+            ?? state.Former.Find(mount =>
+                mount.Target == use.Target && (mount.Service == use.Service.Name || state.HasLeft(mount.Service))
+            );
+        var isLeft =
+            former?.Home is not InVolume volume
+            || (volume.Subpath is null && volume.Name != source.Home.Name && !state.HasData(volume.Name));
         if (
-            forces
-            || source is { Kind: SourceKind.Files or SourceKind.Node } or { Path.IsFile: true }
-            || (source.Former ?? atTarget.FirstOrDefault()) is not { Kind: SourceKind.Undeclared } former
-            || (
-                former.Home is InVolume
-                && (former.Home.Name == source.Home.Name || former.Home.Location != former.Home.Name || state.HasData(former.Home.Name))
-            )
+            !forces
+            && isLeft
+            && former?.Kind == SourceKind.Undeclared
+            && source is { Kind: SourceKind.Undeclared or SourceKind.Data, Here.IsFile: false }
         )
         {
-            return;
+            remarks.RefuseExtraFiles(use, former.ContentKey, (file, _) =>
+                $"{use.Details.Place}: the deployment would delete files of {source.Path}, such as {file}. "
+                + $"Deploy from a checkout that has them. If they are the project's files, write {use.LineFor(SourceKind.Files)}"
+            );
         }
-
-        remarks.RefuseExtraFiles(use, former.ContentKey, (file, _) =>
-            $"{use.Details.Place}: the deployment would delete files of {source.Path}, such as {file}. "
-            + $"Deploy from a checkout that has them. If they are the project's files, write {use.LineFor(SourceKind.Files)}"
-        );
     }
 
     /// <summary>A part of a directory gets the files of that directory.</summary>
     private string? ForPart(ProjectSource source)
     {
-        var volume = (InVolume)source.Home;
-        if (source is { Kind: SourceKind.Undeclared, Path.HasContent: true } && !Follows(volume.Name))
+        if (source is { Kind: SourceKind.Undeclared, Here.HasContent: true, Home: InVolume volume } && !Follows(volume.Name))
         {
             remarks.Problems.Add(
                 Remarks.Choice(source.Main, $"{source.Path} is inside the data of {volume.Root}, so its edits cannot arrive")
             );
         }
 
-        return _roots.GetValueOrDefault(volume.Name).Key;
+        return _roots.GetValueOrDefault(source.Home.Name).Key;
     }
 
-    private string? ForVolume(ProjectSource source, IReadOnlyCollection<string> omitted)
+    private string? Deliver(Delivery delivery, ProjectSource source, IReadOnlyCollection<string> omitted)
     {
         var (path, use, volume) = (source.Path, source.Main, source.Home.Name);
-        var content = state.ContentOf(volume);
-        if (!state.IsKnown(volume) || content is { IsEmpty: true })
+        switch (delivery)
         {
-            return path.Exists ? Send(path, omitted) : Keep(volume);
-        }
-
-        if (source.Kind == SourceKind.Data)
-        {
-            if (source.Former?.Home is InCopy)
-            {
-                remarks.Warn(use, $"{path} returns to what tasks once wrote in {source.Home}, so its files here are not sent");
-            }
-            else if (source.Declared is null && path.HasContent)
-            {
-                remarks.Warn(use, $"{path} is data, so its files here are not sent. To confirm that, write {use.LineFor(SourceKind.Data)}");
-            }
-
-            return Keep(volume);
-        }
-
-        if (path.Exists && content is { IsWritten: false })
-        {
-            if (!forces)
-            {
+            case Delivery.Keep:
+                WarnIfUnsent(source);
+                return Keep(volume);
+            case Delivery.Stream:
+                Uploads.Add(new($"{path}", source.Here, omitted, volume, source.Volume.IsKnown));
+                return null;
+            case Delivery.Send when source is { Kind: SourceKind.Data, Here.IsPlaceholder: false }:
+                remarks.Warn(use, $"{path} is sent without its times and .git, which only a single replica on upgraded nodes gets");
+                return Send(source, omitted);
+            case Delivery.Update when !forces:
                 remarks.RefuseExtraFiles(use, volume, (file, _) =>
                     Remarks.Choice(use, $"the deployment would delete files of {path}, such as {file}")
                 );
-            }
+                return Send(source, omitted);
+            case Delivery.Missing:
+                remarks.Refuse(
+                    use,
+                    $"{path} does not exist here: restore its files, or write {use.LineFor(SourceKind.Data)} to keep what the cluster has"
+                );
+                return null;
+            case Delivery.Conflict:
+                var verb = state.MarkOf(volume) is null ? "may have" : "has";
+                remarks.Problems.Add(Remarks.Choice(use, $"{path} {verb} changed here, and tasks have written to it"));
+                return null;
+            case Delivery.Unknown when !forces:
+                remarks.Problems.Add(Remarks.Choice(use, $"{path} has changed here, and no node can say whether tasks have written to it"));
+                return null;
+            default:
+                return Send(source, omitted);
+        }
+    }
 
-            return Send(path, omitted);
-        }
-
-        if (path.Exists && matches(state.MarkOf(volume), path.Pack(omitted)))
+    private void WarnIfUnsent(ProjectSource source)
+    {
+        var (path, use, volume) = (source.Path, source.Main, source.Home.Name);
+        var text = source switch
         {
-            return Keep(volume);
-        }
-
-        if (!path.Exists)
+            { Kind: not SourceKind.Data } or { Here.HasContent: false } or { Volume.Content.IsEmpty: true } => null,
+            { Former.Home: InCopy } => $"{path} returns to what tasks once wrote in {source.Home}, so its files here are not sent",
+            { Declared: null } => $"{path} is data, so its files here are not sent. To confirm that, write {use.LineFor(SourceKind.Data)}. "
+                + "`swarm cp` copies files to the task",
+            _ when !state.Current.Exists(mount => mount.Home.Name == volume) =>
+                $"{path} is not sent, because the stack continues with the earlier {source.Home}. "
+                    + $"To replace that data, run `swarm stack rm {path.Stack}` and `swarm volume rm {volume}`, and deploy again",
+            _ => null,
+        };
+        if (text is not null)
         {
-            remarks.Refuse(
-                use,
-                $"{path} does not exist here: restore its files, or write {use.LineFor(SourceKind.Data)} to keep what the cluster has"
-            );
+            remarks.Warn(use, text);
         }
-        else if (state.HasData(volume))
-        {
-            var verb = state.MarkOf(volume) is null ? "may have" : "has";
-            remarks.Problems.Add(Remarks.Choice(use, $"{path} {verb} changed here, and tasks have written to it"));
-        }
-        else if (forces)
-        {
-            return Send(path, omitted);
-        }
-        else
-        {
-            remarks.Problems.Add(Remarks.Choice(use, $"{path} has changed here, and no node can say whether tasks have written to it"));
-        }
-
-        return null;
     }
 
     /// <summary>The services keep the version that the volume has, because another would replace their tasks for nothing.</summary>
@@ -162,15 +152,15 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
             return null;
         }
 
-        _secrets[name] = new StackFile(name, name, null, new Dictionary<string, string?>(), null);
+        Secrets[name] = new StackFile(name, name, null, new Dictionary<string, string?>(), null);
         return name;
     }
 
-    private string Send(ProjectPath path, IReadOnlyCollection<string> omitted)
+    private string Send(ProjectSource source, IReadOnlyCollection<string> omitted)
     {
-        var key = $"{path}";
+        var (path, key) = (source.Path, $"{source.Path}");
         var labels = new Dictionary<string, string?> { [Model.ProjectLabels.Path] = key, [StackLabels.Key] = key };
-        _secrets[key] = new StackFile(key, path.SecretName, path.Pack(omitted), StackLabels.With(path.Stack, labels), null);
+        Secrets[key] = new StackFile(key, path.SecretName, source.Here.Pack(omitted), StackLabels.With(path.Stack, labels), null);
         return key;
     }
 }

@@ -15,9 +15,10 @@ internal sealed class MountPlan
     /// <param name="adopted">Records by which new sources stand for existing data.</param>
     internal MountPlan(Stack stack, StackState state, IEnumerable<PlacedMount> adopted)
     {
-        (_stack, _state, _records) = (stack, state, [.. adopted, .. state.Former]);
         var uses = MountUse.Of(stack).ToList();
-        _sources = new MountRules(state, _records).Decide(uses);
+        (_stack, _state) = (stack, state);
+        _records = [.. adopted, .. state.Former.Select(mount => OlderMounts.Convert(mount, state, uses)).OfType<PlacedMount>()];
+        _sources = new SourceFacts(state, _records).Decide(uses);
         var listed = uses.Select(Place).ToList();
         Mounts = [.. listed.UnionBy(listed.SelectMany(Nested), mount => (mount.Service, mount.Point))];
     }
@@ -25,24 +26,22 @@ internal sealed class MountPlan
     internal List<PlacedMount> Mounts { get; }
 
     /// <summary>Reads the project's files, and returns the stack with its new mounts, its archives and its records.</summary>
-    /// <inheritdoc cref="FileDelivery" path="/param"/>
-    internal Stack Apply(Remarks remarks, bool forces, Func<string?, byte[], bool> matches)
+    internal Stack Apply(FileDelivery delivery, Remarks remarks, bool forces)
     {
         _sources.ForEach(new SourceChecks(_state, _sources, remarks, forces).Check);
-        var delivery = new FileDelivery(_state, remarks, forces, matches);
         foreach (var source in _sources)
         {
-            var archive = delivery.Choose(source, [.. VolumesIn(source).Select(inner => inner.Path.Full)]);
+            var (archive, decided) = delivery.Choose(source, [.. VolumesIn(source).Select(inner => inner.Path.Full)]);
             foreach (var (index, mount) in Mounts.Index().Where(one => one.Item.Use!.Path == source.Path).ToList())
             {
-                Mounts[index] = mount with { Archive = archive, Kind = delivery.KindOf(source) };
+                Mounts[index] = mount with { Archive = archive, Kind = delivery.KindOf(source), Reasons = decided.Reasons };
             }
         }
 
         return _stack with
         {
             Services = [.. _stack.Services.Select(Rewrite)],
-            Secrets = [.. _stack.Secrets, .. delivery.Secrets],
+            Secrets = [.. _stack.Secrets, .. delivery.Secrets.Values],
         };
     }
 
@@ -70,6 +69,7 @@ internal sealed class MountPlan
         {
             Use = use,
             Mount = MountOf(use, source.Home),
+            Node = _state.OnlyNodeOf(source),
         };
 
     /// <summary>Returns mounts for the volumes that are inside a mounted directory, where a single machine would show them.</summary>
@@ -90,9 +90,10 @@ internal sealed class MountPlan
         var unnamed =
             from record in _records
             where record is { Home: InVolume, Source: ['.', ..] } && folder.Home is InVolume && _state.MayBeWritten(record.Home.Name)
-            where record.Kind == SourceKind.Data || folder.Path.At(record.Source).IsPlaceholder
-            where folder.Uses.Any(use => Path.Join(use.Target, folder.Path.To(folder.Path.At(record.Source))) == record.Point)
-            select new ProjectSource(folder.Path.At(record.Source), [], record) { Kind = SourceKind.Data, Home = record.Home };
+            let path = folder.Path.At(record.Source)
+            where record.Kind == SourceKind.Data || _state.OnClient(path).IsPlaceholder
+            where folder.Uses.Any(use => Path.Join(use.Target, folder.Path.To(path)) == record.Point)
+            select new ProjectSource(path, _state.OnClient(path), [], record) { Kind = SourceKind.Data, Home = record.Home };
         return _sources
             .UnionBy(unnamed, inner => inner.Path)
             .Where(inner => inner.Home is InVolume && inner.Home.Name != folder.Home.Name && folder.Path.Contains(inner.Path.Full))
@@ -101,18 +102,14 @@ internal sealed class MountPlan
 
     private Mount? MountOf(MountUse use, Home home)
     {
+        if (home is OnNode)
+        {
+            return home.Name == use.Path!.Full ? use.Mount : use.Mount with { Source = home.Name };
+        }
+
         if (home is not InVolume volume)
         {
-            var missing = use.Path!.Exists
-                ? null
-                : new Mount
-                {
-                    Type = "tmpfs",
-                    Target = use.Target,
-                    ReadOnly = true,
-                };
-            var bind = home.Name == use.Path.Full ? use.Mount : use.Mount with { Source = home.Name };
-            return home is OnNode ? bind : missing;
+            return _state.OnClient(use.Path!).Exists ? null : new Mount { Type = "tmpfs", Target = use.Target } with { ReadOnly = true };
         }
 
         var options = use.Mount.VolumeOptions ?? new VolumeOptions();
@@ -146,7 +143,10 @@ internal sealed class MountPlan
 
         if (own.Count > 0)
         {
-            var kinds = own.Select(mount => new Model.MountRecord(mount.Source, mount.Target, mount.Kind, mount.Home.Name));
+            var kinds = own.Select(mount => new Model.MountRecord(mount.Source, mount.Target, mount.Kind, mount.Home.Name)
+            {
+                Node = mount.Node,
+            });
             records = records.Add(Model.ProjectLabels.Kinds, Model.MountRecord.Format(kinds));
         }
 

@@ -7,13 +7,13 @@ namespace Swarm.Compose.Mounts;
 /// <summary>Says for each new or changed mount what happens to its writes, and whether its service can fail over.</summary>
 internal sealed class MountTable(StackState state)
 {
-    private static readonly string[] Header = ["SERVICE", "MOUNT", "KIND", "WRITES", "FAILS OVER"];
+    private static readonly string[] Header = ["SERVICE", "MOUNT", "KIND", "WRITES", "FAILS OVER", "RULES"];
 
     /// <summary>Stands for the volumes of an image that no manager has.</summary>
     internal const string UnknownTarget = "any VOLUME of the image";
 
     /// <param name="planned">With the anonymous volumes of the images.</param>
-    internal IEnumerable<string> Lines(Stack stack, IReadOnlyList<PlacedMount> planned)
+    internal IEnumerable<string> Lines(Stack stack, IReadOnlyList<PlacedMount> planned, bool namesRules)
     {
         List<string[]> rows =
         [
@@ -21,10 +21,10 @@ internal sealed class MountTable(StackState state)
             .. from service in stack.Services
             let deployed = state.Deployed.FirstOrDefault(spec => spec.Name == service.Name && HasRecords(spec))
             let known = deployed is null ? [] : RowsOf(deployed, state.Current)
-            from row in RowsOf(service.WithRecords(service.Spec), planned).Except(known)
-            select new[] { service.Key, row.Mount, row.Kind, row.Writes, row.Failover },
+            from row in RowsOf(service.WithRecords(service.Spec), planned).ExceptBy(known.Select(row => row.Cells), row => row.Cells)
+            select new[] { service.Key, row.Cells.Mount, row.Cells.Kind, row.Cells.Writes, row.Cells.Failover, row.Rules },
         ];
-        var widths = Header.Select((_, column) => rows.Max(row => row[column].Length)).ToList();
+        var widths = Header.SkipLast(namesRules ? 0 : 1).Select((_, column) => rows.Max(row => row[column].Length)).ToList();
         var lines = rows.Select(row => string.Join("   ", row.Zip(widths, (cell, width) => cell.PadRight(width))).TrimEnd());
         return rows.Count > 1 ? lines.Select(Model.TerminalText.Printable) : [];
     }
@@ -48,6 +48,7 @@ internal sealed class MountTable(StackState state)
     private static bool IsData(PlacedMount mount) =>
         mount switch
         {
+            { Node: not null } => true,
             { Home: OnNode } => mount.Writes && !Model.MountPaths.IsOfSystem(mount.Home.Name),
             { Home: InAnonymous } => mount is { Writes: true, IsDisposable: false, Target: not UnknownTarget },
             _ => mount is { Home: InVolume, IsOnDevice: false },
@@ -57,24 +58,33 @@ internal sealed class MountTable(StackState state)
         (mount.Spec.IsSingle() || mount.Home.Name.Contains(".Task.Slot", StringComparison.Ordinal))
         && (mount.Home is OnNode ? mount.Spec.Consent() is null : mount is { Home: InVolume, IsDisposable: false });
 
-    private IEnumerable<(string Mount, string Kind, string Writes, string Failover)> RowsOf(ServiceSpec spec, IEnumerable<PlacedMount> all)
+    private IEnumerable<((string Mount, string Kind, string Writes, string Failover) Cells, string Rules)> RowsOf(
+        ServiceSpec spec,
+        IEnumerable<PlacedMount> all
+    )
     {
         var own = all.Where(mount => mount.Service == spec.Name).ToList();
         var failover = FailoverOf(spec, own.FindAll(IsData));
         return from mount in own
             let kind = mount.Home is InAnonymous ? "anonymous" : Model.MountRecord.NameOf(mount.Kind)
-            select ($"{mount.Source}:{mount.Target}".TrimStart(':'), kind, WritesOf(spec, mount), failover);
+            select (
+                ($"{mount.Source}:{mount.Target}".TrimStart(':'), kind, WritesOf(spec, mount), failover),
+                string.Join(", ", mount.Reasons)
+            );
     }
 
     private string FailoverOf(ServiceSpec spec, List<PlacedMount> data)
     {
         var constraints = spec.TaskTemplate?.Placement?.Constraints ?? [];
         var isPinned = constraints.Any(constraint => constraint.Split("==")[0].Trim() is "node.hostname" or "node.id");
-        if (isPinned || spec.IsGlobal() || (state.Records.WaitsForVolumes && data.Exists(StaysWithTask)))
+        var waits = state.Records.WaitsForVolumes ? data.FindAll(StaysWithTask) : [];
+        return (isPinned || spec.IsGlobal(), waits) switch
         {
-            return "no";
-        }
+            (true, _) => "no",
+            (_, []) => data.Count > 0 ? "yes, without its data" : "yes",
+            _ => waits.TrueForAll(IsUnwritten) ? "until a task writes" : "no",
+        };
 
-        return data.Count > 0 ? "yes, without its data" : "yes";
+        bool IsUnwritten(PlacedMount mount) => mount.Kind == SourceKind.Undeclared && !state.MayBeWritten(mount.Home.Name);
     }
 }

@@ -25,6 +25,12 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
     /// <summary>Whether an earlier version has deployed it, which recorded no kind.</summary>
     internal bool IsUnrecorded { get; init; }
 
+    /// <inheritdoc cref="Model.MountRecord.Node"/>
+    internal string? Node { get; init; }
+
+    /// <inheritdoc cref="ProjectSource.Reasons"/>
+    internal IReadOnlyList<string> Reasons { get; init; } = [];
+
     internal bool IsDisposable => Spec.IsDisposable(Mount);
 
     internal bool IsOnDevice => Mount?.VolumeOptions?.DriverConfig is { Options.Count: > 0 } or { Name: not (null or "" or "local") };
@@ -53,7 +59,17 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
             select new PlacedMount(spec, record.Source, record.Target, record.Kind, new InCopy(), Writes: false);
         return from mount in mounted.Concat(copies).UnionBy(missing, mount => mount.Target)
             let record = records.Find(record => record.Target == mount.Target && record.Home == mount.Home.Name)
-            select record is null ? mount with { IsUnrecorded = true } : mount with { Source = record.Source, Kind = record.Kind };
+            select record is null
+                ? mount with
+                {
+                    IsUnrecorded = true,
+                }
+                : mount with
+                {
+                    Source = record.Source,
+                    Kind = record.Kind,
+                    Node = record.Node,
+                };
     }
 
     /// <summary>Takes a mount for what its spec says.</summary>

@@ -1,8 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Api.Client;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
 
 namespace Swarm.Compose.Mounts;
 
@@ -14,40 +11,7 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
     /// <summary>The 64 characters of a secret's name, less those of its version.</summary>
     private const int MaxName = 58;
 
-    private const int HashDigits = 8,
-        TarBlock = 512;
-
-    internal bool IsFile => File.Exists(Full);
-
-    internal bool Exists => IsFile || Directory.Exists(Full);
-
-    internal bool HasContent
-    {
-        get
-        {
-            try
-            {
-                return IsFile ? new FileInfo(Real).Length > 0 : Exists && Directory.EnumerateFileSystemEntries(Full).Any();
-            }
-            catch (UnauthorizedAccessException)
-            {
-                return true; // a database has taken it over
-            }
-        }
-    }
-
-    /// <summary>Whether it has nothing but empty files, such as .gitkeep.</summary>
-    internal bool IsPlaceholder =>
-        !HasContent
-        || (
-            !IsFile
-            && new DirectoryInfo(Full)
-                .EnumerateFileSystemInfos("*", new EnumerationOptions { AttributesToSkip = 0 })
-                .All(entry => entry is FileInfo { Length: 0 })
-        );
-
-    /// <summary>The path, or its target if it is a link.</summary>
-    internal string Real => Exists && File.ResolveLinkTarget(Full, returnFinalTarget: true) is { } target ? target.FullName : Full;
+    private const int HashDigits = 8;
 
     internal bool IsInProject => (this with { Full = Folder }).Contains(Full);
 
@@ -80,42 +44,6 @@ internal sealed record ProjectPath(string Stack, string Folder, string Full)
     internal string To(ProjectPath inner) => Path.GetRelativePath(Full, inner.Full);
 
     internal bool Contains(string path) => Model.MountPaths.Contains(Full, path);
-
-    /// <summary>Returns a tar archive with modes and owners. It has no times, so that a new checkout of the project is no change.</summary>
-    /// <param name="omitted">Absolute paths to leave out, beside those of Git.</param>
-    /// <exception cref="IOException">A file cannot be read, or the content is too large.</exception>
-    internal byte[] Pack(IReadOnlyCollection<string> omitted)
-    {
-        using var archive = new MemoryStream();
-        var real = Real;
-        var isFile = IsFile;
-        using var folder = OpenRoot(isFile ? Path.GetDirectoryName(real)! : real);
-        var name = Encoding.UTF8.GetBytes(isFile ? Path.GetFileName(real) : ".");
-        if (!TryStat(folder, name, out var stat) || stat.Kind is not (S_IFREG or S_IFDIR))
-        {
-            throw new IOException("it is neither a file nor a directory");
-        }
-
-        TreeArchiver.WriteOne(folder, name, new TarWriter(archive) { Edit = Edit }, Skips);
-        return archive.ToArray();
-
-        bool Skips(byte[] member, bool isFolder) =>
-            !isFile
-            && Path.GetFullPath(Encoding.UTF8.GetString(member), Full) is var path
-            && path != Full
-            && (Path.GetFileName(path) == ".git" || omitted.Contains(path));
-
-        TarEntry Edit(TarEntry entry)
-        {
-            if (archive.Length + entry.Size + TarBlock > Model.ProjectLabels.MaxArchiveBytes)
-            {
-                throw new IOException($"it is larger than {HumanSize.Format(Model.ProjectLabels.MaxArchiveBytes)}");
-            }
-
-            var own = isFile ? Encoding.UTF8.GetBytes(Path.GetFileName(Full)) : entry.Name;
-            return entry with { Name = own, Modified = default, ExtendedAttributes = [] };
-        }
-    }
 
     /// <summary>The name leads to stored data, so it must never change. A hash separates the paths that it cannot spell.</summary>
     private string NameOf(string kind)

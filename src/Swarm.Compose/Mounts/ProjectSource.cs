@@ -1,15 +1,13 @@
+using Swarm.Api.Wire;
+using Swarm.Compose.Transport;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
 
-/// <summary>A path with all its mounts in the compose file.</summary>
+/// <summary>A path with all its mounts in the compose file, and all facts that the <see cref="MountRules"/> read.</summary>
 /// <param name="Former">The mount that has its record, if it was deployed before.</param>
-internal sealed record ProjectSource(ProjectPath Path, IReadOnlyList<MountUse> Uses, PlacedMount? Former)
+internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOnlyList<MountUse> Uses, PlacedMount? Former)
 {
-    internal SourceKind Kind { get; init; }
-
-    internal Home Home { get; init; } = new InCopy();
-
     /// <summary>The mount that messages name.</summary>
     internal MountUse Main => Uses.FirstOrDefault(use => use.Writes, Uses[0]);
 
@@ -17,10 +15,68 @@ internal sealed record ProjectSource(ProjectPath Path, IReadOnlyList<MountUse> U
 
     internal bool IsWritable => Main.Writes;
 
+    internal bool KeepsWrites => Uses.Any(use => use.Writes && !use.Spec.IsDisposable());
+
+    internal bool HasSeveralWriters => Uses.Any(use => use.Writes && !use.Spec.IsDisposable() && !use.Spec.IsSingle());
+
     internal bool IsRelative => Uses.Any(use => use.Details.IsRelative);
 
     internal bool HasReplicas => !Uses.All(use => use.Spec.IsSingle());
 
+    internal bool HadCopies => Former is { Kind: SourceKind.Undeclared, Home: InCopy };
+
+    internal bool IsMadeWritable => IsWritable && Former is { Kind: SourceKind.Files, Writes: false };
+
+    /// <summary>Whether its tasks have had copies, beside a volume from before that no task wrote to.</summary>
+    internal bool HasOutdatedVolume => Former?.Home is InCopy && Volume.Content is { IsWritten: false };
+
+    internal bool GetsStream => Kind == SourceKind.Data && TakesData;
+
+    internal bool HadReplicas { get; init; }
+
+    internal bool WasWritable { get; init; }
+
+    internal bool IsOnlyOnClient { get; init; }
+
+    internal bool IsFolderOnAllNodes { get; init; }
+
+    /// <summary>Whether it is relative, and has neither a record nor a volume.</summary>
+    internal bool IsNew { get; init; }
+
+    internal bool IsInPathOfNodes { get; init; }
+
+    /// <summary>The volume with its name, and its places in the volume of a directory above it: as files, and as data.</summary>
+    internal (VolumeFacts? Own, VolumeFacts? AsFiles, VolumeFacts? AsData) Candidates { get; init; }
+
+    internal VolumeFacts? Outer => Kind == SourceKind.Data ? Candidates.AsData : Candidates.AsFiles;
+
+    internal VolumeFacts? RecordedVolume { get; init; }
+
+    /// <summary>The volume that it gets, unless it gets copies or a path.</summary>
+    internal VolumeFacts Volume => RecordedVolume ?? Outer ?? Candidates.Own!;
+
+    /// <summary>Whether its volume has one current copy, and the cluster can fill that from a stream.</summary>
+    internal bool TakesData { get; init; }
+
+    /// <summary>Whether the client has the files that its volume got. It reads them, so only the last rules ask.</summary>
+    internal Lazy<bool> IsUnchanged { get; init; } = new(false);
+
+    internal SourceKind Kind { get; init; }
+
+    internal Home Home { get; init; } = new InCopy();
+
+    /// <summary>The names of the rules that have decided so far.</summary>
+    internal IReadOnlyList<string> Reasons { get; init; } = [];
+
     /// <summary>Whether its volume stands for this path, and not for a directory above it.</summary>
     internal bool IsRoot => (Home as InVolume)?.Root == $"{Path}";
+}
+
+/// <param name="Content">Is <c>null</c> if no node shows the volume.</param>
+/// <param name="HasMark">Whether something says which files it began with.</param>
+internal sealed record VolumeFacts(InVolume Home, bool IsKnown, ContentAnswer? Content, bool HasData, bool MayBeWritten, bool HasMark)
+{
+    internal bool IsVacant => !IsKnown || Content is { IsEmpty: true };
+
+    internal bool HasUnknownOrigin => HasData && !HasMark;
 }

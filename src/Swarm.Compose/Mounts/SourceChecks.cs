@@ -21,7 +21,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             remarks.Refuse(use, $"this engine cannot pass {path} on to its nodes: upgrade it, or write a path that the nodes have");
         }
         else if (
-            !path.Exists
+            !source.Here.Exists
             && !state.IsKnown(source.Home.Name)
             && source.Uses.Any(one => one.Mount.BindOptions?.CreateMountpoint == false)
         )
@@ -60,7 +60,10 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             remarks.Warn(use, $"on {withDocker}, {full} belongs to Docker, so the task sees that engine and not this cluster");
         }
 
-        if (state.HoldersOf(full).Length == 0 && state.Nodes(node => node.HasAnswered && !node.Existing.Contains(full)) is { } without)
+        if (
+            (state.OnlyNodeOf(source) ?? state.HoldersOf(full).FirstOrDefault()) is null
+            && state.Nodes(node => node.HasAnswered && !node.Existing.Contains(full)) is { } without
+        )
         {
             var result = use.Mount.BindOptions?.CreateMountpoint == false ? "is rejected" : "gets an empty directory";
             remarks.Warn(use, $"{full} does not exist on {without}, where a task {result}. Only relative paths are sent");
@@ -82,7 +85,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             return;
         }
 
-        if (!path.Exists && LooksLikeFile(path))
+        if (!source.Here.Exists && LooksLikeFile(path))
         {
             remarks.Warn(use, $"{path} does not exist, so the task gets an empty directory");
         }
@@ -101,11 +104,22 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     {
         var (path, use) = (source.Path, source.Main);
         var reader = source.Uses.FirstOrDefault(one => !one.Writes && one.Service.Key != use.Service.Key);
-        if (!path.Exists && (LooksLikeFile(path) || source.IsWritable || source.Former?.Archive is not null))
+        if (
+            source is { Former: null, Declared: null }
+            && state.Records.Foreign?.FirstOrDefault(other => other.Path == $"{path}") is { } foreign
+        )
+        {
+            remarks.Refuse(
+                use,
+                $"service {foreign.Service} of another stack writes its {path} to volume {foreign.Volume}. "
+                    + $"To see those files, mount that as an external volume. Otherwise write {use.LineFor(SourceKind.Files)}"
+            );
+        }
+        else if (!source.Here.Exists && (LooksLikeFile(path) || source.IsWritable || source.Former?.Archive is not null))
         {
             remarks.Refuse(use, $"{path} does not exist: create it, or remove the mount");
         }
-        else if (!path.Exists)
+        else if (!source.Here.Exists)
         {
             remarks.Warn(use, $"{path} does not exist, so the task gets an empty directory");
         }
@@ -144,7 +158,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     private void RefuseSharing(ProjectSource source, MountUse use)
     {
         var (path, main) = (source.Path, source.Main);
-        var files = path.Exists
+        var files = source.Here.Exists
             ? $"\n      - {main.LineFor(SourceKind.Files)}   # send the project's files, and keep or share no writes"
             : "";
         remarks.Refuse(
@@ -160,7 +174,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
         var other = sources.FirstOrDefault(other =>
             other.Home is InVolume
             && other.Home != source.Home
-            && (other.Path.Real == source.Path.Real || (source.Home is InCopy && other.Path.Contains(source.Path.Full)))
+            && (other.Here.Real == source.Here.Real || (source.Home is InCopy && other.Path.Contains(source.Path.Full)))
         );
         if (other is not null)
         {

@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Transport;
 
 namespace Swarm.Compose.Mounts;
 
@@ -12,11 +13,11 @@ internal sealed class StackState(
     StackPaths survey
 )
 {
+    private readonly Dictionary<ProjectPath, ClientFiles> _onClient = [];
+
     internal ProjectPath Project { get; } = new(stack.Name, stack.Folder!, Path.TrimEndingDirectorySeparator(stack.Folder!));
 
     internal IReadOnlyList<ServiceSpec> Deployed => deployed;
-
-    internal IReadOnlyList<SentArchive> Archives => archives;
 
     internal StackRecords Records => records;
 
@@ -65,6 +66,21 @@ internal sealed class StackState(
 
     internal StackState With(StackPaths answers) => new(stack, deployed, archives, records, answers);
 
+    /// <summary>Reads each path once, so that all rules see the same files.</summary>
+    internal ClientFiles OnClient(ProjectPath path) => _onClient[path] = _onClient.GetValueOrDefault(path) ?? ClientFiles.At(path.Full);
+
+    /// <summary>Many files write ${PWD}/nginx.conf.</summary>
+    internal bool IsOnlyOnClient(ProjectPath path, bool isRelative) =>
+        (isRelative || path.IsInProject)
+        && OnClient(path) is { IsFile: true } or { HasContent: true }
+        && HaveAllAnswered
+        && !HasData(path.Full);
+
+    internal VolumeFacts? FactsOf(InVolume? volume) =>
+        volume is { Name: var name }
+            ? new(volume, IsKnown(name), ContentOf(name), HasData(name), MayBeWritten(name), MarkOf(name) is not null)
+            : null;
+
     /// <summary>Returns whether a node says that a path has files, or that a task has written to a volume.</summary>
     internal bool HasData(string source) => survey.Nodes.Any(node => node.WithData.Contains(source));
 
@@ -109,6 +125,19 @@ internal sealed class StackState(
 
     /// <summary>Returns the hash of the files that a volume got, if it is known.</summary>
     internal string? MarkOf(string volume) => ArchiveIn(volume)?.Mark ?? ContentOf(volume)?.Mark;
+
+    /// <summary>Returns the only node with files at a single replica's path. A mount that was deployed without one stays free.</summary>
+    internal string? OnlyNodeOf(ProjectSource source)
+    {
+        if (source is not { Home: OnNode { Name: var path }, HasReplicas: false } || Model.MountPaths.IsOfSystem(path))
+        {
+            return null;
+        }
+
+        var found = survey.Nodes.Where(node => node.WithData.Contains(path)).Select(node => node.Name).ToList();
+        var node = source.Former is { Home: OnNode } former ? former.Node : found.FirstOrDefault();
+        return found.TrueForAll(other => other == node) && source.Uses.All(use => use.Spec.Consent() is null) ? node : null;
+    }
 
     internal string? Nodes(Func<PathsOfNode, bool> condition) =>
         survey.Nodes.Any(condition) ? string.Join(", ", survey.Nodes.Where(condition).Select(node => node.Name)) : null;

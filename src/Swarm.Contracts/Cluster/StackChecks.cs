@@ -38,7 +38,20 @@ internal sealed record StackRecords(
     string[] Nodes,
     string[] OlderNodes,
     bool WaitsForVolumes
-);
+)
+{
+    /// <summary>Whether the managers, and all nodes that take tasks, can take data as a stream.</summary>
+    public bool TakesData { get; init; }
+
+    /// <summary>The paths outside their projects to which the services of other stacks write.</summary>
+    public ForeignSource[]? Foreign { get; init; }
+}
+
+internal sealed record ForeignSource(string Path, string Volume, string Service);
+
+/// <summary>The response to DELETE /swarm/volumes/NAME.</summary>
+/// <param name="IsLeftToNode">Whether nothing was removed, because the name means a volume that only this engine knows.</param>
+internal sealed record VolumeRemoved(bool IsLeftToNode, string[] Warnings);
 
 /// <param name="Writers">The services that can write to it.</param>
 internal sealed record StoredSource(string Source, string[] Nodes, string[] Writers);
@@ -65,15 +78,18 @@ internal sealed record PathsOfNode(
 /// <summary>The body of POST /swarm/stack/check: the steps of a deployment, in their order.</summary>
 /// <param name="Removed">Ids of services.</param>
 /// <param name="Services">To create or update. They refer to secrets and configs by name.</param>
+/// <param name="Filled">The volumes whose data the client is about to send.</param>
 internal sealed record StackSteps(
     string[]? Removed,
     NetworkCreateRequest[]? Networks,
     SecretSpec[]? Secrets,
     ConfigSpec[]? Configs,
-    ServiceSpec[]? Services
+    ServiceSpec[]? Services,
+    string[]? Filled = null
 );
 
-internal sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services);
+/// <param name="Nodes">The id of the node that is to get the data of each filled volume.</param>
+internal sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services, Dictionary<string, string>? Nodes = null);
 
 internal sealed record StackRefusal(string Kind, string Name, string Message);
 
@@ -91,4 +107,5 @@ internal sealed record LeftData(string Source, string Description);
 [JsonSerializable(typeof(StackRecords))]
 [JsonSerializable(typeof(StackSteps))]
 [JsonSerializable(typeof(StackCheck))]
+[JsonSerializable(typeof(VolumeRemoved))]
 internal sealed partial class StackJson : JsonSerializerContext;

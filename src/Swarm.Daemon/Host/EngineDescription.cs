@@ -29,6 +29,7 @@ internal static class EngineDescription
             KnowsKinds = true,
             SendsAlerts = true,
             HasStoreTime = true,
+            ReportsWrites = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

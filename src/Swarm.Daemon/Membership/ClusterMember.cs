@@ -257,6 +257,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Instance = Ids.New(NodeDaemon.Random),
             WorksAlone = true,
             LocalVolumes = () => _parts.Tasks.Volumes?.Services.LocalVolumes,
+            VolumeWrites = () => _parts.Tasks.Volumes?.Services.Writes.Current ?? [],
             ListVolumes = _parts.Tasks.Volumes is { } volumes ? token => volumes.ListAsync(new(), token) : null,
             Conditions = _parts.Tasks.Conditions,
             Describe = network.Describe,

@@ -54,10 +54,16 @@ internal static class AnonymousVolumes
 
             var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(task.Id + target)))[..HashDigits];
             var options = mount.VolumeOptions ?? new VolumeOptions();
+            var labels = new Dictionary<string, string>(options.Labels ?? []) { [ProjectLabels.Anonymous] = task.ServiceName };
+            if (task.ServiceLabels.TryGetValue(StackName.Label, out var stack))
+            {
+                labels[StackName.Label] = stack;
+            }
+
             return mount with
             {
                 Source = inherited.Find(volume => volume.Target == target).Name ?? $"{task.ServiceName}_{hash}",
-                VolumeOptions = options with { Labels = new(options.Labels ?? []) { [ProjectLabels.Anonymous] = task.ServiceName } },
+                VolumeOptions = options with { Labels = labels },
             };
         }
     }

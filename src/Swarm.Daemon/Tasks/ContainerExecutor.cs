@@ -65,9 +65,14 @@ internal sealed class ContainerExecutor(
             }
 
             progress("creating");
-            var ofImage = images.Find(task.Spec.Container.Image)?.Config.Volumes ?? [];
-            var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], ofImage, engine.Volumes);
+            var image = images.Find(task.Spec.Container.Image)?.Config;
+            var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], image?.Volumes ?? [], engine.Volumes);
             request = request with { HostConfig = request.HostConfig with { Mounts = mounts } };
+            request = new StatefulTasks(engine).Complete(
+                task,
+                request,
+                isChecked: request.Healthcheck is not null || image?.Healthcheck is not null
+            );
             await engine.CreateAsync(task.Name, request, cancellation, privateFiles: privateFiles);
         }
         catch (Exception e) when (e is EngineException or TemplateException)
@@ -130,7 +135,10 @@ internal sealed class ContainerExecutor(
     public ImmutableArray<PortConfig> PortsOf(SwarmTask task) =>
         Find(task.Id)?.Network is { } sandbox ? TaskContainer.Published(task.Status.HostPorts, sandbox.Ports) : task.Status.HostPorts;
 
-    public async Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation)
+    public Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, spared: _ => { }, cancellation);
+
+    public async Task BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation)
     {
         if (Find(task.Id) is not { Health: not null } container)
         {
@@ -138,8 +146,15 @@ internal sealed class ContainerExecutor(
         }
 
         var exited = ContainerEngine.WaitAsync(container, WaitCondition.NotRunning);
-        var completed = await Task.WhenAny(container.BecameHealthy, container.BecameUnhealthy, exited).WaitAsync(cancellation);
-        if (completed == container.BecameUnhealthy)
+        var unhealthy = container.BecameUnhealthy;
+        var completed = await Task.WhenAny(container.BecameHealthy, unhealthy, exited).WaitAsync(cancellation);
+        if (completed == unhealthy && task.Status.State < TaskState.Running && StatefulTasks.BeganEmpty(container.Record))
+        {
+            spared(StatefulTasks.Spared);
+            completed = await Task.WhenAny(container.BecameHealthy, exited).WaitAsync(cancellation);
+        }
+
+        if (completed == unhealthy)
         {
             throw new TaskFailedException(DiscoveryLabel.UnhealthyError, StatusOf(container)) { Obstacle = TaskObstacle.Unhealthy };
         }

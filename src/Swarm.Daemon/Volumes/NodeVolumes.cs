@@ -140,7 +140,16 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
                 engine.Volumes.Discard(import.CopyId);
             }
 
-            if (engine.Volumes.OpenIncoming(import.CopyId, import.Name, import.Labels) is { } copy)
+            if (engine.Volumes.OpenIncoming(import.CopyId, import.Name, import.Labels) is not { } copy)
+            {
+                return;
+            }
+
+            if (import.IsTree)
+            {
+                engine.VolumeArchives.Receive(copy, archive, cancellation);
+            }
+            else
             {
                 engine.VolumeArchives.Fill(copy, archive);
             }
@@ -164,6 +173,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             CopyAction.Install => pulls.ReplaceAsync(change.CopyId, () => Install(change)),
             CopyAction.SetAside => RunBlockingAsync(() => SetAside(change)),
             CopyAction.Discard => pulls.ReplaceAsync(change.CopyId, () => engine.Volumes.Discard(change.CopyId, change.Data?.Generation)),
+            CopyAction.Remove => RunBlockingAsync(() => Remove(change.CopyId)),
             _ => throw new RpcFault(RpcStatus.InvalidArgument, $"this node does not know action {change.Action}"),
         };
 
@@ -206,6 +216,17 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
 
     private void SetAside(CopyChange change) => engine.Volumes.SetAside(change.CopyId, change.Data?.Generation, name => EnsureIdle(name));
 
+    /// <summary>The containers of ended tasks stay only for their logs, so they do not count as users.</summary>
+    private void Remove(string copyId)
+    {
+        if (engine.Volumes.Copies().FirstOrDefault(copy => copy.Id == copyId && copy.IsLive)?.Record?.Name is { } name)
+        {
+            engine.VolumeUsers.Remove(name, container =>
+                TaskContainer.TaskIdOf(container.Record) is not null && !container.State.IsRunning
+            );
+        }
+    }
+
     private void Check(VolumePull pull, bool isMove)
     {
         if (pull.IdMap != idMap)
@@ -227,6 +248,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
         var isReadable = !isDevice && StateOf(copy) != CopyState.Incoming;
         var (size, modifiedAt) = query.Measures && isReadable ? TryMeasure(copy, cancellation) : Unmeasured;
         var (dataId, generation) = copy.Record is { } record ? VolumeStore.DataOf(record) : ("", 0);
+        var isOfProject = labels.ContainsKey(ProjectLabels.Path) || labels.ContainsKey(ProjectLabels.Anonymous);
         return new VolumeCopy
         {
             Name = name,
@@ -234,6 +256,7 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             State = StateOf(copy),
             IsUnbound = isDevice || VolumeLabel.IsDisposable(labels),
             IsEmpty = !isReadable || copy.IsEmpty,
+            IsUnwritten = isReadable && isOfProject && !WriteWatch.IsWritten(copy.DataPath),
             HasContainers = engine.VolumeUsers.Of(name).Any(),
             Size = size,
             ModifiedAt = modifiedAt,

@@ -25,6 +25,8 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
     /// <summary>The volumes with files that the leader has asked for; <c>null</c> until it has.</summary>
     internal ImmutableArray<string>? LocalVolumes => _local is { IsDefault: false } names ? names : null;
 
+    internal WriteWatch Writes { get; } = new(engine.Volumes, time);
+
     internal void Start(BackgroundLoops loops, NodeAgent agent, string nodeId, ConditionBoard conditions)
     {
         (_member, _used, _local, _isInformed) = ((agent, nodeId), [], default, false);
@@ -91,6 +93,8 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
                 }
             }
 
+            NameAnonymousVolumes();
+            Writes.Update(Own().Where(volume => volume.IsWatched));
             FindLocalVolumes();
             engine.Volumes.Ledger.Save();
             var tasks = engine.Containers.Where(container =>
@@ -100,6 +104,22 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
         }
 
         conditions.Replace(Topic, []);
+    }
+
+    /// <summary>A task may be older than the wish to keep its volumes, and the managers see only volumes with names.</summary>
+    private void NameAnonymousVolumes()
+    {
+        foreach (var volume in Own().Where(volume => engine.Volumes.Find(volume.Name) is { Anonymous: true }))
+        {
+            try
+            {
+                engine.Volumes.Keep(volume.Name, ProjectLabels.Anonymous, volume.Service);
+            }
+            catch (IOException e) when (Linux.LinuxError.IsNoSpace(e))
+            {
+                // A full disk has its own condition, and the next round tries again.
+            }
+        }
     }
 
     private void FindLocalVolumes()
@@ -148,7 +168,7 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
                     Topic,
                     $"{service} {inner.Destination}",
                     $"the image of service {service} has its own volume at {inner.Destination}, "
-                        + $"so those files are not in volume {named.Name}, and are neither moved nor backed up with it",
+                        + $"so those files are not in volume {named.Name}, and a task on another node can start without them",
                     $"copy them out of the running container, and then mount a named volume at {inner.Destination}"
                 );
             }

@@ -50,7 +50,7 @@ public sealed class Container
         internal set => _health = value;
     }
 
-    /// <summary>Completes when the container is found unhealthy for the first time in this run.</summary>
+    /// <summary>Completes when the container is found unhealthy in this run. It is renewed when the container is first healthy.</summary>
     public Task BecameUnhealthy => UnhealthySource.Task;
 
     internal TaskCompletionSource UnhealthySource { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -121,8 +121,9 @@ internal sealed partial class ContainerHealth(
         {
             container.UnhealthySource.TrySetResult();
         }
-        else if (health.Status == HealthState.Healthy)
+        else if (health.Status == HealthState.Healthy && !container.BecameHealthy.IsCompleted)
         {
+            container.UnhealthySource = Unfinished(container.UnhealthySource);
             container.HealthySource.TrySetResult();
         }
     }

@@ -50,11 +50,24 @@ public sealed class VolumeUsers
             );
         }
 
-        IReadOnlyList<string> users = [];
-        if (!_volumes.TryRemove(name, () => (users = IdsOf(name)).Count == 0))
+        Remove(name, isFormerUser: _ => false);
+    }
+
+    /// <summary>Removes a volume without asking whether a service needs it.</summary>
+    /// <exception cref="EngineException">409: it is in use.</exception>
+    internal void Remove(string name, Func<Container, bool> isFormerUser)
+    {
+        List<string> users = [];
+        if (!_volumes.TryRemove(name, IsUnused))
         {
             var by = users.Count > 0 ? $"- [{string.Join(", ", users)}]" : "by an export or import";
             throw EngineException.Conflict($"remove {name}: volume is in use {by}");
+        }
+
+        bool IsUnused()
+        {
+            users = [.. IdsOf(name).Except(Of(name).Where(isFormerUser).Select(container => container.Id))];
+            return users.Count == 0;
         }
     }
 

@@ -57,9 +57,10 @@ public sealed class IncomingCopy
     public Stream OpenManifest() => File.OpenRead(Manifest);
 
     /// <summary>Applies the source's answer to the manifest, and writes it to disk.</summary>
-    public void Apply(Stream changes)
+    public void Apply(Stream changes) => Apply(new TreeReader(changes));
+
+    internal void Apply(TreeReader reader)
     {
-        var reader = new TreeReader(changes);
         reader.WaitForStart();
         File.Delete(Manifest);
         DurableFile.SyncDirectory(Folder);

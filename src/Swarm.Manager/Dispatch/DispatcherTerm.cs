@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
@@ -99,6 +100,11 @@ internal sealed class DispatcherTerm
         )
         {
             await UpdateAsync(caller, node => WithVolumes(node, names), cancellation);
+        }
+
+        if (!request.Writes.IsDefaultOrEmpty)
+        {
+            await RecordWritesAsync(caller.NodeId, request.Writes, cancellation);
         }
 
         if (UnknownBinds.NewKeys(_store.View, caller.NodeId, request.UnknownBinds) is [_, ..] keys)
@@ -286,6 +292,19 @@ internal sealed class DispatcherTerm
         var known = node.LocalVolumes.ToDictionary(volume => volume.Name);
         var asked = names.Intersect(_volumes.Current.Select(volume => volume.Name)).Take(LocalVolume.MaxPerNode);
         return node with { LocalVolumes = [.. asked.Select(name => known.GetValueOrDefault(name) ?? new() { Name = name })] };
+    }
+
+    /// <summary>The node repeats its report only in a new session, which the fault makes it begin.</summary>
+    private async Task RecordWritesAsync(string nodeId, ImmutableArray<Rpc.Volumes.VolumeWrite> reports, CancellationToken cancellation)
+    {
+        var failures = 0;
+        while (UnwrittenVolumes.Reported(new VolumeMap(_store.View), nodeId, reports).FirstOrDefault() is { } volume)
+        {
+            if (!(await _store.CommitAsync(new StoreTransaction().Update(volume), cancellation)).IsCommitted && ++failures == MaxAttempts)
+            {
+                throw new RpcFault(RpcStatus.Unavailable, $"the writes to volume {volume.Name} could not be recorded, try again");
+            }
+        }
     }
 
     private async Task UpdateAsync(NodeIdentity caller, Func<Node, Node> change, CancellationToken cancellation)

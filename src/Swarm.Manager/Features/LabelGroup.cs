@@ -1,15 +1,12 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Security;
+using Swarm.Model;
 
 namespace Swarm.Manager.Timing;
 
 /// <summary>Reads the settings of one feature: the labels NAME.SETTING. Every method throws <see cref="FormatException"/>.</summary>
 internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> labels, string name)
 {
-    /// <summary>Keeps sums with a date within the range of dates.</summary>
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(366);
-
     /// <summary>Rejects labels of the group that are none of its settings, because a typing error would go unnoticed.</summary>
     internal void EnsureOnly(params string[] settings)
     {
@@ -29,8 +26,8 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
     /// <summary>Reads a duration such as 90s or 1h30m.</summary>
     internal TimeSpan? Duration(string setting, TimeSpan minimum) =>
         Text(setting) is not { } text ? null
-        : ParseDuration(text) is { } duration && duration >= minimum ? duration
-        : throw Invalid(setting, $"a duration such as 90s, 15m or 1h30m, from {minimum.TotalSeconds}s to {MaxDuration.TotalDays}d");
+        : LabelDuration.Parse(text) is { } duration && duration >= minimum ? duration
+        : throw Invalid(setting, $"a duration such as 90s, 15m or 1h30m, from {minimum.TotalSeconds}s to {LabelDuration.Max.TotalDays}d");
 
     /// <summary>Reads a name of the IANA time zone database. The default is UTC, so that all managers agree.</summary>
     internal TimeZoneInfo Zone(string setting)
@@ -58,36 +55,4 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
 
     internal FormatException Invalid(string setting, string expected) =>
         new($"invalid value of label {name}.{setting}: expected {expected}");
-
-    /// <summary>Returns <c>null</c> if the text is no duration, or too long a one.</summary>
-    internal static TimeSpan? ParseDuration(ReadOnlySpan<char> text)
-    {
-        long seconds = 0;
-        do
-        {
-            var end = text.IndexOfAny("smhd");
-            if (end < 0 || !int.TryParse(text[..end], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
-            {
-                return null;
-            }
-
-            seconds +=
-                count
-                * text[end] switch
-                {
-                    's' => 1,
-                    'm' => TimeSpan.SecondsPerMinute,
-                    'h' => TimeSpan.SecondsPerHour,
-                    _ => TimeSpan.SecondsPerDay,
-                };
-            if (seconds > MaxDuration.TotalSeconds)
-            {
-                return null;
-            }
-
-            text = text[(end + 1)..];
-        } while (!text.IsEmpty);
-
-        return TimeSpan.FromSeconds(seconds);
-    }
 }

@@ -28,18 +28,9 @@ internal sealed partial class DataInventory
     {
         var next = VolumeMap.Prototype(service, 1);
         var old = next with { Spec = next.Spec with { Placement = before } };
-        if (BindHome.Of(view, old) is { } bind && BindHome.Of(view, next) is null)
+        if (BindHome.Of(view, old) is { IsUsed: true } bind && BindHome.Of(view, next) is not { IsUsed: true })
         {
-            return [(bind.Source, $"{bind.Source} on node {Map.NameOfNode(bind.Node.Id)}")];
+            yield return (bind.Source, $"{bind.Source} on node {Map.NameOfNode(bind.Node.Id)}");
         }
-
-        if (AnonymousHome.Of(view, service) is not { } home || !home.Suits(old) || home.Suits(next))
-        {
-            return [];
-        }
-
-        return from volume in home.NeededBy(next.Spec)
-            where !Map.Named(volume.Name).Any()
-            select (volume.Name, $"its anonymous volume {volume.Target} on node {Map.NameOfNode(home.Node.Id)}");
     }
 }

@@ -12,23 +12,24 @@ namespace Swarm.Manager.Inventory;
 /// </summary>
 internal sealed partial class DataInventory(StoreView view)
 {
-    /// <summary>The services of which any revision needs a volume.</summary>
+    /// <summary>The services of which any revision needs a volume, or that may keep anonymous ones.</summary>
     internal static readonly TableIndex<Service> WithVolumes = TableIndex<Service>.Where(service =>
-        !service.PendingDelete && ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume)
+        !service.PendingDelete
+        && (VolumeMap.MayKeepVolumes(service) || ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume))
     );
 
     internal StoreView View => view;
 
     internal VolumeMap Map { get; } = new(view);
 
-    internal IEnumerable<DataItem> All =>
-        [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. KeptAnonymousVolumes(), .. BindMounts(), .. Content()];
+    internal IEnumerable<DataItem> All => [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts(), .. Content()];
 
     /// <summary>What revisions need of each named volume, by its name.</summary>
     internal ILookup<string, Need> VolumeNeeds =>
         field ??= (
             from service in view.Services.In(WithVolumes)
-            from need in ServiceNeeds.Of(service)
+            let user = new DataUser(service.Spec.Annotations.Name, [service.History.Current])
+            from need in ServiceNeeds.Of(service).Concat(Map.KeptBy(service).Select(volume => new Need(DataKind.Volume, volume.Name, user)))
             where need.Kind is DataKind.Volume or DataKind.LocalVolume
             from name in ServiceNeeds.NamesOf(Map, service, need.Source)
             select (name, need)
@@ -94,7 +95,7 @@ internal sealed partial class DataInventory(StoreView view)
 
     private IEnumerable<DataItem> Volumes() =>
         from volume in view.Volumes
-        where volume.HasData()
+        where volume.HasData() && !Map.IsUnwritten(volume)
         let isThere = volume.NodeId.Length > 0
         select new DataItem(DataKind.Volume, volume.Id, volume.Name, UsersOf(volume), [isThere ? [volume.NodeId] : []])
         {
@@ -135,31 +136,13 @@ internal sealed partial class DataInventory(StoreView view)
             BackedUpAt = volume.BackedUpAt,
         };
 
-    /// <summary>The id of each is the name of its volume. One that a mount has come to name counts as a named volume.</summary>
-    internal IEnumerable<DataItem> KeptAnonymousVolumes() =>
-        from node in view.Nodes
-        from kept in node.KeptVolumes
-        let service = view.Services.Find(kept.ServiceId)
-        where service is { PendingDelete: false }
-        from volume in KeptVolumes.Parse(kept.Mounts)
-        where !VolumeNeeds.Contains(volume.Name)
-        let user = new DataUser(service.Spec.Annotations.Name, [service.History.Current])
-        select new DataItem(
-            DataKind.AnonymousVolume,
-            volume.Name,
-            TerminalText.Printable(volume.Target),
-            [user],
-            [
-                [node.Id],
-            ]
-        );
-
+    /// <summary>Lists those that end with their tasks. The others have records.</summary>
     private IEnumerable<DataItem> AnonymousVolumes() =>
         from task in view.Tasks
         where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container.AnonymousVolumes.Length: > 0 } }
         where !VolumeLabel.IsDisposable(task.ServiceLabels)
-        where view.Nodes.Find(task.NodeId)?.KeptVolumes.Any(kept => kept.ServiceId == task.ServiceId) != true
-        from target in task.Status.Container!.AnonymousVolumes.Split('\n')
+        let kept = KeptVolumes.UsedBy(task).Where(volume => Map.Named(volume.Name).Any()).Select(volume => volume.Target)
+        from target in task.Status.Container!.AnonymousVolumes.Split('\n').Except(kept)
         select new DataItem(
             DataKind.AnonymousVolume,
             $"{task.Id}:{target}",

@@ -30,11 +30,11 @@ internal static class Departures
                 NodeId = volume.NodeId,
                 CopyId = volume.Identity?.CopyId ?? "",
                 IsLeaving = IsLeaving(data.Map, plan, volume),
+                IsWatched = data.Map.IsWatched(volume),
             }
         ).ToList();
         var others = data.VolumeNeeds.ExceptBy(owned.Select(volume => volume.Name), needs => needs.Key);
-        var anonymous = data.KeptAnonymousVolumes().Select(volume => Used(volume.Id, volume.Users[0].Service));
-        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service)), .. anonymous];
+        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service))];
 
         UsedVolume Used(string name, string service) =>
             new()

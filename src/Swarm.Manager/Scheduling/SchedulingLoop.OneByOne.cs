@@ -21,14 +21,15 @@ internal sealed partial class SchedulingLoop
         var common = new VolumePlacement(view, _nodes, filters, now);
         using var predecessors = new Predecessors(view, _nodes, group.Tasks.First());
         var service = view.Services.Find(group.Key.ServiceId);
-        var kept = AnonymousHome.Of(view, group.Tasks.First());
+        var (map, kept) = (new VolumeMap(view), AnonymousVolumesOf(view, group.Tasks.First()));
         foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
         {
             predecessors.MakeRoomFor(task);
-            var anonymous = kept?.Slot == task.Slot ? kept : null;
-            var isFree = anonymous is null && BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
+            var anonymous = kept.FindAll(volume => volume.Mount.Slot == task.Slot);
+            var isFree = BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
             var placement = isFree ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
-            var (node, reason) = NamedVolume.MayBeIn(task.Spec) ? placement.Choose(task) : placement.Best(task, _nodes.CandidatesFor(task));
+            var hasVolumes = anonymous.Count > 0 || NamedVolume.MayBeIn(task.Spec);
+            var (node, reason) = hasVolumes ? placement.Choose(task, anonymous) : placement.Best(task, _nodes.CandidatesFor(task));
             var volumes = node is null ? [] : placement.Bind(task, node);
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))
             {
@@ -40,11 +41,13 @@ internal sealed partial class SchedulingLoop
             }
             else if (batch.HasRoom(1 + volumes.Count))
             {
+                var present = volumes.FindAll(volume => volume.NodeId == node.Id);
+                var inherited = map.ClaimsOf(task).Where(claim => claim.IsAnonymous).Select(claim => (claim.Name, claim.Mount.Target));
                 var bound = task with
                 {
-                    ExclusiveVolumes = [.. volumes.Select(volume => volume.Name)],
-                    VolumeCopyIds = [.. volumes.Select(volume => volume.Identity?.CopyId ?? "")],
-                    InheritedVolumes = anonymous?.Node.Id == node.Id ? anonymous.Volumes.Mounts : "",
+                    ExclusiveVolumes = [.. present.Select(volume => volume.Name)],
+                    VolumeCopyIds = [.. present.Select(volume => volume.Identity?.CopyId ?? "")],
+                    InheritedVolumes = KeptVolumes.Format(inherited),
                     NeedsItsFiles = service?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
                 };
                 Assign(bound, node, batch, view.TimeOfDay(now));
@@ -56,6 +59,10 @@ internal sealed partial class SchedulingLoop
             }
         }
     }
+
+    /// <summary>A command of `service run` has those of its service.</summary>
+    private static List<AnonymousVolume> AnonymousVolumesOf(StoreView view, SwarmTask task) =>
+        AnonymousVolumes.KeptBy(new VolumeMap(view), view.Services.Find(task.Run?.ServiceId ?? task.ServiceId));
 
     private void MarkPostponed(StoreCommit commit)
     {

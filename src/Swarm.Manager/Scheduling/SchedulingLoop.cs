@@ -113,8 +113,8 @@ internal sealed partial class SchedulingLoop : ControlLoop
         var filters = new FilterPipeline(new TaskNeeds(first));
         if (
             NamedVolume.MayBeIn(first.Spec)
-            || (first.NodeId.Length == 0 && BindHome.MayBeIn(first.Spec))
-            || AnonymousHome.Of(view, first) is not null
+            || (first.NodeId.Length == 0 && (BindHome.MayBeIn(first.Spec) || BindHome.Of(view, first) is not null))
+            || AnonymousVolumesOf(view, first).Count > 0
             || !TaskNeeds.AwaitedBy(view, first).IsEmpty
             || group.Tasks.Any(task =>
                 task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 } || Predecessors.Of(view, task) is not null

@@ -12,9 +12,10 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     private ILookup<ulong, SwarmTask>? _bySlot;
 
     /// <summary>Returns the node for a task, or why it waits. While the nodes are asked for its volumes, the locator says why.</summary>
-    internal (NodeInfo? Node, WaitReason Reason) Choose(SwarmTask task)
+    /// <param name="anonymous">The anonymous volumes of its slot. One that was only just reported is about to get its record.</param>
+    internal (NodeInfo? Node, WaitReason Reason) Choose(SwarmTask task, List<AnonymousVolume> anonymous)
     {
-        if (view.Services.Find(task.ServiceId) is null or { PendingDelete: true })
+        if (view.Services.Find(task.ServiceId) is null or { PendingDelete: true } || anonymous.Exists(one => !_map.Named(one.Name).Any()))
         {
             return (null, WaitReason.Of(task));
         }
@@ -31,18 +32,29 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
             return Unbound(task);
         }
 
-        var binding = volumes.Where(Binds).ToList();
+        var loose = volumes.Where(IsLoose).ToList();
+        var binding = volumes.Except(loose).Where(Binds).ToList();
         if (binding.Select(Obstacle).FirstOrDefault(reason => reason is not null) is { } obstacle)
         {
             return (null, new(TaskObstacle.VolumeData, obstacle));
         }
 
-        var free = nodes.All.Where(node => volumes.Except(binding).All(volume => MayBeginOn(volume, node))).ToList();
+        var fresh = volumes.Except(loose).Except(binding).ToList();
+        var free = nodes
+            .All.Where(node => fresh.TrueForAll(volume => MayBeginOn(volume, node)))
+            .Where(node => loose.Count == 0 || _map.SwitchingOn(node.Id, task) is null)
+            .ToList();
         if (binding.Count == 0)
         {
             var sharers = VolumeGroup.Of(_map, volumes).Users.Select(FilterPipeline.OfPlacement).ToList();
             var common = free.FindAll(node => filters.Accepts(node) && sharers.TrueForAll(sharer => sharer.Accepts(node)));
-            return Best(task, common.Count > 0 ? common : free);
+            var joined = common.FindAll(node => loose.Exists(volume => HasSharerOn(volume, node, task)));
+            return Best(task, new[] { joined, common }.FirstOrDefault(some => some.Count > 0, free));
+        }
+
+        if (binding.Find(volume => volume.NodeId.Length == 0) is { } arriving)
+        {
+            return (null, Moving(arriving));
         }
 
         var home = nodes.Find(binding[0].NodeId)!;
@@ -60,21 +72,47 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     /// move that has just begun to stop the volume's tasks.
     /// </summary>
     internal List<ServiceVolume> Bind(SwarmTask task, NodeInfo node) =>
-        [
-            .. _map.Of(task)
-                .Select(volume =>
-                    volume with
-                    {
-                        NodeId = node.Id,
-                        Move = Binds(volume) ? volume.Move : null,
-                        FirstTaskId = HasData(volume) ? "" : task.Id,
-                        Users =
-                        [
-                            .. volume.Users.Select(user => user.ServiceName == task.ServiceName ? user with { Slot = task.Slot } : user),
-                        ],
-                    }
-                ),
-        ];
+        [.. _map.Of(task).Select(volume => IsLoose(volume) ? volume : Bind(volume, task, node))];
+
+    private ServiceVolume Bind(ServiceVolume volume, SwarmTask task, NodeInfo node)
+    {
+        var isWatched = _map.ClaimsOf(task).Any(claim => claim.Name == volume.Name && UnwrittenVolumes.BeginsAnywhere(task, claim));
+        var first = isWatched ? VolumeWrites.None : VolumeWrites.Unknown;
+        return volume with
+        {
+            NodeId = node.Id,
+            Move = Binds(volume) ? volume.Move : null,
+            FirstTaskId = HasData(volume) ? "" : task.Id,
+            Writes = HasData(volume) ? volume.Writes : first,
+            Users = [.. volume.Users.Select(user => user.ServiceName == task.ServiceName ? user with { Slot = task.Slot } : user)],
+        };
+    }
+
+    /// <summary>
+    /// Returns whether the task starts elsewhere without the volume. The record stays until the task has taken over its slot, so that a
+    /// node which returns in time keeps its task and its data.
+    /// </summary>
+    private bool IsLoose(ServiceVolume volume)
+    {
+        var phase = view.PhaseOf(volume);
+        if (phase is not (VolumePhase.Away or VolumePhase.Ready) || !HasData(volume) || !_map.FailsOver(volume))
+        {
+            return false;
+        }
+
+        // Several users stay together while their node is only paused or full.
+        return phase == VolumePhase.Away
+            || (
+                nodes.Find(volume.NodeId) is { Node.Status.State: NodeState.Ready } home
+                && !filters.Accepts(home)
+                && _map.IsUnwritten(volume)
+                && _map.UsersOf(volume).Count() == 1
+            );
+    }
+
+    private bool HasSharerOn(ServiceVolume volume, NodeInfo node, SwarmTask task) =>
+        _map.MountersOf(volume.Name, node.Id)
+            .Any(other => other.ServiceId != task.ServiceId && _map.Find(other, volume.Name)?.Id == volume.Id);
 
     private bool HasData(ServiceVolume volume) =>
         volume.NodeId.Length > 0 && view.Tasks.Find(volume.FirstTaskId)?.Status is not { State: TaskState.Rejected, Container: null };

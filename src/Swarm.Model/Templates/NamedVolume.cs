@@ -4,6 +4,9 @@ namespace Swarm.Model.Templates;
 /// <param name="IsPerSlot">Whether other slots of the service have other names.</param>
 public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
 {
+    /// <summary>Whether its mount has no source, so that only the cluster's record gives it its name.</summary>
+    internal bool IsAnonymous => Mount.Source.Length == 0;
+
     /// <summary>Returns whether tasks of this spec may have such volumes. It expands no template.</summary>
     public static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(IsLocal);
 
@@ -27,7 +30,13 @@ public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
         }
     }
 
-    public static bool IsMountedBy(SwarmTask task, string name) => Of(task).Any(volume => volume.Name == name);
+    public static bool IsMountedBy(SwarmTask task, string name) => NamesIn(task).Contains(name);
+
+    /// <summary>Also names the anonymous volumes that the task was given, or has reported.</summary>
+    internal static IEnumerable<string> NamesIn(SwarmTask task) =>
+        Of(task)
+            .Select(volume => volume.Name)
+            .Concat(KeptVolumes.Parse(task.InheritedVolumes).Concat(KeptVolumes.UsedBy(task)).Select(volume => volume.Name));
 
     internal static bool IsLocal(Mount mount) =>
         mount is { Type: MountType.Volume, Source.Length: > 0, VolumeDriver: null or { Name: "" or "local", Options.IsEmpty: true } };

@@ -233,6 +233,10 @@ public sealed record HeartbeatRequest
     /// <summary>Lets recovered managers learn where data is that is later than their state.</summary>
     [Key(6)]
     public ImmutableArray<UnknownBind> UnknownBinds { get; init; } = [];
+
+    /// <summary>The state of all watched volumes of the node, if it has changed since the last report.</summary>
+    [Key(7)]
+    public ImmutableArray<VolumeWrite> Writes { get; init; } = [];
 }
 
 /// <summary>A path on a node's own disk, to which a task writes that the managers do not know.</summary>

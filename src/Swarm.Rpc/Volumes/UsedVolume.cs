@@ -27,4 +27,19 @@ public sealed record UsedVolume
     /// <summary>Whether tasks may use a copy on any node, which that node must then report.</summary>
     [Key(5)]
     public bool IsLocal { get; init; }
+
+    /// <summary>Whether its node must report a <see cref="VolumeWrite"/>.</summary>
+    [Key(6)]
+    public bool IsWatched { get; init; }
+}
+
+/// <summary>Tells the leader whether a task has written to a watched volume.</summary>
+[MessagePackObject]
+public sealed record VolumeWrite
+{
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public bool IsWritten { get; init; }
 }

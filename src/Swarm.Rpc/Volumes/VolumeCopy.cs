@@ -67,6 +67,10 @@ public sealed record VolumeCopy
     /// <summary>How a standby differs from its last pass, if the query has asked. Otherwise empty.</summary>
     [Key(13)]
     public string Damage { get; init; } = "";
+
+    /// <summary>Whether it is a project's volume or an anonymous one, and has no file that a task has written.</summary>
+    [Key(14)]
+    public bool IsUnwritten { get; init; }
 }
 
 [MessagePackObject]
@@ -110,6 +114,9 @@ public enum CopyAction : byte
 
     /// <summary>Deletes a copy that is not live.</summary>
     Discard = 3,
+
+    /// <summary>Deletes a live copy, as an operator's `volume rm` on the node does.</summary>
+    Remove = 4,
 }
 
 [MessagePackObject]

@@ -168,6 +168,10 @@ public sealed record VolumeImport
     [Key(2)]
     public ImmutableSortedDictionary<string, string> Labels { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Whether the stream is a tree with the hashes of its blocks, as in a move, instead of a tar archive.</summary>
+    [Key(3)]
+    public bool IsTree { get; init; }
 }
 
 [MessagePackObject]

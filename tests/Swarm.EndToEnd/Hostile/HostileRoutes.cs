@@ -216,6 +216,8 @@ internal static class HostileRoutes
         new("POST", "/hooks/update/{id}", ["token"]),
         new("POST", "/volumes/{name}/export", ["pause"]),
         new("POST", "/volumes/{name}/import", [], Archive),
+        new("DELETE", "/swarm/volumes/{name}", ["force", "all", "local"]),
+        new("POST", "/swarm/volumes/{name}/fill", ["node", "stack", "path", "replace"], Archive),
         new("GET", "/nodes", ["filters"]),
         new("GET", "/nodes/{name}", []),
         new("DELETE", "/nodes/{name}", ["force"]),

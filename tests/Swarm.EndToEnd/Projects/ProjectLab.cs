@@ -93,6 +93,25 @@ public abstract class ProjectLab : IAsyncLifetime
         Write("compose.yaml", text.Replace(old, next, StringComparison.Ordinal));
     }
 
+    /// <summary>Builds the image "store", which has a volume at /image.</summary>
+    internal Task BuildStoreAsync()
+    {
+        Write("image/Dockerfile", "FROM busybox\nVOLUME /image");
+        return OkAsync("build", "-qt", "store", $"{Folder}/image");
+    }
+
+    /// <summary>Deploys to w1 without a constraint, because only that node can be lost.</summary>
+    internal async Task<string> ConvergeOnWorkerAsync()
+    {
+        await OkAsync("node", "update", "--availability", "pause", "m1");
+        var output = await ConvergeAsync();
+        await OkAsync("node", "update", "--availability", "active", "m1");
+        return output;
+    }
+
+    internal Task RunsOnAsync(string node, string service = "shop_db") =>
+        ExpectAsync($"{node} Running", "service", "ps", "-f", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}", service);
+
     internal async Task PruneAsync()
     {
         await OkAsync("container", "prune", "--force");
@@ -111,18 +130,26 @@ public abstract class ProjectLab : IAsyncLifetime
         return (await Shell.RunAsync("find", [.. folders, "-xdev", "-name", name])).Output;
     }
 
-    internal async Task ExpectAsync(string text, params string[] arguments)
+    internal Task<string> ExpectAsync(string text, params string[] arguments) =>
+        UntilAsync($"prints {text}", output => output.Contains(text, StringComparison.Ordinal), arguments);
+
+    internal Task<string> ExpectNoAsync(string text, params string[] arguments) =>
+        UntilAsync($"does not print {text}", output => !output.Contains(text, StringComparison.Ordinal), arguments);
+
+    /// <summary>Repeats a command until its output meets a condition, and returns that.</summary>
+    internal async Task<string> UntilAsync(string what, Func<string, bool> holds, params string[] arguments)
     {
         ShellResult? last = null;
         await Waiting.UntilAsync(
-            $"{string.Join(' ', arguments)} prints {text}",
+            $"{string.Join(' ', arguments)} {what}",
             async () =>
             {
                 last = await RunAsync(arguments);
-                return last.Output.Contains(text, StringComparison.Ordinal) ? last : null;
+                return holds(last.Output) ? last : null;
             },
             () => $"{last}"
         );
+        return last!.Output;
     }
 
     internal async Task<string> OkAsync(params string[] arguments)

@@ -7,17 +7,22 @@ namespace Swarm.EndToEnd;
 /// Takes a project through random steps, and follows the remedies of each refusal except --force. After each step no written file is gone,
 /// and after each successful deployment the tasks have the edits.
 /// </summary>
-public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
+public sealed partial class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
 {
-    private const int Steps = 25,
+    private const int Steps = 30,
         MaxRemedies = 5;
+
+    private const string OfImage = "/image";
 
     private readonly Source[] _sources =
     [
-        new("/code", IsOfWeb: false, HasFiles: true),
-        new("/data", IsOfWeb: false, HasFiles: false),
-        new("/conf", IsOfWeb: false, HasFiles: true) { Option = ":ro" },
-        new("/site", IsOfWeb: true, HasFiles: true),
+        new("/code", "db", HasFiles: true),
+        new("/data", "db", HasFiles: false),
+        new("/existing", "db", HasFiles: true) { Option = ":data" },
+        new("/conf", "db", HasFiles: true) { Option = ":ro" },
+        new("/site", "web", HasFiles: true),
+        new("/init", "store", HasFiles: true),
+        new(OfImage, "store", HasFiles: false),
     ];
 
     /// <summary>The names of all files that must be on some disk.</summary>
@@ -48,7 +53,12 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
             RemoveAsync,
             PruneAsync,
             CopyStackAsync,
+            WriteAsync,
+            DrainAsync,
+            MoveAsync,
+            LoseWorkerAsync,
         ];
+        await BuildStoreAsync();
         await DeployWithRemediesAsync();
         while (++_state.Number <= Steps)
         {
@@ -66,7 +76,7 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
 
     private T Pick<T>(T[] items) => items[_random.Next(items.Length)];
 
-    private string ServiceOf(Source source) => source.IsOfWeb ? "shop_web" : $"shop_{_state.Db}";
+    private string ServiceOf(Source source) => $"shop_{(source.Service == "db" ? _state.Db : source.Service)}";
 
     private Task EditAsync()
     {
@@ -78,12 +88,28 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
     private async Task WriteAsync()
     {
         var (source, name) = (Pick(Array.FindAll(_sources, one => one.Option != ":ro")), $"written-{_state.Number}");
-        var kinds = await OkAsync("service", "inspect", "-f", """{{index .Spec.Labels "swarm.stack.kinds"}}""", ServiceOf(source));
-        var record = kinds.Split(',').Select(entry => entry.Split(':')).Single(fields => fields[1] == source.Target);
+        var record = (await RecordsAsync(ServiceOf(source))).Single(fields => fields[1] == source.Target);
         output.WriteLine(string.Join(':', record));
         await InTaskAsync($"echo data >{source.Target}/{name}", ServiceOf(source));
         _stored.AddRange(record[2] == "files" ? [] : [name]);
         source.Visible.AddRange(record[3].Length > 0 && source.Option != ":files" ? [name] : []);
+    }
+
+    /// <summary>Returns the source, the target, the kind and the volume of each mount.</summary>
+    private async Task<IEnumerable<string[]>> RecordsAsync(string service)
+    {
+        var kinds = await OkAsync("service", "inspect", "-f", """{{index .Spec.Labels "swarm.stack.kinds"}}""", service);
+        return kinds
+            .Split(',')
+            .Select(entry => entry.Split(':'))
+            .Concat(
+                service == "shop_store"
+                    ?
+                    [
+                        ["", OfImage, "data", "anonymous"],
+                    ]
+                    : []
+            );
     }
 
     private Task CheckOutAsync()
@@ -121,6 +147,8 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
     {
         await OkAsync("stack", "rm", "--detach=false", "shop");
         await PruneAsync();
+        _stored.RemoveAll(_sources[^1].Visible.Contains);
+        _sources[^1].Visible.Clear();
         await Pick<Func<Task>>([DeployWithRemediesAsync, EditAsync, CheckOutAsync, RespellAsync, RenameAsync])();
     }
 
@@ -194,16 +222,20 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
             }
         }
 
-        var lines = _sources.ToLookup(source => source.IsOfWeb, source => source.Line);
+        var lines = _sources
+            .SkipLast(1)
+            .GroupBy(source => source.Service)
+            .ToDictionary(same => same.Key, same => string.Join(", ", same.Select(source => source.Line)));
         Compose(
             $$"""
-              {{_state.Db}}: {<<: *box, volumes: [{{string.Join(", ", lines[false])}}], deploy: *quick}
-              web: {<<: *box, volumes: [{{lines[true].Single()}}], deploy: {<<: *quick, replicas: {{_state.Replicas}} } }
+              {{_state.Db}}: {<<: *box, command: "{{Server}}", volumes: [{{lines["db"]}}], deploy: *quick}
+              store: {<<: *box, command: "{{Server}}", image: store, volumes: [{{lines["store"]}}], deploy: *quick}
+              web: {<<: *box, volumes: [{{lines["web"]}}], deploy: {<<: *quick, replicas: {{_state.Replicas}} } }
             """
         );
     }
 
-    private sealed record Source(string Target, bool IsOfWeb, bool HasFiles)
+    private sealed record Source(string Target, string Service, bool HasFiles)
     {
         public string Parent { get; set; } = ".";
 
@@ -212,7 +244,7 @@ public sealed class ProjectLifeTests(ITestOutputHelper output) : ProjectLab
         public string Version { get; set; } = "version-0";
 
         /// <summary>The files that its task must see, unless the source is declared as files.</summary>
-        public List<string> Visible { get; } = Target == "/code" ? ["photo"] : [];
+        public List<string> Visible { get; } = Target is "/code" or "/existing" ? ["photo"] : [];
 
         public string Line => $"'{Parent}{Target}:{Target}{Option}'";
 

@@ -209,17 +209,14 @@ public sealed class SecondWeekTests : ProjectLab
         Edit("  db:", "  pg:");
         await RefusedAsync("First mount a named volume there under the old name", "--prune");
         Edit("  pg:", "  db:");
-        var constraint = $"placement: {{constraints: [node.hostname!={node}]}}, ";
-        Edit("deploy: {", "deploy: {" + constraint);
-        await RefusedAsync("the task would leave its anonymous volume");
-        Edit(constraint, "");
         Edit("[/own,", "['named:/db', /own,");
         await RefusedAsync("--keep-data");
         await ConvergeAsync("--keep-data");
 
         await OkAsync("node", "update", "--availability", "drain", "--wait", node);
         await ConvergeAsync();
-        Assert.Equal(("/db/a", "/db/a"), (await InTaskAsync(list), await OkAsync("service", "run", "shop_db", "sh", "-c", list)));
+        Assert.Equal("/db/a\n/own/b", await InTaskAsync(list));
+        Assert.Equal("/db/a\n/own/b", await OkAsync("service", "run", "shop_db", "sh", "-c", list));
     }
 
     [Fact]
@@ -301,15 +298,12 @@ public sealed class SecondWeekTests : ProjectLab
     }
 
     [Fact]
-    public async Task Anonymous_volume_can_be_saved_or_follow_a_new_name_of_its_service()
+    public async Task Anonymous_volume_follows_a_constraint_and_a_new_name_of_its_service()
     {
         await StartAsync("/own");
         await InTaskAsync("echo order >/own/table");
         Edit("replicas: 1", $"placement: {{constraints: [node.hostname!={await NodeAsync()}]}}");
-        await RefusedAsync("save the files with `swarm cp`. --force deploys anyway");
-        await OkAsync("cp", "shop_db:/own/table", Folder);
-        await ConvergeAsync("--force");
-        await OkAsync("cp", $"{Folder}/table", "shop_db:/own");
+        await ConvergeAsync();
 
         Edit("  db:", "  pg:");
         await RefusedAsync("First mount a named volume there under the old name of the service, and deploy with --keep-data", "--prune");
@@ -319,6 +313,19 @@ public sealed class SecondWeekTests : ProjectLab
         Edit("  db:", "  pg:");
         await ConvergeAsync("--prune");
         Assert.Equal("order", await InTaskAsync("cat /own/table", "shop_pg"));
+    }
+
+    [Fact]
+    public async Task Path_on_a_node_can_be_saved_before_a_constraint_leaves_it()
+    {
+        await StartAsync("'/srv/e2e-week:/data'");
+        await InTaskAsync("echo order >/data/table");
+        Edit("replicas: 1", $"placement: {{constraints: [node.hostname!={await NodeAsync()}]}}");
+        await RefusedAsync("save the files with `swarm cp`. --force deploys anyway");
+        await OkAsync("cp", "shop_db:/data/table", Folder);
+        await ConvergeAsync("--force");
+        await OkAsync("cp", $"{Folder}/table", "shop_db:/data");
+        Assert.Equal("order", await InTaskAsync("cat /data/table"));
     }
 
     private Task<string> StartAsync(string volumes, int replicas = 1)

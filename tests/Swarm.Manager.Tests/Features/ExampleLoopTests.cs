@@ -24,7 +24,4 @@ public sealed class ExampleLoopTests
             return loops.View.Services.Find("s")!.PendingDelete;
         }
     }
-
-    [Fact]
-    public void Empty_text_is_no_duration() => Assert.Null(LabelGroup.ParseDuration(""));
 }

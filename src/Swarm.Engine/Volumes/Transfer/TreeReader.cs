@@ -1,13 +1,15 @@
 using System.Collections.Immutable;
 using System.Text;
 using Swarm.Engine.Archives;
+using Swarm.Engine.UserNamespaces;
 
 namespace Swarm.Engine.Volumes.Transfer;
 
 /// <summary>
 /// Reads what <see cref="TreeWriter"/> wrote on another node. Throws <see cref="IOException"/> if it is cut off or malformed.
 /// </summary>
-internal sealed class TreeReader(Stream input)
+/// <param name="ids">Maps the owners, if the sender has written those that containers see.</param>
+internal sealed class TreeReader(Stream input, IdMap? ids = null)
 {
     /// <summary>Maximum size in bytes of the path, the link and the attributes of one entry.</summary>
     private const int MaxEntrySize = 4 << 20;
@@ -41,7 +43,7 @@ internal sealed class TreeReader(Stream input)
         (_next, _budget) = (null, MaxEntrySize);
         return new TreeEntry(ReadBytes(), _reader.ReadInt32(), ReadBytes())
         {
-            Owner = (_reader.ReadUInt32(), _reader.ReadUInt32()),
+            Owner = (ids ?? IdMap.None).ToHost(_reader.ReadUInt32(), _reader.ReadUInt32()),
             Modified = new TarTime(_reader.ReadInt64(), _reader.ReadInt32()),
             Size = _reader.ReadInt64(),
             Device = (_reader.ReadUInt32(), _reader.ReadUInt32()),

@@ -48,6 +48,10 @@ internal sealed class TreeSender
         }
     }
 
+    /// <summary>Returns a sender for a receiver that has nothing.</summary>
+    internal static TreeSender ToEmpty(TreeWriter output, CancellationToken cancellation) =>
+        new(new TreeReader(new MemoryStream([(byte)TreeTag.End])), output, new(() => null), cancellation);
+
     /// <summary>Writes the manifest of a tree from its content. It has no stamps, so a sender compares every block.</summary>
     internal static void Scan(string path, Stream manifest, CancellationToken cancellation)
     {
@@ -64,7 +68,7 @@ internal sealed class TreeSender
     private static bool StampsMappedWrites(string path) =>
         new DriveInfo(path).DriveFormat is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs";
 
-    private void Write(TreeEntry entry, SafeFileHandle folder, byte[] name)
+    internal void Write(TreeEntry entry, SafeFileHandle folder, byte[] name)
     {
         while (_known is not null && _known.Path.SequenceCompareTo(entry.Path) < 0)
         {

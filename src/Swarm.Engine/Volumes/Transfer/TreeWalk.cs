@@ -32,7 +32,7 @@ internal static class TreeWalk
         using var root = TryOpenRoot(path);
         if (root is not null)
         {
-            Visit(root, Self, [], Add, cancellation);
+            Visit(root, Self, [], Add, skips: null, cancellation);
         }
 
         return (size, DateTimeOffset.FromUnixTimeSeconds(Math.Min(modified, DateTimeOffset.MaxValue.ToUnixTimeSeconds())));
@@ -47,10 +47,19 @@ internal static class TreeWalk
     }
 
     /// <summary>Calls <paramref name="visit"/> with each entry, its directory and its name.</summary>
-    internal static void Run(SafeFileHandle root, Action<TreeEntry, SafeFileHandle, byte[]> visit, CancellationToken cancellation)
+    internal static void Run(SafeFileHandle root, Action<TreeEntry, SafeFileHandle, byte[]> visit, CancellationToken cancellation) =>
+        Run(root, visit, skips: null, cancellation);
+
+    /// <param name="skips">Returns whether a path is left out, with all that is below it.</param>
+    internal static void Run(
+        SafeFileHandle root,
+        Action<TreeEntry, SafeFileHandle, byte[]> visit,
+        Func<byte[], bool>? skips,
+        CancellationToken cancellation
+    )
     {
         Dictionary<(uint, uint, ulong), (byte[] Path, uint Left)> linked = [];
-        Visit(root, Self, [], Describe, cancellation);
+        Visit(root, Self, [], Describe, skips, cancellation);
 
         void Describe(SafeFileHandle folder, byte[] name, byte[] path, in Stat stat)
         {
@@ -76,10 +85,17 @@ internal static class TreeWalk
         }
     }
 
-    private static void Visit(SafeFileHandle folder, byte[] name, byte[] path, StatVisitor visit, CancellationToken cancellation)
+    internal static void Visit(
+        SafeFileHandle folder,
+        byte[] name,
+        byte[] path,
+        StatVisitor visit,
+        Func<byte[], bool>? skips,
+        CancellationToken cancellation
+    )
     {
         cancellation.ThrowIfCancellationRequested();
-        if (!TryStat(folder, name, out var stat))
+        if (skips?.Invoke(path) == true || !TryStat(folder, name, out var stat))
         {
             return;
         }
@@ -103,7 +119,7 @@ internal static class TreeWalk
 
         foreach (var child in inner is null ? [] : SortedNames(inner))
         {
-            Visit(inner!, child, [.. path, 0, .. child], visit, cancellation);
+            Visit(inner!, child, [.. path, 0, .. child], visit, skips, cancellation);
         }
     }
 

@@ -58,14 +58,12 @@ internal sealed class RebalancePlan
     )
     {
         var volumes = new VolumeMap(view);
-        var anonymous = AnonymousHome.Of(view, service);
         var running = view.TasksOfService(service.Id)
             .Where(task =>
                 task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
                 && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
                 && (withVolumes || volumes.Of(task).Count == 0)
                 && BindHome.Of(view, task) is null
-                && anonymous?.Slot != task.Slot
                 && mayMove?.Invoke(task) != false
             )
             .ToList();

@@ -113,9 +113,7 @@ internal static partial class ScaleLabels
             : null;
 
     private static TimeSpan ParseCalm(string text) =>
-        LabelGroup.ParseDuration(text) is { } calm && calm <= MaxCalm
-            ? calm
-            : throw Invalid(Calm, "a duration up to 24h, such as 90s or 5m");
+        LabelDuration.Parse(text) is { } calm && calm <= MaxCalm ? calm : throw Invalid(Calm, "a duration up to 24h, such as 90s or 5m");
 
     private static FormatException Invalid(string label, string expected) => new($"invalid value of label {label}: expected {expected}");
 

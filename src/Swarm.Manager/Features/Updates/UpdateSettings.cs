@@ -7,8 +7,6 @@ public sealed class UpdateSettings
 {
     public const string Label = "swarm.update";
 
-    internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(15);
-
     private const string Digest = "digest";
     private const string CredentialsLabel = Label + ".credentials";
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(5);
@@ -33,7 +31,7 @@ public sealed class UpdateSettings
             _ => throw labels.Invalid("credentials", "service or manager"),
         };
         Interval = labels.Text("interval") == "off" ? null : labels.Duration("interval", MinInterval) ?? DefaultInterval;
-        Timeout = labels.Duration("timeout", TimeSpan.FromSeconds(1)) ?? DefaultTimeout;
+        Timeout = labels.Duration("timeout", TimeSpan.FromSeconds(1)) ?? UpdateDeadline.Default;
         _zone = labels.Zone("timezone");
         _window = labels.Text("window") is { } window
             ? UpdateWindow.TryParse(window) ?? throw labels.Invalid("window", "[DAYS ]HH:MM-HH:MM, such as \"Mon-Fri 02:00-05:00\"")

@@ -13,12 +13,12 @@ internal static class VolumeConditions
     {
         var map = new VolumeMap(view);
         var used = view.Volumes.Where(volume => volume.HasData() && map.UsersOf(volume).Any()).ToList();
-        if (used.Count > 0 && view is { Cluster.WaitsForVolumes: false, Nodes.Count: > 1 })
+        if (view is { Cluster.WaitsForVolumes: false, Nodes.Count: > 1 } && used.Find(volume => !map.FailsOver(volume)) is { } exposed)
         {
             yield return Condition.Warning(
                 Topic,
                 "",
-                $"if a node is lost, its tasks start on another one without the data of their volumes, such as {used[0].Name}",
+                $"if a node is lost, its tasks start on another one without the data of their volumes, such as {exposed.Name}",
                 "let them wait for their data: swarm volume policy wait"
             );
         }
@@ -60,14 +60,16 @@ internal static class VolumeConditions
             );
         }
 
+        if (volume.Others.FirstOrDefault(other => other.IsLeftBehind) is { } left)
+        {
+            return LeftBehind(map, volume, map.NameOfNode(left.NodeId));
+        }
+
         if (VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is { } absence)
         {
-            return Condition.Failure(
-                Topic,
-                name,
-                $"the data of volume {name} is on node {node}, which {absence}",
-                VolumeTexts.Recovery(map, volume)
-            );
+            var message = $"the data of volume {name} is on node {node}, which {absence}";
+            var isHarmless = map.IsUnwritten(volume) && map.FailsOver(volume);
+            return isHarmless ? null : Condition.Failure(Topic, name, message, VolumeTexts.Recovery(map, volume));
         }
 
         if (NodeHealth.IsSick(map.View.Nodes.Find(volume.NodeId)))
@@ -101,15 +103,27 @@ internal static class VolumeConditions
         }
 
         var copy = $"{map.NameOfNode(diverged[0].NodeId)} --copy {VolumeTexts.ShortId(diverged[0])}";
+        var kind = diverged.Exists(other => other.SetAsideAt is null) ? "has diverged copies" : "has earlier data that is set aside";
         return Condition.Warning(
             Topic,
             name,
-            $"volume {name} has diverged copies: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
+            $"volume {name} {kind}: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
                 + $"and there is another on {VolumeTexts.Candidates(map, diverged)}",
             $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {copy}` switches "
                 + $"to the largest other copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
         );
     }
+
+    private static Condition LeftBehind(VolumeMap map, ServiceVolume volume, string node) =>
+        Condition.Failure(
+            Topic,
+            volume.Name,
+            $"service {map.UsersOf(volume).First().ServiceName} has failed over without its data in "
+                + $"{TerminalText.Printable(volume.Anonymous?.Target ?? volume.Name)}, which is on node {node}",
+            $"when the node is up, return to that data with `swarm volume recover {volume.Name} --existing --node {node}`, "
+                + $"or delete it with `swarm volume discard --force {volume.Name} {node}`. "
+                + $"If the node is lost: `swarm node rm --force {node}`"
+        );
 
     private static bool IsDrained(VolumeMap map, ServiceVolume volume) =>
         map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain;

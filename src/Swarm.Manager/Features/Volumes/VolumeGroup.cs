@@ -11,7 +11,10 @@ internal sealed record VolumeGroup(IReadOnlyList<ServiceVolume> Volumes, IReadOn
     /// <summary>The nodes that have data of the group.</summary>
     internal IEnumerable<string> NodeIds => Volumes.Select(volume => volume.NodeId).Where(id => id.Length > 0).Distinct();
 
-    internal static VolumeGroup Of(VolumeMap map, params IEnumerable<ServiceVolume> members)
+    internal static VolumeGroup Of(VolumeMap map, params IEnumerable<ServiceVolume> members) => Of(map, members, map.Ties);
+
+    /// <param name="ties">Returns whether a volume and one of its users belong together.</param>
+    internal static VolumeGroup Of(VolumeMap map, IEnumerable<ServiceVolume> members, Func<ServiceVolume, SwarmTask, bool> ties)
     {
         List<ServiceVolume> volumes = [.. members];
         List<SwarmTask> users = [];
@@ -19,10 +22,11 @@ internal sealed record VolumeGroup(IReadOnlyList<ServiceVolume> Volumes, IReadOn
         var ids = volumes.Select(volume => volume.Id).ToHashSet();
         for (var i = 0; i < volumes.Count; i++)
         {
-            foreach (var user in map.UsersOf(volumes[i]).Where(user => slots.Add((user.ServiceId, user.Slot))))
+            var member = volumes[i];
+            foreach (var user in map.UsersOf(member).Where(user => ties(member, user) && slots.Add((user.ServiceId, user.Slot))))
             {
                 users.Add(user);
-                volumes.AddRange(map.Of(user).Where(volume => ids.Add(volume.Id)));
+                volumes.AddRange(map.ClaimedBy(user).Where(volume => ties(volume, user) && ids.Add(volume.Id)));
             }
         }
 

@@ -1,3 +1,4 @@
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -9,13 +10,26 @@ internal sealed class VolumeMap(StoreView view)
 {
     /// <summary>The tasks with named volumes that are not meant to stop.</summary>
     internal static readonly TableIndex<SwarmTask> Mounters = TableIndex<SwarmTask>.Where(task =>
-        task.DesiredState <= TaskState.Running && NamedVolume.MayBeIn(task.Spec)
+        task.DesiredState <= TaskState.Running && MayMount(task)
     );
 
     private static readonly TableIndex<ServiceVolume> ByName = new(volume => [volume.Name]);
     private static readonly TableIndex<ServiceVolume> ByUser = new(volume => volume.Users.Select(user => user.ServiceName));
 
+    private static readonly TableIndex<ServiceVolume> ByKeeper = new(volume => volume.Anonymous is { } mount ? [mount.ServiceId] : []);
+
     internal StoreView View { get; } = view;
+
+    /// <summary>Returns whether the task may have volumes with a record, apart from the anonymous ones that it has created.</summary>
+    internal static bool MayMount(SwarmTask task) => task.InheritedVolumes.Length > 0 || NamedVolume.MayBeIn(task.Spec);
+
+    /// <summary>Only the services of stacks keep their anonymous volumes.</summary>
+    internal static bool MayKeepVolumes(Service service) =>
+        service.Spec.Annotations.Labels.ContainsKey(StackName.Label) && !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels);
+
+    /// <summary>Returns whether the task belongs on a node, whatever its state and its load are.</summary>
+    internal static bool Suits(SwarmTask task, Node? node) =>
+        node is not null && FilterPipeline.OfPlacement(task).Accepts(new NodeInfo(node));
 
     /// <summary>Returns the volumes that a task has to itself within its service, and whose data must stay with it.</summary>
     internal static IEnumerable<NamedVolume> ClaimsOf(ServiceSpec service, SwarmTask task)
@@ -53,10 +67,14 @@ internal sealed class VolumeMap(StoreView view)
             change.Object is ServiceVolume || (change.Object is Service service && new VolumeMap(commit.View).UsedBy(service).Any())
         );
 
+    /// <summary>Returns the claims of the task's spec, and the anonymous volumes of its slot.</summary>
     internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task) =>
-        NamedVolume.MayBeIn(task.Spec) && View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is { } service
-            ? ClaimsOf(service.Spec, task)
+        MayClaim(task) && View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is { } service
+            ? ClaimsOf(service.Spec, task).Concat(AnonymousClaimsOf(service, task))
             : [];
+
+    /// <summary>Returns the anonymous volumes of a service, also those that only a rollback would mount again.</summary>
+    internal IEnumerable<ServiceVolume> KeptBy(Service service) => MayKeepVolumes(service) ? View.Volumes.In(ByKeeper)[service.Id] : [];
 
     internal IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
 
@@ -67,14 +85,32 @@ internal sealed class VolumeMap(StoreView view)
         Named(name).FirstOrDefault(volume => volume.Users.Any(user => user.ServiceName == task.ServiceName));
 
     /// <summary>Returns the located volumes that bind a task to their node.</summary>
-    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task)
+    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task) =>
+        MayClaim(task) ? [.. ClaimedBy(task).Where(volume => Ties(volume, task))] : [];
+
+    /// <summary>Like <see cref="Of"/>, but also returns the volumes that do not <see cref="Ties">tie</see> the task.</summary>
+    internal IEnumerable<ServiceVolume> ClaimedBy(SwarmTask task) =>
+        ClaimsOf(task).Select(claim => Find(task, claim.Name)).OfType<ServiceVolume>().Where(volume => !volume.IsUnbound);
+
+    /// <summary>A user that must leave the node of an unwritten volume gets its own copy, unless all can move together.</summary>
+    internal bool Ties(ServiceVolume volume, SwarmTask user)
     {
-        if (!NamedVolume.MayBeIn(task.Spec))
+        if (volume is not { Writes: VolumeWrites.None, Standby: null } || View.PhaseOf(volume) != VolumePhase.Ready)
         {
-            return [];
+            return true;
         }
 
-        return [.. ClaimsOf(task).Select(claim => Find(task, claim.Name)).OfType<ServiceVolume>().Where(volume => !volume.IsUnbound)];
+        if (MayStay(user, View.Nodes.Find(volume.NodeId)!) || !this.IsUnwritten(volume))
+        {
+            return true;
+        }
+
+        var group = VolumeGroup.Of(this, [volume], ties: (_, _) => true);
+        return View.Nodes.Any(node =>
+            group.Users.All(other => MayStay(other, node)) && !group.Volumes.Any(other => HasNamesake(other, node.Id))
+        );
+
+        static bool MayStay(SwarmTask task, Node node) => node.Spec.Availability != NodeAvailability.Drain && Suits(task, node);
     }
 
     /// <summary>Returns a prototype for each slot that the volume belongs to, whether it has a task now or not.</summary>
@@ -96,14 +132,15 @@ internal sealed class VolumeMap(StoreView view)
     /// </summary>
     internal ServiceVolume? SwitchingOn(string nodeId, SwarmTask task)
     {
-        if (!NamedVolume.MayBeIn(task.Spec))
+        if (!MayClaim(task))
         {
             return null;
         }
 
         return NamedVolume
-            .Of(task)
-            .SelectMany(mounted => Named(mounted.Name))
+            .NamesIn(task)
+            .Union(ClaimsOf(task).Select(claim => claim.Name))
+            .SelectMany(Named)
             .FirstOrDefault(volume =>
                 volume.OutdatedNodeIds.Contains(nodeId)
                 || (volume.PendingCopyId.Length > 0 && volume.NodeId == nodeId)
@@ -120,6 +157,21 @@ internal sealed class VolumeMap(StoreView view)
             );
 
     internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
+
+    private bool MayClaim(SwarmTask task) =>
+        NamedVolume.MayBeIn(task.Spec)
+        || (View.Volumes.Count > 0 && View.Volumes.In(ByKeeper)[task.Run?.ServiceId ?? task.ServiceId].Any());
+
+    /// <summary>Leaves out the volumes at whose targets the task's spec has something else.</summary>
+    private IEnumerable<NamedVolume> AnonymousClaimsOf(Service service, SwarmTask task) =>
+        from volume in KeptBy(service)
+        let target = volume.Anonymous!.Target
+        let mount = task.Spec.Container.Mounts.FirstOrDefault(mount => mount.Target.TrimEnd('/') == target)
+            ?? new() { Type = MountType.Volume }
+        where volume.Anonymous!.Slot == task.Slot && mount is { Type: MountType.Volume, Source: "" }
+        where !VolumeLabel.IsDisposable(mount.VolumeLabels)
+        let labels = mount.VolumeLabels.SetItem(ProjectLabels.Anonymous, task.ServiceName)
+        select new NamedVolume(volume.Name, IsPerSlot: false, mount with { Target = target, VolumeLabels = labels });
 
     /// <summary>A slot keeps its spec if a paused or unpromoted update has not reached it, or has failed in it.</summary>
     private SwarmTask NextTaskOf(Service service, ulong slot)

@@ -135,6 +135,7 @@ public sealed record VolumeStatus(
             VolumePhase.InDoubt => (volume.Doubt == VolumeDoubt.Missing ? "missing" : "unclear", VolumeTexts.TroubleOf(map, volume)!),
             VolumePhase.Away => ("away", $"its node {VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId))}"),
             VolumePhase.Installing => ("switching", $"to {map.NameOfNode(volume.NodeId)}: switching"),
+            _ when error.Length == 0 && map.IsUnwritten(volume) => ("current", "no task has written to it"),
             _ => ("current", error),
         };
         return new VolumeStatus(
@@ -165,6 +166,7 @@ public sealed record VolumeStatus(
         var (state, note) = other switch
         {
             _ when volume.Doubt != VolumeDoubt.None => (other.SetAsideAt is null ? "candidate" : "aside", facts),
+            { IsLeftBehind: true } => ("diverged", $"the data from before a failover; {facts}"),
             { SetAsideAt: null } => ("diverged", $"not the current data; {facts}"),
             { HasDiverged: true } => ("aside", $"kept until you discard it; {facts}"),
             _ when VolumeTexts.TroubleOf(map, volume) is not null => ("aside", facts),

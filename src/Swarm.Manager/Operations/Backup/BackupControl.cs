@@ -49,7 +49,10 @@ public sealed class BackupControl(IObjectStore store)
                 Secrets = [.. view.Secrets],
                 Configs = [.. view.Configs],
                 Services = [.. services.Select(service => service.WithTimes(view.TimeOfDay))],
-                Volumes = [.. view.Volumes.Where(volume => volume.HasData() && data.OwnersOf(volume).Any())],
+                Volumes =
+                [
+                    .. view.Volumes.Where(volume => volume.HasData() && data.OwnersOf(volume).Any() && !data.Map.IsUnwritten(volume)),
+                ],
                 Completions = [.. services.Where(service => service.Job is not null).SelectMany(job => CompletionsOf(view, job))],
             }
         );

@@ -1,11 +1,14 @@
 using Swarm.Manager.Images;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager.Backup;
 
-/// <summary>Asks the nodes of a restored cluster for its <see cref="AwaitedData"/>, and ends the wait. Runs on the leader.</summary>
+/// <summary>Finds <see cref="AwaitedData"/>, and the paths of machines that have joined again. Runs on the leader.</summary>
 internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -16,6 +19,43 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
         {
             await Task.Delay(Interval, time, leading);
             await SearchAsync(store.View, leading);
+            await FollowPathsAsync(store.View, leading);
+        }
+    }
+
+    /// <summary>A new machine may have the old host name, so an entry passes to it only if it has files at that path.</summary>
+    private async Task FollowPathsAsync(StoreView view, CancellationToken cancellation)
+    {
+        var pairs =
+            from old in view.Nodes
+            where !old.BindData.IsEmpty && VolumeTexts.AbsenceOf(old) is not null
+            from node in view.Nodes.Where(node =>
+                node.Description.Hostname == old.Description.Hostname && node.Status.State == NodeState.Ready
+            )
+            where node.Meta.CreatedAt > old.Meta.CreatedAt
+            select (old, node);
+        foreach (var (old, node) in pairs)
+        {
+            List<string> found = [];
+            foreach (var key in old.BindData)
+            {
+                var (service, slot, source) = BindHome.Parse(key);
+                if (view.Services.FindByName(service) is { } user && await HasAsync(ServiceNeeds.Expand(user, source, slot, node)))
+                {
+                    found.Add(key);
+                }
+            }
+
+            if (found.Count > 0)
+            {
+                var transaction = new StoreTransaction()
+                    .Update(old with { BindData = old.BindData.RemoveRange(found) })
+                    .Update(node with { BindData = [.. node.BindData.Union(found)] });
+                await store.TryCommitAsync(transaction, time, cancellation);
+            }
+
+            async Task<bool> HasAsync(string path) =>
+                await paths.HasAsync(node, new AwaitedData { Source = path, Name = path }, cancellation) == true;
         }
     }
 

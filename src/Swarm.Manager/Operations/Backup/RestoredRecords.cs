@@ -78,6 +78,7 @@ internal static class RestoredRecords
             Id = saved.Id,
             Name = saved.Name,
             Users = saved.Users,
+            Anonymous = saved.Anonymous,
             Size = saved.Size,
             Backup = saved.Backup,
             Data = saved.Identity is { } data ? data with { NodeId = "" } : null,

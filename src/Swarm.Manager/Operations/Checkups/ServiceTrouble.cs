@@ -171,6 +171,11 @@ internal static class ServiceTrouble
             return Finding.Failure(Topic, "a task has failed its health check, and is being stopped", TaskRemedy.Of(unhealthy));
         }
 
+        if (task.Status is { State: TaskState.Starting, Obstacle: TaskObstacle.FirstStart })
+        {
+            return Finding.Failure(Topic, task.Status.Error, $"wait for its import, or read swarm service logs {name}");
+        }
+
         if (task.Status is { State: < TaskState.Running, Error: { Length: > 0 } obstacle })
         {
             return Finding.Failure(Topic, obstacle, AdviceToWaiting(name));

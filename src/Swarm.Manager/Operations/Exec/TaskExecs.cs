@@ -79,7 +79,11 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
     internal static List<SwarmTask> Running(StoreView view, string target)
     {
         var tasks = Candidates(view, target);
-        var running = tasks.FindAll(task => task.Status.State == TaskState.Running && task.DesiredState == TaskState.Running);
+
+        // A task that is spared by its health check may stay in that state for long, and its user must be able to look into it.
+        var running = tasks.FindAll(task =>
+            task is { DesiredState: TaskState.Running, Status: { State: TaskState.Running } or { Obstacle: TaskObstacle.FirstStart } }
+        );
         if (running.Count == 0)
         {
             throw new ControlException(

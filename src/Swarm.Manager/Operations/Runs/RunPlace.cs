@@ -23,15 +23,12 @@ internal sealed record RunPlace(ulong Slot, Node? Node)
             .ThenBy(task => task.Slot)
             .ThenByDescending(task => task.Meta.CreatedAt)
             .FirstOrDefault();
-        var anonymous = AnonymousHome.Of(view, service);
-        var slot = service.Spec.Mode.IsPerNode() ? 0 : anonymous?.Slot ?? latest?.Slot ?? 1;
-        var (model, last) = (VolumeMap.Prototype(service, slot), allowed.GetValueOrDefault(anonymous?.Node.Id ?? latest?.NodeId ?? ""));
-        if (anonymous is not null && last is not null)
-        {
-            Reachable(last, "its anonymous volumes");
-        }
-
-        return new(slot, NodeOf(new VolumeMap(view), service.Spec, model, [.. allowed.Values], last));
+        var map = new VolumeMap(view);
+        var anonymous = AnonymousVolumes.KeptBy(map, service).FirstOrDefault();
+        var slot = service.Spec.Mode.IsPerNode() ? 0 : anonymous?.Mount.Slot ?? latest?.Slot ?? 1;
+        var model = VolumeMap.Prototype(service, slot);
+        var last = allowed.GetValueOrDefault(latest?.NodeId ?? "") ?? BindHome.Of(view, model)?.Node;
+        return new(slot, NodeOf(map, service.Spec, model, [.. allowed.Values], last));
     }
 
     private static Node? NodeOf(VolumeMap map, ServiceSpec spec, SwarmTask model, List<Node> allowed, Node? last)

@@ -90,6 +90,7 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             { Obstacle: TaskObstacle.VolumeMove } => new(UpdateObstacle.VolumeMove, error),
             { Obstacle: TaskObstacle.FailedMove } => new(UpdateObstacle.FailedMove, $"waiting, because {error}"),
             { Obstacle: TaskObstacle.Allocation or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch } => Other(error),
+            { Obstacle: TaskObstacle.FirstStart } => Start($"task {task.Id} on node {node} to become healthy: {error}"),
             { State: TaskState.Preparing } => Start($"node {node} to prepare task {task.Id}: {task.Status.Message}"),
             { State: TaskState.Starting } => Start($"task {task.Id} on node {node} to become healthy"),
             { State: TaskState.Ready } when slot.Progress == SlotProgress.Preparing => Start("the other replicas to run"),

@@ -23,13 +23,9 @@ internal static class Deadlines
 
     /// <summary>Returns how long an update may make no progress.</summary>
     internal static TimeSpan OfUpdate(ServiceSpec spec) =>
-        Stored(spec, UpdateSettings.Label)
-        ?? UpdateSettings.DefaultTimeout + (spec.Task.Container.Healthcheck?.StartPeriod ?? TimeSpan.Zero);
+        UpdateDeadline.Of(spec.Annotations.Labels.GetValueOrDefault(UpdateDeadline.Label), spec.Task.Container.Healthcheck?.StartPeriod);
 
     /// <summary>Returns how long tasks may stay on a node that they must leave.</summary>
-    internal static TimeSpan OfDrain(ServiceSpec spec) => Stored(spec, DrainGroup) ?? DefaultDrain;
-
-    /// <summary>An older manager may have stored an invalid value. The service's next update is refused with the reason.</summary>
-    private static TimeSpan? Stored(ServiceSpec spec, string group) =>
-        LabelGroup.ParseDuration(new LabelGroup(spec.Annotations.Labels, group).Text(Setting));
+    internal static TimeSpan OfDrain(ServiceSpec spec) =>
+        LabelDuration.Parse(spec.Annotations.Labels.GetValueOrDefault(DrainLabel)) ?? DefaultDrain;
 }

@@ -63,7 +63,7 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
     internal bool IsStable(SwarmTask task) => Service.History.StateOf(task.Revision) == RevisionState.Stable;
 
     /// <summary>The number of the slot that keeps its anonymous volumes, if there is one.</summary>
-    internal ulong[] KeepingSlots => field ??= AnonymousHome.Of(View, Service) is { } home ? [home.Slot] : [];
+    internal ulong[] KeepingSlots => field ??= [.. AnonymousVolumes.KeptBy(Volumes, Service).Take(1).Select(volume => volume.Mount.Slot)];
 
     /// <summary>Ranks a slot for each choice among them. Those with the lowest rank are updated and removed first.</summary>
     internal (bool Serves, RevisionState? State) RankOf(Slot slot) =>

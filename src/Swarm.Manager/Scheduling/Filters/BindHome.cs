@@ -7,27 +7,32 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>The node on whose own disk a task has its data, in a bind mount. The cluster cannot move it, so the task returns.</summary>
 internal sealed record BindHome(Node Node, string Source)
 {
+    /// <summary>Whether a task has run there. Otherwise a deployment has only found files on that node.</summary>
+    internal bool IsUsed { get; private init; }
+
     internal static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(HoldsData);
 
     /// <summary>Returns <c>null</c> if the task is free. Constraints that exclude the node are the operator's wish to leave it.</summary>
     internal static BindHome? Of(StoreView view, SwarmTask task)
     {
-        if (!MayBeIn(task.Spec) || view.Services.Find(task.ServiceId) is not { } service)
+        if (!task.Spec.Container.Mounts.Any(mount => mount.Type == MountType.Bind) || view.Services.Find(task.ServiceId) is not { } service)
         {
             return null;
         }
 
         var constraints = Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? [];
-        var homes =
+        var used =
             from mount in MountsOf(service.Spec, task)
             let key = RecordedKeyOf(view, task, mount)
             from node in view.Nodes
-            where node.BindData.Contains(key) && constraints.All(constraint => constraint.IsSatisfiedBy(node))
-            where
+            where node.BindData.Contains(key)
+            select new BindHome(node, mount.Source) { IsUsed = true };
+        return used.Concat(FoundBy(view, service.Spec, task))
+            .Where(home => constraints.All(constraint => constraint.IsSatisfiedBy(home.Node)))
+            .FirstOrDefault(home =>
                 view.Cluster?.WaitsForVolumes == true
-                || node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active }
-            select new BindHome(node, mount.Source);
-        return homes.FirstOrDefault();
+                || home.Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active }
+            );
     }
 
     /// <summary>Returns the writable bind mounts that a task has to itself within its service.</summary>
@@ -51,6 +56,16 @@ internal sealed record BindHome(Node Node, string Source)
     internal string Explain() =>
         $"the task's data is in {Source} on node {Node.Description.Hostname}. "
         + "To leave that node, copy the data, and constrain the service to the new one";
+
+    /// <summary>Returns the only nodes on which a deployment has found the files of a single replica's paths.</summary>
+    private static IEnumerable<BindHome> FoundBy(StoreView view, ServiceSpec service, SwarmTask task) =>
+        from record in MountRecord.Parse(service.Annotations.Labels.GetValueOrDefault(ProjectLabels.Kinds))
+        where record.Node is not null && service.Replicas <= 1
+        where task.Spec.Container.Mounts.Any(mount => mount.Type == MountType.Bind && mount.Target == record.Target)
+        from node in view
+            .Nodes.Where(node => node.Description.Hostname == record.Node)
+            .OrderBy(node => node.Status.State != NodeState.Ready)
+        select new BindHome(node, record.Home);
 
     /// <summary>
     /// A mount without an entry takes one for the same files: of its service under another spelling, or of a removed service of its stack.

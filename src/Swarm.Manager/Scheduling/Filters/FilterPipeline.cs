@@ -52,6 +52,8 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         {
             { Home: { } home } => $": {home.Explain()}",
             _ when needs.Awaited.MinBy(data => data.NodeId.Length) is { } data => $": the task waits for {data.Reference}; {data.Remedy}",
+            _ when needs.Task.ServiceLabels.GetValueOrDefault(Model.ProjectLabels.Node) is { } node =>
+                $": its project is kept on node {Model.TerminalText.Printable(node)}; `swarm stack deploy --node NODE` moves it",
             _ => UnmetConstraint(nodes),
         };
         return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){cause}";

@@ -34,7 +34,7 @@ internal sealed record TaskNeeds(SwarmTask Task)
 
     /// <summary>Returns the needs of this very task, which include the node with its data.</summary>
     internal static TaskNeeds Of(StoreView view, SwarmTask task) =>
-        new(task) { Home = BindHome.Of(view, task) ?? AnonymousHome.Holding(view, task), Awaited = AwaitedBy(view, task) };
+        new(task) { Home = BindHome.Of(view, task), Awaited = AwaitedBy(view, task) };
 
     internal static ImmutableArray<AwaitedData> AwaitedBy(StoreView view, SwarmTask task) =>
         view.Cluster?.AwaitedData.RemoveAll(data => !data.IsFor(task)) ?? [];

@@ -29,7 +29,7 @@ internal static class CopyRecords
             var updated = Updated(map, volume, survey, map.View.Now);
             var transaction = new StoreTransaction();
             if (
-                updated is { NodeId: "", IsUnbound: false, Doubt: VolumeDoubt.None, Users: [], OutdatedNodeIds: [] }
+                updated is { NodeId: "", IsUnbound: false, Doubt: VolumeDoubt.None, Users: [], OutdatedNodeIds: [], Move: null }
                 && !updated.Others.Any(other => other.SetAsideAt is not null)
             )
             {
@@ -83,7 +83,8 @@ internal static class CopyRecords
 
         // A service that has given up its claim may write elsewhere, so it is located again when it claims once more.
         var users = volume.Users.RemoveAll(user =>
-            map.View.Services.FindByName(user.ServiceName) is not null
+            map.View.Services.FindByName(user.ServiceName) is { } service
+            && service.Id != volume.Anonymous?.ServiceId
             && !map.UsersOf(volume).Any(task => task.ServiceName == user.ServiceName)
         );
         var others = survey.SelectMany(node => OthersOn(node, volume, map, review, now)).Concat(review.Vanished(volume)).Take(MaxOthers);
@@ -124,12 +125,15 @@ internal static class CopyRecords
                 NodeId = node.NodeId,
                 CopyId = copy.Id,
                 SetAsideAt = isAside ? before?.SetAsideAt ?? now : null,
-                HasDiverged = !isAside || (before?.HasDiverged ?? (!copy.IsEmpty && !volume.ReplacedCopyIds.Contains(copy.Id))),
+                HasDiverged = !isAside || (!copy.IsUnwritten && (before?.HasDiverged ?? MayBeLast(copy))),
+                IsLeftBehind = !isAside && known.Exists(other => other.IsLeftBehind),
                 DataId = copy.DataId,
                 Generation = copy.Generation,
                 Size = copy.Size >= 0 ? copy.Size : before?.Size ?? 0,
                 ModifiedAt = copy.Size >= 0 ? copy.ModifiedAt : before?.ModifiedAt,
             };
+
+        bool MayBeLast(VolumeCopy copy) => !copy.IsEmpty && !volume.ReplacedCopyIds.Contains(copy.Id);
 
         bool IsOwnOldCopy(VolumeCopy copy) =>
             copy.Id != volume.Standby?.CopyId
@@ -139,6 +143,7 @@ internal static class CopyRecords
         bool IsRival(VolumeCopy copy) =>
             volume.HasData()
             && copy is { IsEmpty: false, IsUnbound: false }
+            && (!copy.IsUnwritten || volume.Doubt != VolumeDoubt.None)
             && !map.HasNamesake(volume, node.NodeId)
             && !review.MayHaveRejoined(volume, node.NodeId, copy)
             && (volume.Doubt != VolumeDoubt.None || (volume.NodeId != node.NodeId && !volume.OutdatedNodeIds.Contains(node.NodeId)));

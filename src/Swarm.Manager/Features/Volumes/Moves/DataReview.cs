@@ -128,6 +128,12 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
             return volume;
         }
 
+        // Only this record has the name, and its node lists such a volume only after it has heard of the record.
+        if (map.View.Services.Find(volume.Anonymous?.ServiceId ?? "") is not null)
+        {
+            return MoveSteps.EndStandby(volume) with { Data = null, Doubt = VolumeDoubt.None };
+        }
+
         // The next task that claims the volume is located again.
         return MoveSteps.EndStandby(volume) with
         {

@@ -29,7 +29,7 @@ internal static class DataRisks
     internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {
         var task = VolumeMap.Prototype(new Service { Spec = spec }, 1);
-        return [.. OfStandby(spec, task), .. OfOtherOwners(new VolumeMap(view), spec, task), .. OfBindMounts(view, spec, task)];
+        return [.. OfStandby(view, spec, task), .. OfOtherOwners(new VolumeMap(view), spec, task), .. OfBindMounts(view, spec, task)];
     }
 
     /// <summary>Finds volumes that were created with driver options on only some of the nodes that may run their tasks.</summary>
@@ -56,10 +56,10 @@ internal static class DataRisks
     internal static bool IsIntended(ServiceSpec spec, Mount mount) =>
         new[] { spec.Annotations.Labels, mount.VolumeLabels }.Any(labels => labels.GetValueOrDefault(VolumeLabel.Name) is { Length: > 0 });
 
-    private static IEnumerable<Condition> OfStandby(ServiceSpec spec, SwarmTask task)
+    private static IEnumerable<Condition> OfStandby(StoreView view, ServiceSpec spec, SwarmTask task)
     {
         var (name, isAsked) = (task.ServiceName, VolumeLabel.PlacesIn(spec).Any(labels => labels.ContainsKey(StandbySettings.Label)));
-        if (isAsked && !VolumeMap.ClaimsOf(spec, task).Any())
+        if (isAsked && !VolumeMap.ClaimsOf(spec, task).Any() && !MayKeepAnonymous(view, spec))
         {
             var message = $"service {name} gets no standby copy, because none of its volumes stays with a task";
             yield return Condition.Warning(Topic, name, message, "use one replica, or a volume with {{.Task.Slot}} in its name");
@@ -71,20 +71,33 @@ internal static class DataRisks
         }
     }
 
+    /// <summary>Only a task that runs shows whether its image has a volume.</summary>
+    private static bool MayKeepAnonymous(StoreView view, ServiceSpec spec) =>
+        spec.Annotations.Labels.ContainsKey(ProjectLabels.KeepsVolumes)
+        && !view.TasksOfService(view.Services.FindByName(spec.Annotations.Name)?.Id ?? "")
+            .Any(task => task.Status.State == TaskState.Running && !KeptVolumes.UsedBy(task).Any());
+
     private static IEnumerable<Condition> OfOtherOwners(VolumeMap map, ServiceSpec spec, SwarmTask task) =>
         from mounted in NamedVolume.Of(task)
         where !IsIntended(spec, mounted.Mount)
         let isClaimed = VolumeMap.ClaimsOf(spec, task).Any(claim => claim.Name == mounted.Name)
         from other in OwnersOf(map, mounted.Name, mounted.Mount)
-            .Where(owner => owner.ServiceName != task.ServiceName && MayBeApart(map.View, task, owner, isClaimed))
+            .Where(owner => owner.ServiceName != task.ServiceName)
+            .Where(owner => MayBeApart(map.View, task, owner, isClaimed) || HaveParted(map, mounted.Name, task, owner))
             .Take(1)
         select Condition.Warning(
             Topic,
             $"{task.ServiceName} {mounted.Name}",
             $"tasks of service {task.ServiceName} that run on another node than service {other.ServiceName} "
                 + $"have another volume {mounted.Name}, without its data",
-            $"give both one replica and constraints with a node in common. {Consent}"
+            MountRecord.KindOf(task.ServiceLabels, mounted.Mount.Target) == SourceKind.Undeclared
+                ? "if the tasks only read it, add :ro to its mounts. Otherwise constrain both services to one node"
+                : $"give both one replica and constraints with a node in common. {Consent}"
         );
+
+    /// <summary>Services get their own copies of an unwritten volume if only one of them can follow it.</summary>
+    private static bool HaveParted(VolumeMap map, string name, SwarmTask task, SwarmTask other) =>
+        (map.Find(task, name), map.Find(other, name)) is ({ } own, { } others) && own.Id != others.Id;
 
     /// <summary>A directory of a project is meant to be one, so its services count before any has written to it.</summary>
     private static IEnumerable<SwarmTask> OwnersOf(VolumeMap map, string name, Mount mount)

@@ -137,7 +137,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
 
     private bool MayStay(SwarmTask user, Node node) =>
         node.Spec.Availability != NodeAvailability.Drain
-        && FilterPipeline.OfPlacement(user).Accepts(new NodeInfo(node))
-        && (AnonymousHome.Holding(map.View, user)?.Node ?? node).Id == node.Id
+        && VolumeMap.Suits(user, node)
+        && (BindHome.Of(map.View, user)?.Node ?? node).Id == node.Id
         && AwaitedDataFilter.IsOn(node.Id, TaskNeeds.AwaitedBy(map.View, user).Where(data => data.NodeId.Length > 0));
 }

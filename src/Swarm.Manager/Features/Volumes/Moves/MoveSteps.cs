@@ -58,6 +58,7 @@ internal static class MoveSteps
                 NodeId = move.TargetNodeId,
             },
             Doubt = VolumeDoubt.None,
+            Writes = isReplacement ? VolumeWrites.Unknown : volume.Writes,
             FirstTaskId = "",
             Move = null,
             Failure = null,

@@ -49,5 +49,5 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
     }
 
     private static TimeSpan? Read(ImmutableSortedDictionary<string, string> labels, string setting) =>
-        LabelGroup.ParseDuration(new LabelGroup(labels, VolumeLabel.Name).Text(setting));
+        LabelDuration.Parse(new LabelGroup(labels, VolumeLabel.Name).Text(setting));
 }

@@ -39,10 +39,17 @@ public sealed partial class VolumeControl
     {
         ServiceVolume begun = new();
         await CommitAsync(view => [begun = BeginImport(new VolumeMap(view), volume, node, isEmpty: archive is null, how)], cancellation);
-        var (move, import) = (begun.Move!, MoveRun.ImportOf(new VolumeMap(store.View), begun));
+        await ImportAsync(begun, MoveRun.ImportOf(new VolumeMap(store.View), begun), archive ?? Stream.Null, how.IsHeld, cancellation);
+        return (begun.Id, begun.Move!.TargetNodeId);
+    }
+
+    /// <summary>Sends the new copy to the target of a replacement that has begun, and then has the volume's tasks stopped.</summary>
+    private async Task ImportAsync(ServiceVolume begun, VolumeImport import, Stream content, bool isHeld, CancellationToken cancellation)
+    {
+        var move = begun.Move!;
         try
         {
-            var importing = AskAsync(move.TargetNodeId, target => target.ImportAsync(import, archive ?? Stream.Null, cancellation));
+            var importing = AskAsync(move.TargetNodeId, target => target.ImportAsync(import, content, cancellation));
             while (await Task.WhenAny(importing, Task.Delay(MoveRun.ReplacementLease / 6, time, CancellationToken.None)) != importing)
             {
                 // A renewal that fails is made up for by the next.
@@ -61,7 +68,6 @@ public sealed partial class VolumeControl
         }
 
         await CommitAsync(Complete, cancellation);
-        return (begun.Id, move.TargetNodeId);
 
         List<ServiceVolume> Moving(StoreView view) => [.. view.Volumes.Where(one => one.Move?.Id == move.Id)];
 
@@ -73,7 +79,7 @@ public sealed partial class VolumeControl
                 throw Interrupted(begun);
             }
 
-            return how.IsHeld ? members : members.ConvertAll(MoveSteps.Stop);
+            return isHeld ? members : members.ConvertAll(MoveSteps.Stop);
         }
     }
 
@@ -208,7 +214,7 @@ public sealed partial class VolumeControl
     private static void EnsureNoMixture(VolumeMap map, ServiceVolume volume, string nodeId)
     {
         var group = VolumeGroup.Of(map, volume);
-        var sibling = group.Volumes.Skip(1).FirstOrDefault(one => one.Others.Any(other => other.NodeId == nodeId));
+        var sibling = group.Volumes.Skip(1).FirstOrDefault(one => !map.IsUnwritten(one) && one.Others.Any(other => other.NodeId == nodeId));
         var user = group.Users.FirstOrDefault(one => map.View.TasksOfService(one.ServiceId).Any(VolumeMap.IsActive));
         if (sibling is not null && user is not null && group.Volumes.All(one => map.View.PhaseOf(one) == VolumePhase.Ready))
         {

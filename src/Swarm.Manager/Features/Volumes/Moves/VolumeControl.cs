@@ -12,6 +12,8 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
 {
     private readonly VolumeNodes _nodes = new(store, dial);
 
+    internal VolumeNodes Nodes => _nodes;
+
     public Task SetPolicyAsync(bool waits, CancellationToken cancellation) =>
         CommitAsync(view => [(view.Cluster ?? throw new NoLeaderException()) with { WaitsForVolumes = waits }], cancellation);
 
@@ -151,7 +153,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
     }
 
     /// <summary>A machine that has left and joined again has two records with one host name.</summary>
-    private static Node NodeOf(StoreView view, string reference)
+    internal static Node NodeOf(StoreView view, string reference)
     {
         var present = view.Nodes.Where(node => node.Description.Hostname == reference && VolumeTexts.AbsenceOf(node) is null).ToList();
         return present is [var only] ? only : view.Node(reference);

@@ -1,6 +1,5 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;
@@ -59,11 +58,14 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     private static bool IsRelevant(StoreChange change) =>
         change.Object switch
         {
-            SwarmTask task => NamedVolume.MayBeIn(task.Spec) && (change.Old as SwarmTask)?.DesiredState != task.DesiredState,
+            SwarmTask task => VolumeMap.MayMount(task) && StepOf(change.Old as SwarmTask) != StepOf(task),
             Service service => NamedVolume.MayBeIn(service.Spec.Task),
             Node => NodeHealth.MattersToTasks(change.Old as Node, change.New as Node),
             var other => other is ServiceVolume,
         };
+
+    private static (TaskState? Desired, bool HasStarted) StepOf(SwarmTask? task) =>
+        (task?.DesiredState, task?.Status.Container is not null);
 
     /// <summary>Returns at most one claim for each name. Tasks that have a node come first, since they show where the data is.</summary>
     private static IEnumerable<(SwarmTask Task, string Name)> Unlocated(VolumeMap map) =>
@@ -87,11 +89,12 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     {
         if (map.Find(task, name) is not { } volume)
         {
-            return task.NodeId.Length > 0 || map.View.Nodes.Any(node => Suits(task, node));
+            return task.NodeId.Length > 0 || map.View.Nodes.Any(node => VolumeMap.Suits(task, node));
         }
 
         // A task that was placed while no volume bound it keeps the data that it has written since.
         return task.NodeId.Length > 0
+            && (task.Status.Container is not null || !map.FailsOver(volume))
             && task.NodeId != volume.NodeId
             && !volume.IsUnbound
             && !task.ExclusiveVolumes.Contains(name)
@@ -111,7 +114,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     /// <summary>Records the claim, or returns the node that must answer before the task may start with an empty volume.</summary>
     private static NodeCopies? Locate(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey, StoreTransaction transaction)
     {
-        var known = map.Named(name).ToList();
+        var (known, former) = (map.Named(name).ToList(), map.Find(task, name));
         var found = survey
             .Where(node => node.Live(name) is not null && !known.Exists(volume => volume.OutdatedNodeIds.Contains(node.NodeId)))
             .ToList();
@@ -124,22 +127,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 
         if (used is not null)
         {
-            // A record that no other service has follows this one. Its former copy then counts as diverged.
-            joined ??= known
-                .Where(volume =>
-                    !volume.HasData()
-                    || (volume.PendingCopyId.Length == 0 && volume.Users.All(user => user.ServiceName == task.ServiceName))
-                )
-                .Select(volume =>
-                    MoveSteps.KeepOthers(volume) with
-                    {
-                        NodeId = "",
-                        Move = null,
-                        FirstTaskId = "",
-                        Doubt = VolumeDoubt.None,
-                    }
-                )
-                .FirstOrDefault();
+            joined ??= known.Where(volume => Follows(map, volume, task, used)).Select(volume => Leave(map, volume)).FirstOrDefault();
         }
 
         // Two managers that create a record at once choose the same id, so that one of them fails.
@@ -167,6 +155,11 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             user.ServiceName != task.ServiceName && map.View.Services.FindByName(user.ServiceName) is not null
         );
         volume = volume with { Users = [.. others, new VolumeUser { ServiceName = task.ServiceName, Slot = task.Slot }] };
+        if (former is not null && former.Id != volume.Id)
+        {
+            volume = Part(map, task, former, volume, transaction);
+        }
+
         if (joined is null)
         {
             transaction.Create(volume);
@@ -176,12 +169,64 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             transaction.Update(volume);
         }
 
-        if (map.Find(task, name) is { } former && former.Id != volume.Id)
+        return null;
+    }
+
+    /// <summary>A record follows a task if no other service has it, or if it is unwritten and the others can come too.</summary>
+    private static bool Follows(VolumeMap map, ServiceVolume volume, SwarmTask task, string used)
+    {
+        if (!volume.HasData())
         {
-            transaction.Update(former with { Users = former.Users.RemoveAll(user => user.ServiceName == task.ServiceName) });
+            return true;
         }
 
-        return null;
+        if (volume.PendingCopyId.Length > 0)
+        {
+            return false;
+        }
+
+        return volume.Users.All(user => user.ServiceName == task.ServiceName)
+            || (
+                volume.Id == map.Find(task, volume.Name)?.Id
+                && map.IsUnwritten(volume)
+                && VolumeGroup.Of(map, volume).Users.All(user => VolumeMap.Suits(user, map.View.Nodes.Find(used)))
+            );
+    }
+
+    /// <summary>Takes a record from its node. The copy there is set aside if it was unwritten, and otherwise counts as diverged.</summary>
+    private static ServiceVolume Leave(VolumeMap map, ServiceVolume volume)
+    {
+        var next = MoveSteps.KeepOthers(volume) with { NodeId = "", Move = null, FirstTaskId = "", Doubt = VolumeDoubt.None };
+        if (volume.NodeId.Length > 0 && map.IsUnwritten(volume))
+        {
+            return next with { OutdatedNodeIds = [.. volume.OutdatedNodeIds.Union([volume.NodeId])] };
+        }
+
+        var left = new OtherVolumeCopy
+        {
+            NodeId = volume.NodeId,
+            CopyId = volume.Identity?.CopyId ?? "",
+            DataId = volume.Identity?.Id ?? "",
+            Generation = volume.Identity?.Generation ?? 0,
+            Size = volume.Size,
+            HasDiverged = true,
+            IsLeftBehind = true,
+        };
+        var hasFailedOver = volume.NodeId.Length > 0 && map.FailsOver(volume);
+        return next with { Writes = VolumeWrites.Unknown, Others = hasFailedOver ? next.Others.Add(left) : next.Others };
+    }
+
+    /// <summary>Takes a task from its former record, and returns its new one. An unwritten volume ends with its last user.</summary>
+    private static ServiceVolume Part(VolumeMap map, SwarmTask task, ServiceVolume former, ServiceVolume next, StoreTransaction transaction)
+    {
+        if (map.IsUnwritten(former) && !former.IsSwitching() && map.UsersOf(former).All(user => user.ServiceName == task.ServiceName))
+        {
+            transaction.Delete(former);
+            return next with { OutdatedNodeIds = [.. next.OutdatedNodeIds.Union([former.NodeId])] };
+        }
+
+        transaction.Update(former with { Users = former.Users.RemoveAll(user => user.ServiceName == task.ServiceName) });
+        return next;
     }
 
     /// <summary>Returns the node on which the service uses the volume, or last did if the data may still be there.</summary>
@@ -203,8 +248,10 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 
     /// <summary>Returns a volume whose services can run on one node with the task. Services that cannot keep separate data.</summary>
     private static ServiceVolume? Shareable(VolumeMap map, SwarmTask task, List<ServiceVolume> known) =>
-        known.Find(volume => volume.IsUnbound || Suits(task, map.View.Nodes.Find(volume.NodeId)))
-        ?? known.Find(volume => map.View.Nodes.Any(node => VolumeGroup.Of(map, volume).Users.Append(task).All(user => Suits(user, node))));
+        known.Find(volume => volume.IsUnbound || VolumeMap.Suits(task, map.View.Nodes.Find(volume.NodeId)))
+        ?? known.Find(volume =>
+            map.View.Nodes.Any(node => VolumeGroup.Of(map, volume).Users.Append(task).All(user => VolumeMap.Suits(user, node)))
+        );
 
     /// <summary>Returns the nodes with data that the task may take. Data of other containers is not taken from them.</summary>
     private static List<string> Holders(VolumeMap map, SwarmTask task, ServiceVolume volume, List<NodeCopies> found) =>
@@ -212,7 +259,12 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             .. from node in found
             let copy = node.Live(volume.Name)!
             where !copy.IsEmpty && !map.HasNamesake(volume, node.NodeId)
-            where !copy.HasContainers || Suits(task, map.View.Nodes.Find(node.NodeId))
+            where
+                !(
+                    copy.IsUnwritten
+                    && map.ClaimsOf(task).Any(claim => claim.Name == volume.Name && UnwrittenVolumes.BeginsAnywhere(task, claim))
+                )
+            where !copy.HasContainers || VolumeMap.Suits(task, map.View.Nodes.Find(node.NodeId))
             select node.NodeId,
         ];
 
@@ -248,7 +300,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             !map.Named(volume.Name).Any()
             && survey.Any(node =>
                 node.Missing.Contains(volume.Name)
-                || node.Whole(volume.Name).Any(copy => copy is { State: CopyState.SetAside, IsEmpty: false })
+                || node.Whole(volume.Name).Any(copy => copy is { State: CopyState.SetAside, IsEmpty: false, IsUnwritten: false })
             );
         return volume with { IsUnbound = false, Doubt = hadData ? VolumeDoubt.Missing : VolumeDoubt.None };
     }
@@ -256,10 +308,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     /// <summary>Returns whether the last replica of a service runs on an empty copy, while the recorded one has data.</summary>
     private static bool WouldBeEmptied(VolumeMap map, ServiceVolume volume, SwarmTask task, string used, List<NodeCopies> found) =>
         map.View.PhaseOf(volume) == VolumePhase.Ready
+        && !map.IsUnwritten(volume)
         && volume.Users.All(user => user.ServiceName == task.ServiceName)
         && found.Exists(node => node.NodeId == used && node.Live(volume.Name) is { IsEmpty: true, IsUnbound: false })
         && found.Exists(node => node.NodeId == volume.NodeId && !node.Live(volume.Name)!.IsEmpty);
-
-    private static bool Suits(SwarmTask task, Node? node) =>
-        node is not null && FilterPipeline.OfPlacement(task).Accepts(new NodeInfo(node));
 }

@@ -1,27 +1,28 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Compose.Mounts;
 
-namespace Swarm.Compose.Mounts;
+namespace Swarm.Compose.Placing;
 
 /// <summary>Keeps the services of a project that assumes one machine on one node (docs/guide/stacks.md).</summary>
 internal sealed class OneMachine(Stack stack, StackState state, IReadOnlyList<PlacedMount> mounts, Remarks remarks)
 {
-    private readonly List<string> _members =
-    [
-        .. stack.Services.Where(service => !service.HasDeploySection).Select(service => service.Name),
-    ];
+    private readonly List<string> _members = [.. stack.Services.Where(service => !service.IsForCluster).Select(service => service.Name)];
 
     /// <summary>Returns the stack with the node in the records of its services, and a line that names a new choice.</summary>
     /// <param name="asked">The node that the user has named.</param>
     internal (Stack Stack, string? Note) Place(string? asked)
     {
-        var reason = stack.Services.Select(ReasonOf).FirstOrDefault(reason => reason is not null);
+        var reason = stack
+            .Services.Where(service => !service.Spec.IsGlobal())
+            .Select(ReasonOf)
+            .FirstOrDefault(reason => reason is not null);
         if (reason is null || _members.Count == 0)
         {
             if (asked is not null)
             {
                 remarks.Problems.Add(
-                    "--node places the services without a deploy section of a project that assumes one machine, and this project has none"
+                    "--node places the services of a project that assumes one machine, and this project has no such service"
                 );
             }
 
@@ -45,14 +46,24 @@ internal sealed class OneMachine(Stack stack, StackState state, IReadOnlyList<Pl
             remarks.Warnings.Add($"the project is kept on node {node}, which takes no tasks now: --node NAME moves it");
         }
 
-        var free = string.Join(", ", stack.Services.Where(service => service.HasDeploySection).Select(service => service.Key));
+        var apart = _members.FindAll(member => asked is null && IsElsewhere(member, node));
+        if (apart.Count > 0)
+        {
+            remarks.Warnings.Add(
+                $"the project is kept on node {node}, because {reason}, but {string.Join(", ", apart)} stays where it is: "
+                    + $"--node {node} moves it there, and `replicas: 1` in its deploy section leaves it free"
+            );
+        }
+
+        var kept = stack.Services.IntersectBy(_members.Except(apart), service => service.Name).ToList();
         var note =
-            $"The project runs on node {node}, because {reason}"
-            + (free.Length > 0 ? $". Services with a deploy section may run elsewhere: {free}" : "");
+            $"The project runs on node {node}, because {reason}. That applies to {string.Join(", ", kept.Select(service => service.Key))}. "
+            + "To let a service run elsewhere, write `replicas: 1` in its deploy section";
         var services = stack.Services.Select(service =>
-            service.HasDeploySection ? service : service with { Records = service.Records.Add(Model.ProjectLabels.Node, node) }
+            kept.Contains(service) ? service with { Records = service.Records.Add(Model.ProjectLabels.Node, node) } : service
         );
-        return (stack with { Services = [.. services] }, node == recorded ? null : note);
+        var isNews = kept.Exists(service => !state.Deployed.Any(spec => spec.Name == service.Name && NodeOf(spec) == node));
+        return (stack with { Services = [.. services] }, isNews ? note : null);
     }
 
     private static string? NodeOf(ServiceSpec spec) => spec.Label(Model.ProjectLabels.Node);
@@ -63,12 +74,23 @@ internal sealed class OneMachine(Stack stack, StackState state, IReadOnlyList<Pl
             var task when task.Networks?.Any(network => network.Target == "host") == true => $"{service.Key} uses the host's network",
             var task when task.ContainerSpec!.Labels?.ContainsKey(Model.ProjectLabels.Ports) == true =>
                 $"{service.Key} has a loopback port",
-            _ when service
-                    .Spec.Mounts()
-                    .Any(mount => Path.GetFileName(mount.Source) == "docker.sock" || mount.Source is "/var/run" or "/run") =>
+            _ when service.Spec.Mounts().Any(mount => Model.MountPaths.HasDockerSocket(mount.Source)) =>
                 $"{service.Key} uses Docker's socket",
             _ => null,
         };
+
+    /// <summary>A service that was free until now does not have to leave its node or its data.</summary>
+    private bool IsElsewhere(string service, string node) =>
+        state.Deployed.Any(spec => spec.Name == service && NodeOf(spec) is null) && NodesOf([service]).Any(other => other != node);
+
+    private IEnumerable<string> NodesOf(List<string> services)
+    {
+        var ofTasks = state.Records.Placed.Where(placed => services.Contains(placed.Service)).Select(placed => placed.Node);
+        var ofData = mounts
+            .Where(mount => services.Contains(mount.Service))
+            .SelectMany(mount => state.HoldersOf(mount.Home.Name).Append(mount.Node ?? ""));
+        return ofTasks.Union(ofData).Where(node => node.Length > 0);
+    }
 
     private int PathsOn(string name) =>
         state.Survey.Nodes.Where(node => node.Name == name).Sum(node => mounts.Count(mount => node.WithData.Contains(mount.Home.Name)));
@@ -77,9 +99,7 @@ internal sealed class OneMachine(Stack stack, StackState state, IReadOnlyList<Pl
     private string? Choose(string reason)
     {
         var records = state.Records;
-        var ofTasks = records.Placed.Where(placed => _members.Contains(placed.Service)).Select(placed => placed.Node);
-        var ofData = mounts.Where(mount => _members.Contains(mount.Service)).SelectMany(mount => state.HoldersOf(mount.Home.Name));
-        var used = ofTasks.Union(ofData).Where(node => node.Length > 0).Order(StringComparer.Ordinal).ToList();
+        var used = NodesOf(_members).Order(StringComparer.Ordinal).ToList();
         if (used.Count <= 1)
         {
             return used.Concat(records.Removed.Select(NodeOf).Intersect(records.Nodes))

@@ -1,0 +1,90 @@
+using Swarm.Engine.Containers;
+using Swarm.Engine.Containers.Wire;
+using Swarm.Engine.Records;
+using Swarm.Model;
+using Swarm.Model.Templates;
+
+namespace Swarm.Daemon;
+
+/// <summary>Gives a task with data what it has under Compose: one host name, and the time to import its first data.</summary>
+internal sealed class StatefulTasks(ContainerEngine engine)
+{
+    internal const string Spared =
+        "the container fails its health check, but is not stopped: it began with empty data, and may still be importing";
+
+    /// <summary>A label of the container, so that the next daemon knows it too.</summary>
+    private const string BeganEmptyLabel = "swarm.task.began-empty";
+
+    /// <summary>The longest label of a DNS name (RFC 1035).</summary>
+    private const int MaxHostname = 63;
+
+    internal static bool BeganEmpty(ContainerRecord container) => container.Config.Labels?.ContainsKey(BeganEmptyLabel) == true;
+
+    /// <param name="request">With all mounts of the container.</param>
+    /// <param name="isChecked">Whether the container has a health check.</param>
+    internal ContainerCreateRequest Complete(SwarmTask task, ContainerCreateRequest request, bool isChecked)
+    {
+        var data = request.HostConfig!.Mounts!.Where(mount => mount.ReadOnly != true && IsData(task, mount)).ToList();
+        if (data.Count > 0 && KeepsHostname(task, request))
+        {
+            var name = task.ServiceName.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-');
+            request = request with { Hostname = string.Concat(name.Take(MaxHostname)) };
+        }
+
+        if (isChecked && data.Exists(mount => !GetsFiles(task, mount) && IsEmpty(mount)))
+        {
+            request = request with { Labels = new(request.Labels!) { [BeganEmptyLabel] = "" } };
+        }
+
+        return request;
+    }
+
+    /// <summary>A service that was scaled up by a command still has the label, and its further replicas have other slots.</summary>
+    private static bool IsSingleOfStack(SwarmTask task) =>
+        task.ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes)
+        && (task.Slot == 1 || NamedVolume.Of(task).Any(volume => !volume.IsPerSlot && task.ExclusiveVolumes.Contains(volume.Name)));
+
+    private static bool IsData(SwarmTask task, MountRequest mount) =>
+        mount switch
+        {
+            { Type: "bind" } => IsSingleOfStack(task)
+                && task.Spec.Container.Mounts.Any(asked => asked.Target == mount.Target && !MountPaths.IsOfSystem(asked.Source)),
+            { Type: "volume", Source: [_, ..] name } => task.ExclusiveVolumes.Contains(name)
+                || (IsSingleOfStack(task) && !VolumeLabel.IsDisposable(mount.VolumeOptions?.Labels ?? [])),
+            _ => false,
+        };
+
+    /// <summary>Programs that use Docker's socket look up their own container by their host name, which must then stay its id.</summary>
+    private static bool KeepsHostname(SwarmTask task, ContainerCreateRequest request) =>
+        IsSingleOfStack(task)
+        && request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
+        && !task.Spec.Container.Mounts.Any(mount => MountPaths.HasDockerSocket(mount.Source));
+
+    private static bool GetsFiles(SwarmTask task, MountRequest mount) =>
+        MountRecord.KindOf(task.ServiceLabels, mount.Target!) == SourceKind.Undeclared;
+
+    /// <summary>Empty files, such as .gitkeep, are no data.</summary>
+    private bool IsEmpty(MountRequest mount)
+    {
+        // A device is not mounted yet.
+        if (mount.VolumeOptions?.DriverConfig?.Options?.Count > 0 || engine.Volumes.Find(mount.Source!) is { Options.Count: > 0 })
+        {
+            return false;
+        }
+
+        var root = mount.Type == "bind" ? engine.BindSources.PathOf(mount.Source!) : engine.Volumes.DataPath(mount.Source!);
+        var folder = new DirectoryInfo(Path.Join(root, mount.VolumeOptions?.Subpath));
+        try
+        {
+            return !Path.Exists(folder.FullName)
+                || (
+                    folder.Exists
+                    && folder.EnumerateFileSystemInfos().All(entry => entry is FileInfo { Length: 0 } or { Name: "lost+found" })
+                );
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return false; // a file server may keep root out
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using Swarm.Manager.Loops;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Volumes;
+
+/// <summary>Gives each anonymous volume that a service keeps a record, by which it is treated like a named one from then on.</summary>
+internal sealed class AnonymousVolumeLoop : ControlLoop
+{
+    /// <summary>The key for the entries that older leaders have written into the nodes. All other keys are services.</summary>
+    private const string OlderEntries = "";
+
+    internal override string Name => "anonymous volumes";
+
+    internal override void Observe(StoreCommit commit)
+    {
+        Mark(commit.Changes.Select(ServiceOf).OfType<string>());
+        if (commit.Changes.Any(change => change.New is ServiceVolume { Anonymous: not null }))
+        {
+            Mark(OlderEntries);
+        }
+    }
+
+    protected override void Begin(StoreView view) => Mark(view.Services.Select(service => service.Id).Append(OlderEntries));
+
+    protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
+    {
+        var map = new VolumeMap(view);
+        if (key == OlderEntries)
+        {
+            RemoveOlderEntries(map, batch);
+        }
+        else if (view.Services.Find(key) is { } service)
+        {
+            AnonymousVolumes.KeptBy(map, service).ForEach(volume => Record(map, service, volume, batch));
+        }
+    }
+
+    private static string? ServiceOf(StoreChange change) =>
+        change.New switch
+        {
+            SwarmTask { Status.Container.AnonymousMounts.Length: > 0 } task when task.ServiceLabels.ContainsKey(StackName.Label) =>
+                task.ServiceId,
+            Service service when VolumeMap.MayKeepVolumes(service) => service.Id,
+            _ => null,
+        };
+
+    private static void Record(VolumeMap map, Service service, AnonymousVolume seen, ChangeBatch batch)
+    {
+        var user = new VolumeUser { ServiceName = service.Spec.Annotations.Name, Slot = seen.Mount.Slot };
+        var former = map.KeptBy(service).FirstOrDefault(volume => volume.Anonymous!.Target == seen.Mount.Target);
+        if (former?.Name == seen.Name && !former.Users.Any(other => other.ServiceName == user.ServiceName))
+        {
+            // An older leader has found no mount with its name.
+            batch.Update(former with { Users = former.Users.Add(user) });
+        }
+
+        if (map.Named(seen.Name).Any() || !batch.HasRoom(2))
+        {
+            return;
+        }
+
+        if (former is not null)
+        {
+            batch.Update(former with { Anonymous = null });
+        }
+
+        batch.Create(
+            new ServiceVolume
+            {
+                Id = $"{seen.Name}~1",
+                Name = seen.Name,
+                NodeId = seen.NodeId,
+                Users = [user],
+                Anonymous = seen.Mount,
+                Recoveries = map.View.Cluster?.Recoveries ?? 0,
+            }
+        );
+    }
+
+    private static void RemoveOlderEntries(VolumeMap map, ChangeBatch batch)
+    {
+        foreach (var node in map.View.Nodes.Where(node => node.KeptVolumes.Any(IsRecorded)))
+        {
+            batch.Update(node with { KeptVolumes = node.KeptVolumes.RemoveAll(IsRecorded) });
+        }
+
+        bool IsRecorded(KeptVolumes entry) =>
+            AnonymousVolumes.KeptBy(map, map.View.Services.Find(entry.ServiceId)).TrueForAll(volume => map.Named(volume.Name).Any());
+    }
+}
