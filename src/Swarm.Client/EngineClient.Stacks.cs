@@ -40,8 +40,7 @@ public sealed partial class EngineClient
             var path = $"/swarm/volumes/{ApiPath.Segment(volume)}{options}";
             return await CallAsync(HttpMethod.Delete, path, null, StackJson.Default.VolumeRemoved, cancellation);
         }
-        catch (EngineClientException e)
-            when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Forbidden)
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed)
         {
             return null;
         }

@@ -4,7 +4,7 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>Measures moves and standby passes in turns with rsync over ssh between the same nodes. Needs rsync and sshd.</summary>
+/// <summary>Measures moves and standby passes in turns with rsync over ssh between the same nodes.</summary>
 internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string folder)
 {
     /// <summary>It rewrites 1 % of the files as it stops, so that only the last pass of a move can copy them.</summary>
@@ -14,22 +14,28 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         stamp started; sleep infinity & wait
         """;
 
+    private readonly Rsync _rsync = new(lab, binary, folder);
+
     private (string From, string To) _way = ("w1", "w2");
 
     private string Data => Path.Combine(lab.Paths(_way.From).Data, "volumes/data/_data");
 
-    public static Task MeasureAsync(string binary, int runs, Results results) =>
-        Bench.InLabAsync("benchv", 1, 2, binary, lab => new VolumeMoveBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
+    public static async Task MeasureAsync(string binary, int runs, Results results)
+    {
+        await Bench.InLabAsync("benchv", 1, 2, binary, lab => new ArrivalBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
+        if (Environment.GetEnvironmentVariable("ONLY_ARRIVAL") is not null)
+            return;
+        await Bench.InLabAsync("benchv", 1, 2, binary, lab =>
+            new VolumeMoveBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results)
+        );
+    }
 
     private async Task RunAsync(int runs, Results results)
     {
         await ShellAsync(
             $"\"$0\" service create -q --name db --mount src=data,dst=/data --constraint node.hostname==w1 busybox sh -c '{Server}'"
         );
-        await ShellAsync(
-            "\"$0\" service update -d --constraint-rm node.hostname==w1 --constraint-add node.role==worker db; "
-                + "ssh-keygen -qt ed25519 -N '' -f key; mkdir -p /run/sshd"
-        );
+        await ShellAsync("\"$0\" service update -d --constraint-rm node.hostname==w1 --constraint-add node.role==worker db");
         await FillAsync(1, 100);
         List<double> copies = [],
             moves = [],
@@ -103,23 +109,7 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
             $"cd {Data}; for i in $(seq {first} {last}); do mkdir $i; head -c 10MB /dev/urandom | split -b 50000 - $i/; done; sync -f ."
         );
 
-    /// <summary>The server answers one connection in the target's network namespace, and ends.</summary>
-    private async Task<double> RsyncAsync()
-    {
-        var (target, address) = ($"nsenter --net=/proc/{lab.Record.Node(_way.To).Daemon!.Pid}/ns/net", lab.Address(_way.To));
-        var server = ShellAsync(
-            $"{target} timeout 600 socat TCP-LISTEN:22,reuseaddr "
-                + $"EXEC:'/usr/sbin/sshd -i -f /dev/null -h {folder}/key -o AuthorizedKeysFile={folder}/key.pub "
-                + "-o StrictModes=no',nofork || [ $? = 255 ]"
-        );
-        await ShellAsync($"{target} timeout 10 sh -c 'until ss -Hltn sport 22 | grep -q .; do :; done'");
-        var seconds = await ShellAsync(
-            $"nsenter --net=/proc/{lab.Record.Node(_way.From).Daemon!.Pid}/ns/net rsync -aHAXS "
-                + $"-e 'ssh -q -F none -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=known' {Data}/ {address}:{folder}/copy"
-        );
-        await server;
-        return seconds;
-    }
+    private Task<double> RsyncAsync() => _rsync.CopyAsync(Data, _way.From, _way.To);
 
     private async Task<double> MoveAsync(bool keepsCopy = false)
     {

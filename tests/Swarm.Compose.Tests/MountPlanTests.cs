@@ -36,7 +36,7 @@ public sealed partial class MountPlanTests : IDisposable
     [InlineData("./conf:/t:ro", 1, "sent ./conf /t")]
     [InlineData("./conf/:/t", 2, "sent ./conf /t")]
     [InlineData("./conf:/t", 1, "volume shop_dir_conf /t, sent ./conf /t")]
-    [InlineData("./acme.json:/t", 1, "volume shop_file_acme.json/acme.json /t, sent ./acme.json /t")]
+    [InlineData("./acme.json:/t", 1, "volume shop_file_acme.json/acme.json /t, streamed ./acme.json")]
     [InlineData("./volumes/db:/t", 1, "volume shop_dir_volumes_db /t")]
     [InlineData("./volumes_db:/t", 1, "volume shop_dir_volumes_db-a2616af2 /t")]
     [InlineData("./media/tv:/u, ./media:/t", 1, "volume shop_dir_media/tv /u, volume shop_dir_media /t")]
@@ -277,6 +277,23 @@ public sealed partial class MountPlanTests : IDisposable
         _records = _records with { Foreign = [new("./conf", "other_tls", "other_acme")] };
         Refuses("./conf:/t:ro", "writes its ./conf to volume other_tls. To see those files, mount that as an external volume");
         Accepts("'./conf:/t:ro,files'", Copy);
+    }
+
+    [Fact]
+    public void Data_that_the_cluster_waits_for_is_not_replaced_by_the_files_of_the_client()
+    {
+        Deploy("./conf:/t:data");
+        _records = _records with { Data = [new("shop_dir_conf", [""], ["shop_a"])] };
+        Advises("./conf:/t:data", "run `swarm volume recover shop_dir_conf --empty`, and deploy again");
+        Assert.Empty(_plan.Uploads);
+    }
+
+    [Fact]
+    public void Copies_that_become_data_without_a_stream_do_not_get_an_outdated_volume()
+    {
+        Deploy("./conf:/t:files");
+        (_onFirstNode, _isWritten, _records) = (["shop_dir_conf"], false, _records with { TakesData = false });
+        Assert.Equal("volume shop_dir_conf-./conf /t, sent ./conf /t", Plan("./conf:/t:data"));
     }
 
     [Fact]

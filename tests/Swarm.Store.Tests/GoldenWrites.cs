@@ -22,9 +22,22 @@ internal static class GoldenWrites
             Id = "shop_db_0123456789ab~1",
             Name = "shop_db_0123456789ab",
             NodeId = "node1",
-            Anonymous = new() { ServiceId = "service1", Slot = 1, Target = "/var/lib/mysql" },
+            Anonymous = new()
+            {
+                ServiceId = "service1",
+                Slot = 1,
+                Target = "/var/lib/mysql",
+            },
             Writes = VolumeWrites.Seen,
-            Others = [new() { NodeId = "node2", HasDiverged = true, IsLeftBehind = true }],
+            Others =
+            [
+                new()
+                {
+                    NodeId = "node2",
+                    HasDiverged = true,
+                    IsLeftBehind = true,
+                },
+            ],
         },
     ];
 }

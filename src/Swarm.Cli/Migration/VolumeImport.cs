@@ -26,12 +26,22 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
     {
         var present = (await run.Target.VolumesAsync(run.Cancellation)).ToDictionary(volume => volume.Name);
         var named = (await run.Source.VolumesAsync(run.Cancellation)).Where(volume => !IsAnonymous(volume)).ToList();
-        foreach (var stack in run.Stacks.Except(named.Select(StackOf)))
+        foreach (var stack in run.Stacks.Except(named.Select(volume => StackOf(volume.Labels))))
         {
-            await run.FailAsync("stack", stack!, "the source has no named volume of a stack or a Compose project with this name");
+            var containers = await run.Source.ContainersAsync(all: true, run.Cancellation);
+            if (containers.Any(container => StackOf(container.Labels) == stack))
+            {
+                await run.KeepAsync("stack", stack!, "has no named volumes");
+            }
+            else
+            {
+                await run.FailAsync("stack", stack!, "the source has nothing of a stack or a Compose project with this name");
+            }
         }
 
-        foreach (var volume in named.Where(volume => run.Selects(StackOf(volume))).OrderBy(volume => volume.Name, StringComparer.Ordinal))
+        foreach (
+            var volume in named.Where(volume => run.Selects(StackOf(volume.Labels))).OrderBy(volume => volume.Name, StringComparer.Ordinal)
+        )
         {
             var name = volume.Name;
             var exists = present.TryGetValue(name, out var existing);
@@ -86,7 +96,7 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         await CreateContainerAsync(run.Source, name, isReadOnly: true);
         await CreateVolumeAsync(name + Incomplete, []);
         var labels = volume.Labels?.ToDictionary() ?? [];
-        if (StackOf(volume) is { } stack)
+        if (StackOf(volume.Labels) is { } stack)
         {
             labels[Model.StackName.Label] = stack;
         }
@@ -160,8 +170,8 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
             .Select(container => container.Names[0].TrimStart('/'))
             .FirstOrDefault();
 
-    private static string? StackOf(VolumeView volume) =>
-        volume.Labels?.GetValueOrDefault(Model.StackName.Label) ?? volume.Labels?.GetValueOrDefault("com.docker.compose.project");
+    private static string? StackOf(IReadOnlyDictionary<string, string>? labels) =>
+        labels?.GetValueOrDefault(Model.StackName.Label) ?? labels?.GetValueOrDefault("com.docker.compose.project");
 
     private static bool IsOurs(VolumeView? volume) => volume?.Labels?.ContainsKey(ImportRun.Label) == true;
 

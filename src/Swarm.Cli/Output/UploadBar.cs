@@ -20,7 +20,7 @@ internal sealed class UploadBar(TextWriter output, int? columns, TimeProvider ti
             return;
         }
 
-        var bar = ProgressDisplay.Bar(sent, total, columns);
+        var bar = ProgressDisplay.Bar(Math.Min(sent, total), total, columns);
         output.Write(columns is null ? bar : $"\e[2K\r{bar}");
         output.Write(isDone || columns is null ? "\n" : "");
         output.Flush();

@@ -55,9 +55,9 @@ internal static class ClusterVolumeCommands
             Array.ForEach(result?.Warnings ?? [], session.Warn);
             return result is { IsLeftToNode: false };
         }
-        catch (EngineClientException e) when (isLocal && e.Status == HttpStatusCode.ServiceUnavailable)
+        catch (EngineClientException e) when (isLocal && e.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden)
         {
-            // Without a leader, the node decides by what it last heard.
+            // Without a leader, the node decides by what it last heard. An authorization plugin may not know the route.
             return false;
         }
     }

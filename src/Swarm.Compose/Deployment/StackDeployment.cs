@@ -109,22 +109,42 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <summary>The data arrives before any service changes, so that no task can start without it.</summary>
     private async Task SendDataAsync(StackPlan plan, StackCheck? check, CancellationToken cancellation)
     {
-        foreach (var (upload, tree) in (plan.Project?.Uploads ?? []).ConvertAll(upload => (upload, upload.Open(cancellation))))
+        List<string> created = [];
+        try
         {
-            if (check?.Nodes?.GetValueOrDefault(upload.Volume) is not [_, ..] node)
+            foreach (var (upload, tree) in (plan.Project?.Uploads ?? []).ConvertAll(upload => (upload, upload.Open(cancellation))))
             {
-                throw new ComposeException($"cannot send {upload.Source}: no node is ready and active");
-            }
+                if (check?.Nodes?.GetValueOrDefault(upload.Volume) is not [_, ..] node)
+                {
+                    throw new ComposeException($"cannot send {upload.Source}: no node is ready and active");
+                }
 
-            say($"Sending {TextOf(upload, tree.Size)}");
-            await upload.SendAsync(
-                client,
-                tree,
-                stack.Name,
-                node,
-                sent => Progress(upload.Source, Math.Min(sent, tree.Size), tree.Size),
-                cancellation
-            );
+                say($"Sending {TextOf(upload, tree.Size)}");
+                await upload.SendAsync(client, tree, stack.Name, node, sent => Progress(upload.Source, sent, tree.Size), cancellation);
+                created.AddRange(upload.Replaces ? [] : [upload.Volume]);
+            }
+        }
+        catch (ComposeException)
+        {
+            await TakeBackAsync(created, cancellation);
+            throw;
+        }
+    }
+
+    /// <summary>The next attempt would keep these volumes, beside others with data from a later moment.</summary>
+    private async Task TakeBackAsync(List<string> volumes, CancellationToken cancellation)
+    {
+        foreach (var volume in volumes)
+        {
+            try
+            {
+                await client.RemoveClusterVolumeAsync(volume, new QueryString(), cancellation);
+                say($"Removing volume {volume}");
+            }
+            catch (EngineClientException e)
+            {
+                Warn($"could not remove volume {volume}, so the next deployment continues with it: {e.Message}");
+            }
         }
     }
 

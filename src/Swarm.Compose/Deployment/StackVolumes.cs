@@ -8,6 +8,11 @@ namespace Swarm.Compose.Deployment;
 /// <summary>Deletes a stack's named and anonymous volumes. Like Compose, it spares external ones and the project's paths.</summary>
 internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyList<ServiceSpec> services, StackRecords records)
 {
+    /// <summary>The labels of the stack's mounts by their sources. Those of the deployed services come first.</summary>
+    private readonly ILookup<string?, IReadOnlyDictionary<string, string?>> _mounts = services
+        .SelectMany(spec => spec.Mounts())
+        .ToLookup(mount => mount.Source, mount => mount.VolumeOptions?.Labels ?? new Dictionary<string, string?>());
+
     /// <summary>Must come before the removal of the services, because only they say which anonymous volumes are theirs.</summary>
     /// <exception cref="ComposeException">The engine cannot say.</exception>
     internal static async Task<StackVolumes> FindAsync(EngineClient client, string stack, CancellationToken cancellation)
@@ -26,25 +31,9 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
     internal async Task<bool> RemoveAsync(Action<string> say, Action<string> warn, CancellationToken cancellation)
     {
         var (listed, silent) = await client.ClusterVolumesAsync(withSizes: false, cancellation);
-        var mounts = services.SelectMany(spec => spec.Mounts()).Where(mount => IsOwn(mount.VolumeOptions?.Labels)).ToList();
-        var paths = listed
-            .Where(volume => IsOwn(volume.Labels))
-            .Select(volume => (Name: volume.Name, Path: PathOf(volume.Labels)))
-            .Concat(
-                mounts
-                    .Where(mount => listed.Any(volume => volume.Name == mount.Source))
-                    .Select(mount => (Name: mount.Source!, Path: PathOf(mount.VolumeOptions!.Labels)))
-            )
-            .Concat(
-                records
-                    .Anonymous.Where(anonymous => listed.Any(volume => volume.Name == anonymous.Name))
-                    .Select(volume => (volume.Name, Path: default(string)))
-            )
-            .GroupBy(volume => volume.Name, (name, same) => (Name: name, Path: same.Max(volume => volume.Path)))
-            .OrderBy(volume => volume.Name, StringComparer.Ordinal)
-            .ToList();
+        var found = listed.GroupBy(volume => volume.Name).Where(IsOwn).OrderBy(copies => copies.Key, StringComparer.Ordinal).ToList();
         List<string> problems = [];
-        foreach (var (name, path) in paths)
+        foreach (var (name, path) in found.Select(copies => (copies.Key, PathOf(copies))))
         {
             if (path is not null)
             {
@@ -58,30 +47,40 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
 
         // Replicas have a volume on each of their nodes, which only its node lists.
         var unlisted =
-            from data in records.Data.IntersectBy(
-                mounts.Where(mount => PathOf(mount.VolumeOptions!.Labels) is null).Select(mount => mount.Source),
-                data => data.Source
-            )
+            from data in records.Data
+            where _mounts[data.Source].Any(labels => IsOwn(labels) && !labels.ContainsKey(Model.ProjectLabels.Path))
             from node in data.Nodes.Where(node => silent.Any(sentence => sentence.StartsWith($"node {node} ", StringComparison.Ordinal)))
             select $"volume {data.Source} stays on node {node}, which does not answer: repeat the command when it is back";
         StackPlan.Refuse([.. problems, .. unlisted]);
         silent.ToList().ForEach(warn);
-        return paths.Count > 0;
+        return found.Count > 0;
     }
 
-    private static string? PathOf<T>(IReadOnlyDictionary<string, T>? labels) =>
-        labels is null ? null : labels.GetValueOrDefault(Model.ProjectLabels.Path) as string;
+    private bool IsOwn(IReadOnlyDictionary<string, string?> labels) => labels.GetValueOrDefault(StackLabels.Namespace) == stack;
 
-    private bool IsOwn<T>(IReadOnlyDictionary<string, T>? labels) =>
-        labels is not null && labels.GetValueOrDefault(StackLabels.Namespace) as string == stack;
+    /// <summary>The newest mount decides, because a volume keeps its labels when it is declared as external.</summary>
+    private bool IsOwn(IGrouping<string, ClusterVolume> copies)
+    {
+        if (_mounts[copies.Key].FirstOrDefault() is { } labels)
+        {
+            return IsOwn(labels);
+        }
+
+        return records.Anonymous.Any(volume => volume.Name == copies.Key)
+            || copies.Any(copy => copy.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack);
+    }
+
+    private string? PathOf(IGrouping<string, ClusterVolume> copies) =>
+        _mounts[copies.Key].Max(labels => labels.GetValueOrDefault(Model.ProjectLabels.Path))
+        ?? copies.Max(copy => copy.Labels?.GetValueOrDefault(Model.ProjectLabels.Path));
 
     private async Task<string?> TryRemoveAsync(string name, Action<string> say, CancellationToken cancellation)
     {
         try
         {
             say($"Removing volume {name}");
-            await client.RemoveClusterVolumeAsync(name, new QueryString().Add("all", true), cancellation);
-            return null;
+            var result = await client.RemoveClusterVolumeAsync(name, new QueryString().Add("all", true), cancellation);
+            return result is { IsLeftToNode: true } ? $"volume {name} stays, because this node is no longer a manager" : null;
         }
         catch (EngineClientException e)
         {

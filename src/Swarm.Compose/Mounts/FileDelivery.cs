@@ -98,7 +98,7 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
             case Delivery.Stream:
                 Uploads.Add(new($"{path}", source.Here, omitted, volume, source.Volume.IsKnown));
                 return null;
-            case Delivery.Send when source is { Kind: SourceKind.Data, Here.IsPlaceholder: false }:
+            case Delivery.Send when source is { Kind: SourceKind.Data, Here.HasData: true }:
                 remarks.Warn(use, $"{path} is sent without its times and .git, which only a single replica on upgraded nodes gets");
                 return Send(source, omitted);
             case Delivery.Update when !forces:
@@ -129,7 +129,9 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
         var (path, use, volume) = (source.Path, source.Main, source.Home.Name);
         var text = source switch
         {
-            { Kind: not SourceKind.Data } or { Here.HasContent: false } or { Volume.Content.IsEmpty: true } => null,
+            { Kind: not SourceKind.Data } or { Here.HasContent: false } or { IsVacant: true } => null,
+            { Volume.IsKnown: false } => $"{path} is not sent, because the data of {source.Home} is missing or in doubt. "
+                + $"To use these files instead, run `swarm volume recover {volume} --empty`, and deploy again",
             { Former.Home: InCopy } => $"{path} returns to what tasks once wrote in {source.Home}, so its files here are not sent",
             { Declared: null } => $"{path} is data, so its files here are not sent. To confirm that, write {use.LineFor(SourceKind.Data)}. "
                 + "`swarm cp` copies files to the task",

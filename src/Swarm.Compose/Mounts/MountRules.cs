@@ -54,10 +54,10 @@ internal static class MountRules
 
     internal static readonly Rule<Delivery>[] Deliveries =
     [
-        new("no files", it => it.Volume.IsVacant && !it.Here.Exists, Delivery.Keep),
-        new("new data", it => it.GetsStream && it.Volume.IsVacant && !(it.Volume.IsKnown && it.Here.IsPlaceholder), Delivery.Stream),
+        new("no files", it => it.IsVacant && !it.Here.Exists, Delivery.Keep),
+        new("new data", it => it.GetsStream && it.IsVacant && (it.Here.HasData || !it.Volume.IsKnown), Delivery.Stream),
         new("outdated files", it => it.GetsStream && it.Here.Exists && it.HasOutdatedVolume, Delivery.Stream),
-        new("new volume", it => it.Volume.IsVacant && !it.GetsStream, Delivery.Send),
+        new("new volume", it => it.IsVacant && !it.GetsStream, Delivery.Send),
         new("existing data", it => it.Kind == Data, Delivery.Keep),
         new("missing", it => !it.Here.Exists, Delivery.Missing),
         new("unwritten", it => it.Volume.Content is { IsWritten: false }, Delivery.Update),

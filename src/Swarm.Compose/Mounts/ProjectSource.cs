@@ -30,6 +30,9 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
     /// <summary>Whether its tasks have had copies, beside a volume from before that no task wrote to.</summary>
     internal bool HasOutdatedVolume => Former?.Home is InCopy && Volume.Content is { IsWritten: false };
 
+    /// <summary>Whether its volume is new or empty. The client's files do not take the place of data that the cluster waits for.</summary>
+    internal bool IsVacant => Volume.IsKnown ? Volume.Content is { IsEmpty: true } : !(Kind == SourceKind.Data && Volume.MayBeWritten);
+
     internal bool GetsStream => Kind == SourceKind.Data && TakesData;
 
     internal bool HadReplicas { get; init; }
@@ -76,7 +79,5 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
 /// <param name="HasMark">Whether something says which files it began with.</param>
 internal sealed record VolumeFacts(InVolume Home, bool IsKnown, ContentAnswer? Content, bool HasData, bool MayBeWritten, bool HasMark)
 {
-    internal bool IsVacant => !IsKnown || Content is { IsEmpty: true };
-
     internal bool HasUnknownOrigin => HasData && !HasMark;
 }

@@ -55,6 +55,15 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             );
         }
 
+        if (
+            source is { Former: null, HasReplicas: false }
+            && !Model.MountPaths.IsOfSystem(full)
+            && state.Nodes(node => !node.HasAnswered) is { } silent
+        )
+        {
+            remarks.Warn(use, $"{silent} did not answer. If the files of {full} are there, constrain the service to that node");
+        }
+
         if (state.Nodes(node => node.OfDocker.Contains(full)) is { } withDocker)
         {
             remarks.Warn(use, $"on {withDocker}, {full} belongs to Docker, so the task sees that engine and not this cluster");

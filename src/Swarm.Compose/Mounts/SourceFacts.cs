@@ -25,6 +25,14 @@ internal sealed class SourceFacts(StackState state, IReadOnlyList<PlacedMount> r
     {
         var source = new ProjectSource(path, state.OnClient(path), uses, RecordOf(path));
         var written = records.Where(mount => mount.Writes && mount.Source == $"{path}").Select(mount => (mount.Service, mount.Target));
+        var takesData = state.Records.TakesData && uses.TrueForAll(use => use.Spec.IsSingle() && !use.Spec.IsDisposable());
+        var own = OwnVolumeOf(path);
+        if (!takesData && source is { Declared: SourceKind.Data, Former.Home: InCopy } && state.ContentOf(own.Name) is { IsWritten: false })
+        {
+            // Only a stream can replace the outdated files of that volume.
+            own = own with { Name = $"{own.Name}-{state.IdOf(source.Former.Archive)}" };
+        }
+
         return source with
         {
             HadReplicas = state.Current.Exists(mount => mount.Source == source.Former?.Source && !mount.Spec.IsSingle()),
@@ -34,13 +42,9 @@ internal sealed class SourceFacts(StackState state, IReadOnlyList<PlacedMount> r
                 !source.Here.IsFile && state.HaveAllAnswered && state.Nodes(node => !node.WithData.Contains(path.Full)) is null,
             IsNew = source is { Former: null, IsRelative: true } && !state.IsKnown(path.FolderVolume) && !state.IsKnown(path.FileVolume),
             IsInPathOfNodes = path.Parents.Any(parent => RecordOf(parent)?.Home == new OnNode(parent.Full)),
-            Candidates = (
-                state.FactsOf(OwnVolumeOf(path)),
-                state.FactsOf(PartOf(source, isData: false)),
-                state.FactsOf(PartOf(source, isData: true))
-            ),
+            Candidates = (state.FactsOf(own), state.FactsOf(PartOf(source, isData: false)), state.FactsOf(PartOf(source, isData: true))),
             RecordedVolume = state.FactsOf(source.Former?.Home as InVolume),
-            TakesData = state.Records.TakesData && uses.TrueForAll(use => use.Spec.IsSingle() && !use.Spec.IsDisposable()),
+            TakesData = takesData,
         };
     }
 

@@ -123,6 +123,8 @@ internal sealed class StackState(
         return archives.FirstOrDefault(archive => Current.Exists(mount => mount.Home.Name == volume && mount.Archive == archive.Name));
     }
 
+    internal string? IdOf(string? archive) => archives.FirstOrDefault(one => one.Name == archive)?.Id;
+
     /// <summary>Returns the hash of the files that a volume got, if it is known.</summary>
     internal string? MarkOf(string volume) => ArchiveIn(volume)?.Mark ?? ContentOf(volume)?.Mark;
 

@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text;
 using Swarm.Api.Client;
 using Swarm.Engine.Archives;
@@ -12,6 +13,9 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
 {
     private const int TarBlock = 512;
 
+    /// <summary>Whether it has a link or a file with content, at any depth.</summary>
+    internal bool HasData { get; private init; }
+
     internal static ClientFiles At(string path)
     {
         var (isFile, isFolder) = (File.Exists(path), Directory.Exists(path));
@@ -21,15 +25,27 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
         {
             if (!isFolder)
             {
-                return isFile && new FileInfo(real).Length > 0 ? files with { HasContent = true, IsPlaceholder = false } : files;
+                return isFile && new FileInfo(real).Length > 0
+                    ? files with
+                    {
+                        HasContent = true,
+                        IsPlaceholder = false,
+                        HasData = true,
+                    }
+                    : files;
             }
 
             var entries = new DirectoryInfo(path).EnumerateFileSystemInfos();
-            return files with { HasContent = entries.Any(), IsPlaceholder = entries.All(entry => entry is FileInfo { Length: 0 }) };
+            return files with
+            {
+                HasContent = entries.Any(),
+                IsPlaceholder = entries.All(entry => entry is FileInfo { Length: 0 }),
+                HasData = HasDataIn(path),
+            };
         }
         catch (UnauthorizedAccessException)
         {
-            return files with { HasContent = true, IsPlaceholder = false }; // a database has taken it over
+            return files with { HasContent = true, IsPlaceholder = false, HasData = true }; // a database has taken it over
         }
         catch (FileNotFoundException)
         {
@@ -70,4 +86,17 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
             return entry with { Name = own, Modified = default, ExtendedAttributes = [] };
         }
     }
+
+    /// <summary>It ends at the first link, so it follows none.</summary>
+    private static bool HasDataIn(string folder) =>
+        new FileSystemEnumerable<bool>(
+            folder,
+            (ref entry) => entry.Attributes.HasFlag(FileAttributes.ReparsePoint) || (!entry.IsDirectory && entry.Length > 0),
+            new()
+            {
+                RecurseSubdirectories = true,
+                AttributesToSkip = 0,
+                IgnoreInaccessible = false,
+            }
+        ).Contains(true);
 }

@@ -73,6 +73,27 @@ internal sealed class ProjectFiles(string root, ContainerEngine engine, IImagePe
         return mounts;
     }
 
+    /// <summary>Returns whether the start of a prepared task fills a target with more than empty files.</summary>
+    internal bool BringsContent(SwarmTask task, string target)
+    {
+        if (_prepared.GetValueOrDefault(task.Id)?.Find(part => part.Reference.TargetPath == target) is not { } part || !part.MayFill(task))
+        {
+            return false;
+        }
+
+        using var tar = _shared.Open(part.Secret);
+        var reader = new TarReader(tar);
+        while (reader.Next() is { } entry)
+        {
+            if (entry.Size > 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Fills the volumes, and creates the mount points in them and in the copies.</summary>
     /// <exception cref="EngineException">An archive is invalid, cannot replace the files, or fills the disk.</exception>
     internal void Start(SwarmTask task, ContainerRecord container)

@@ -7,7 +7,7 @@ using Swarm.Model.Templates;
 namespace Swarm.Daemon;
 
 /// <summary>Gives a task with data what it has under Compose: one host name, and the time to import its first data.</summary>
-internal sealed class StatefulTasks(ContainerEngine engine)
+internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles projects)
 {
     internal const string Spared =
         "the container fails its health check, but is not stopped: it began with empty data, and may still be importing";
@@ -31,7 +31,7 @@ internal sealed class StatefulTasks(ContainerEngine engine)
             request = request with { Hostname = string.Concat(name.Take(MaxHostname)) };
         }
 
-        if (isChecked && data.Exists(mount => !GetsFiles(task, mount) && IsEmpty(mount)))
+        if (isChecked && data.Exists(mount => IsEmpty(mount) && !projects.BringsContent(task, mount.Target!)))
         {
             request = request with { Labels = new(request.Labels!) { [BeganEmptyLabel] = "" } };
         }
@@ -59,9 +59,6 @@ internal sealed class StatefulTasks(ContainerEngine engine)
         IsSingleOfStack(task)
         && request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
         && !task.Spec.Container.Mounts.Any(mount => MountPaths.HasDockerSocket(mount.Source));
-
-    private static bool GetsFiles(SwarmTask task, MountRequest mount) =>
-        MountRecord.KindOf(task.ServiceLabels, mount.Target!) == SourceKind.Undeclared;
 
     /// <summary>Empty files, such as .gitkeep, are no data.</summary>
     private bool IsEmpty(MountRequest mount)

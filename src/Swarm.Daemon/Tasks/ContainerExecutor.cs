@@ -68,7 +68,7 @@ internal sealed class ContainerExecutor(
             var image = images.Find(task.Spec.Container.Image)?.Config;
             var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], image?.Volumes ?? [], engine.Volumes);
             request = request with { HostConfig = request.HostConfig with { Mounts = mounts } };
-            request = new StatefulTasks(engine).Complete(
+            request = new StatefulTasks(engine, projects).Complete(
                 task,
                 request,
                 isChecked: request.Healthcheck is not null || image?.Healthcheck is not null

@@ -59,7 +59,7 @@ public sealed class IncomingCopy
     /// <summary>Applies the source's answer to the manifest, and writes it to disk.</summary>
     public void Apply(Stream changes) => Apply(new TreeReader(changes));
 
-    internal void Apply(TreeReader reader)
+    private void Apply(TreeReader reader)
     {
         reader.WaitForStart();
         File.Delete(Manifest);
@@ -95,6 +95,16 @@ public sealed class IncomingCopy
         Verify(cancellation);
         File.Delete(Manifest);
         _markWhole();
+    }
+
+    /// <summary>Makes a new copy whole, from a <see cref="TreeUpload"/>.</summary>
+    internal void Receive(Stream tree, UserNamespaces.IdMap ids, CancellationToken cancellation)
+    {
+        Apply(new TreeReader(tree, ids));
+        tree.CopyTo(Stream.Null);
+        Verify(cancellation);
+        File.Delete(Manifest);
+        Fill(data => new SentFiles(data).MarkStreamed());
     }
 
     /// <summary>Compares the copy with its manifest. If they differ, the next pass reads the files themselves.</summary>

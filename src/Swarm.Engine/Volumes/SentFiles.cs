@@ -21,6 +21,10 @@ internal sealed class SentFiles(string folder)
 
     private const string ContentAttribute = "user.swarm.content";
 
+    /// <summary>Of streamed data, whose files keep their times: <see cref="Streamed"/>, or their hash if they are all empty.</summary>
+    private const string StreamAttribute = "user.swarm.streamed",
+        Streamed = "data";
+
     /// <summary>The version and the hash while the old files are being removed.</summary>
     private const string Partial = "-";
 
@@ -33,6 +37,11 @@ internal sealed class SentFiles(string folder)
             if (root is null)
             {
                 return false;
+            }
+
+            if (ExtendedAttributeCalls.GetOf(root, StreamAttribute) is { } streamed)
+            {
+                return Encoding.UTF8.GetString(streamed) != HashOfEmpty(root);
             }
 
             var (_, time, hash) = MarkOf(root);
@@ -84,6 +93,13 @@ internal sealed class SentFiles(string folder)
         {
             SetTimeAt(entry.Parent, entry.Name, new TarTime(time.ToUnixTimeSeconds()));
         }
+    }
+
+    /// <summary>Notes that the files have come from a client. They stay data even if a task deletes them all.</summary>
+    internal void MarkStreamed()
+    {
+        using var root = OpenRoot(folder);
+        Mark(root, HashOfEmpty(root) ?? Streamed, StreamAttribute);
     }
 
     /// <summary>Returns whether <see cref="Replace"/> would change anything.</summary>
@@ -188,6 +204,23 @@ internal sealed class SentFiles(string folder)
             }
 
             hash.AppendData([.. entry.Path, 0, .. BitConverter.GetBytes(entry.Stat.Size)]);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    /// <summary>Returns <c>null</c> at the first file with content.</summary>
+    private static string? HashOfEmpty(SafeFileHandle root)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var entry in Walk(root, []).Where(entry => entry.Counts))
+        {
+            if (entry.Stat.Size > 0)
+            {
+                return null;
+            }
+
+            hash.AppendData([.. entry.Path, 0]);
         }
 
         return Convert.ToHexStringLower(hash.GetHashAndReset());

@@ -62,13 +62,8 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             archive.CopyTo(Stream.Null);
         });
 
-    /// <summary>Makes a new incoming copy whole, from a <see cref="Transfer.TreeUpload"/>.</summary>
-    internal void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation)
-    {
-        copy.Apply(new Transfer.TreeReader(tree, ids));
-        tree.CopyTo(Stream.Null);
-        copy.Finish(cancellation);
-    }
+    /// <inheritdoc cref="IncomingCopy.Receive"/>
+    internal void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation) => copy.Receive(tree, ids, cancellation);
 
     private void Extract(Stream archive, string into, string data, string name)
     {

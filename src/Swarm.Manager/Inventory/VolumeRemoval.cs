@@ -34,7 +34,7 @@ internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, T
             throw ControlException.NotFound($"get {reference}: no such volume");
         }
 
-        if ((ObstacleOf(data, name, chosen, isForAll) ?? (force ? null : NeedOf(data, name))) is { } obstacle)
+        if ((ObstacleOf(data, name, chosen, isForAll) ?? (force ? null : NeedOf(data, name, chosen))) is { } obstacle)
         {
             throw new ControlException(409, $"remove {reference}: {obstacle}");
         }
@@ -64,7 +64,9 @@ internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, T
 
         var recorded = data
             .Map.Named(name)
-            .SelectMany(volume => volume.Others.Select(other => other.NodeId).Concat([volume.NodeId, volume.Standby?.NodeId]));
+            .SelectMany(volume =>
+                volume.Others.Select(other => other.NodeId).Concat([volume.NodeId, volume.Standby?.NodeId, .. volume.OutdatedNodeIds])
+            );
         return recorded.Contains(node.NodeId) || data.View.Nodes.Find(node.NodeId)?.LocalVolumes.Any(volume => volume.Name == name) == true;
     }
 
@@ -101,9 +103,11 @@ internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, T
         return map.Named(name).Any(volume => volume.IsSwitching()) ? "it is moving to another node: try again when that is done" : null;
     }
 
-    private static string? NeedOf(DataInventory data, string name)
+    private static string? NeedOf(DataInventory data, string name, NodeCopies[] chosen)
     {
-        if (data.VolumeNeeds[name].FirstOrDefault() is not { } need || data.Map.Named(name).Any(data.Map.IsUnwritten))
+        var isUnwritten =
+            data.Map.Named(name).Any(data.Map.IsUnwritten) && chosen.All(node => node.Whole(name).All(copy => copy.IsUnwritten));
+        if (data.VolumeNeeds[name].FirstOrDefault() is not { } need || isUnwritten)
         {
             return null;
         }

@@ -29,7 +29,8 @@ public sealed class ExistingDataTests : ProjectLab
     public async Task Directory_that_changes_leaves_no_volume_and_no_service()
     {
         Write("data/table", "row");
-        Compose("  db: {<<: *box, volumes: ['./data:/data:data'], deploy: {<<: *quick, placement: {constraints: [node.hostname==w1]}}}");
+        Write("a/first", "sent before the other");
+        Compose("  db: {<<: *box, volumes: ['./a:/a:data', './data:/data:data'], deploy: *quick}");
         await InFolderAsync("head -c 50MB /dev/zero >a-large");
         using (var writing = new CancellationTokenSource())
         {
@@ -83,6 +84,21 @@ public sealed class ExistingDataTests : ProjectLab
         await InFolderAsync("chown 0 .");
         await ConvergeAsync();
         Assert.Equal("mail", await InTaskAsync("echo mail | tee /spool/new"));
+    }
+
+    [Fact]
+    public async Task Data_replaces_empty_files_once_and_does_not_return_after_a_task_has_deleted_it()
+    {
+        Write("data/inner/.gitkeep", "");
+        Compose("  db: {<<: *box, volumes: ['./data:/data:data'], deploy: *quick}");
+        await ConvergeAsync();
+        Assert.Equal("Service shop_db is unchanged", await DeployAsync("--dry-run"));
+
+        Write("data/letter", "text");
+        await ConvergeAsync();
+        await ExpectAsync("text", "exec", "shop_db", "sh", "-c", "cat /data/letter && rm -r /data/*");
+        Assert.Equal("Service shop_db is unchanged", await DeployAsync("--dry-run"));
+        await ExpectNoAsync("shop_dir_data", "doctor");
     }
 
     [Fact]
@@ -142,6 +158,7 @@ public sealed class ExistingDataTests : ProjectLab
     public async Task Removal_of_a_stack_with_its_volumes_spares_what_compose_spares()
     {
         await BuildStoreAsync();
+        await OkAsync("volume", "create", "--label", "com.docker.stack.namespace=shop", "outside");
         Compose(
             """
               db: {<<: *box, image: store, volumes: ['named:/named', 'outside:/outside', './data:/data'], deploy: *quick}

@@ -75,6 +75,7 @@ public sealed class WrittenDataTests : ProjectLab
             "{{.Node}}",
             "shop_db"
         );
+        await OkAsync("service", "update", "--force", "--no-healthcheck", "shop_db");
         Assert.Equal("row", await InTaskAsync("cat /image/table"));
         await ExpectNoAsync("volume shop_db", "doctor");
     }
@@ -183,6 +184,7 @@ public sealed class WrittenDataTests : ProjectLab
     [Fact]
     public async Task Health_check_does_not_stop_a_first_import_and_the_deployment_fails_at_its_deadline()
     {
+        Write("data/.gitkeep", "");
         Compose(
             """
               db:

@@ -110,8 +110,10 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             throw new TaskRejectedException($"No such image: {task.Spec.Container.Image}");
         }
 
-        _containers.TryAdd(task.Id, new Container(task));
-        foreach (var name in task.ExclusiveVolumes)
+        var anonymous = AnonymousVolumesOf(task);
+        var status = task.Status with { Container = new() { AnonymousMounts = KeptVolumes.Format(anonymous) } };
+        _containers.TryAdd(task.Id, new Container(task with { Status = status }));
+        foreach (var name in task.ExclusiveVolumes.Union(anonymous.Select(volume => volume.Name)))
         {
             Machine.Volumes.Mount(name);
         }
@@ -134,6 +136,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         container.IsRunning = true;
         container.StartedAt = world.Time.Elapsed;
         Starts++;
+        AnonymousVolumesOf(task).ForEach(volume => Machine.Volumes.Mount(volume.Name).Orders++);
         world.Checks.OnOrder(nodeId, task);
         await SpendAsync(2, 100, cancellation);
         if (Fails(50) || Images.NameOf(task.Spec) == Images.Broken || CannotStart(task.Spec.Container.Image))
@@ -263,7 +266,25 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         }
     }
 
-    private static ContainerStatus Status(string id, int exitCode) => new() { ContainerId = "c-" + id, ExitCode = exitCode };
+    /// <summary>The image "volume" has one, and writes to it at each start.</summary>
+    private static List<(string Name, string Target)> AnonymousVolumesOf(SwarmTask task)
+    {
+        if (Images.NameOf(task.Spec) != "volume")
+        {
+            return [];
+        }
+
+        var own = $"{task.ServiceName}_{Convert.ToHexStringLower(System.Text.Encoding.ASCII.GetBytes(task.Id[..6]))}";
+        return [KeptVolumes.Parse(task.InheritedVolumes).FirstOrDefault((own, "/db"))];
+    }
+
+    private ContainerStatus Status(string id, int exitCode) =>
+        new()
+        {
+            ContainerId = "c-" + id,
+            ExitCode = exitCode,
+            AnonymousMounts = _containers[id].WasStarted ? _containers[id].Task.Status.Container!.AnonymousMounts : "",
+        };
 
     private bool Fails(int oneIn) => world.IsFaulty && world.Random.Next(oneIn) == 0;
 

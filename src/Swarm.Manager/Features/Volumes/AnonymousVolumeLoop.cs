@@ -14,7 +14,7 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
 
     internal override void Observe(StoreCommit commit)
     {
-        Mark(commit.Changes.Select(ServiceOf).OfType<string>());
+        Mark(commit.Changes.SelectMany(change => ServicesOf(commit.View, change)).OfType<string>());
         if (commit.Changes.Any(change => change.New is ServiceVolume { Anonymous: not null }))
         {
             Mark(OlderEntries);
@@ -36,13 +36,15 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
         }
     }
 
-    private static string? ServiceOf(StoreChange change) =>
-        change.New switch
+    /// <summary>The scheduler waits for these records, so each new task counts too.</summary>
+    private static IEnumerable<string?> ServicesOf(StoreView view, StoreChange change) =>
+        (change.Old, change.New) switch
         {
-            SwarmTask { Status.Container.AnonymousMounts.Length: > 0 } task when task.ServiceLabels.ContainsKey(StackName.Label) =>
-                task.ServiceId,
-            Service service when VolumeMap.MayKeepVolumes(service) => service.Id,
-            _ => null,
+            (null, SwarmTask task) when task.ServiceLabels.ContainsKey(StackName.Label) => [task.ServiceId],
+            (_, SwarmTask { Status.Container.AnonymousMounts.Length: > 0 } task) => [task.ServiceId],
+            (_, Service service) when VolumeMap.MayKeepVolumes(service) => [service.Id],
+            (ServiceVolume volume, null) => volume.Users.Select(user => view.Services.FindByName(user.ServiceName)?.Id),
+            _ => [],
         };
 
     private static void Record(VolumeMap map, Service service, AnonymousVolume seen, ChangeBatch batch)

@@ -30,7 +30,7 @@ internal static partial class AnonymousVolumes
         var recorded = Recorded(map, service).ToList();
         var tasks = (
             from task in map.View.TasksOfService(service.Id)
-            where !task.IsWithdrawn && (task.Status.State == TaskState.Running || KeptVolumes.UsedBy(task).Any())
+            where task is { IsWithdrawn: false, Status.Container: not null }
             where task.DesiredState != TaskState.Remove && recorded.TrueForAll(volume => volume.Mount.Slot == task.Slot)
             select task
         ).ToList();

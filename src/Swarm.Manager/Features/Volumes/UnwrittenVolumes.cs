@@ -26,6 +26,9 @@ internal static class UnwrittenVolumes
         volume is { Standby: null, PendingCopyId: "" }
         && (map.IsUnwritten(volume) || map.AreAllClaims(volume, (_, claim) => claim.IsAnonymous));
 
+    /// <summary>Returns whether the scheduler may ever have placed a task without this volume.</summary>
+    internal static bool MayBeLeft(this ServiceVolume volume) => volume.Anonymous is not null || volume.Writes != VolumeWrites.Unknown;
+
     /// <summary>Returns whether every node can give a task this volume as it was before the first write.</summary>
     internal static bool BeginsAnywhere(SwarmTask task, NamedVolume claim) =>
         claim.IsAnonymous

@@ -62,14 +62,14 @@ internal static class VolumeConditions
 
         if (volume.Others.FirstOrDefault(other => other.IsLeftBehind) is { } left)
         {
-            return LeftBehind(map, volume, map.NameOfNode(left.NodeId));
+            return LeftBehind(map, volume, left);
         }
 
         if (VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId)) is { } absence)
         {
             var message = $"the data of volume {name} is on node {node}, which {absence}";
             var isHarmless = map.IsUnwritten(volume) && map.FailsOver(volume);
-            return isHarmless ? null : Condition.Failure(Topic, name, message, VolumeTexts.Recovery(map, volume));
+            return isHarmless ? Diverged(map, volume) : Condition.Failure(Topic, name, message, VolumeTexts.Recovery(map, volume));
         }
 
         if (NodeHealth.IsSick(map.View.Nodes.Find(volume.NodeId)))
@@ -96,6 +96,12 @@ internal static class VolumeConditions
             return Drained(map, volume, remedy);
         }
 
+        return Diverged(map, volume);
+    }
+
+    private static Condition? Diverged(VolumeMap map, ServiceVolume volume)
+    {
+        var (name, node) = (volume.Name, map.NameOfNode(volume.NodeId));
         var diverged = volume.Others.Where(other => other.HasDiverged).OrderByDescending(other => (other.Size, other.Generation)).ToList();
         if (diverged.Count == 0)
         {
@@ -114,16 +120,19 @@ internal static class VolumeConditions
         );
     }
 
-    private static Condition LeftBehind(VolumeMap map, ServiceVolume volume, string node) =>
-        Condition.Failure(
+    private static Condition LeftBehind(VolumeMap map, ServiceVolume volume, OtherVolumeCopy left)
+    {
+        var (name, node) = (volume.Name, map.NameOfNode(left.NodeId));
+        var copy = left.CopyId.Length > 0 ? $"{node} --copy {VolumeTexts.ShortId(left)}" : node;
+        return Condition.Failure(
             Topic,
-            volume.Name,
+            name,
             $"service {map.UsersOf(volume).First().ServiceName} has failed over without its data in "
-                + $"{TerminalText.Printable(volume.Anonymous?.Target ?? volume.Name)}, which is on node {node}",
-            $"when the node is up, return to that data with `swarm volume recover {volume.Name} --existing --node {node}`, "
-                + $"or delete it with `swarm volume discard --force {volume.Name} {node}`. "
-                + $"If the node is lost: `swarm node rm --force {node}`"
+                + $"{TerminalText.Printable(volume.Anonymous?.Target ?? name)}, which is on node {node}",
+            $"when the node is up, return to that data with `swarm volume recover {name} --existing --node {copy}`, "
+                + $"or delete it with `swarm volume discard --force {name} {copy}`. If the node is lost: `swarm node rm --force {node}`"
         );
+    }
 
     private static bool IsDrained(VolumeMap map, ServiceVolume volume) =>
         map.View.Nodes.Find(volume.NodeId)!.Spec.Availability == NodeAvailability.Drain;

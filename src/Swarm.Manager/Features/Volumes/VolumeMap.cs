@@ -20,8 +20,11 @@ internal sealed class VolumeMap(StoreView view)
 
     internal StoreView View { get; } = view;
 
-    /// <summary>Returns whether the task may have volumes with a record, apart from the anonymous ones that it has created.</summary>
-    internal static bool MayMount(SwarmTask task) => task.InheritedVolumes.Length > 0 || NamedVolume.MayBeIn(task.Spec);
+    /// <summary>Returns whether the task may have volumes with a record.</summary>
+    internal static bool MayMount(SwarmTask task) =>
+        task.InheritedVolumes.Length > 0
+        || NamedVolume.MayBeIn(task.Spec)
+        || (task.Status.Container?.AnonymousMounts.Length > 0 && task.ServiceLabels.ContainsKey(StackName.Label));
 
     /// <summary>Only the services of stacks keep their anonymous volumes.</summary>
     internal static bool MayKeepVolumes(Service service) =>
@@ -30,6 +33,10 @@ internal sealed class VolumeMap(StoreView view)
     /// <summary>Returns whether the task belongs on a node, whatever its state and its load are.</summary>
     internal static bool Suits(SwarmTask task, Node? node) =>
         node is not null && FilterPipeline.OfPlacement(task).Accepts(new NodeInfo(node));
+
+    /// <summary>All nodes are suspect for a moment after an election, which must not make a drain stop its tasks at once.</summary>
+    internal static bool TakesVolumes(Node node) =>
+        node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Active };
 
     /// <summary>Returns the volumes that a task has to itself within its service, and whose data must stay with it.</summary>
     internal static IEnumerable<NamedVolume> ClaimsOf(ServiceSpec service, SwarmTask task)
@@ -107,11 +114,16 @@ internal sealed class VolumeMap(StoreView view)
 
         var group = VolumeGroup.Of(this, [volume], ties: (_, _) => true);
         return View.Nodes.Any(node =>
-            group.Users.All(other => MayStay(other, node)) && !group.Volumes.Any(other => HasNamesake(other, node.Id))
+            TakesVolumes(node) && group.Users.All(other => MayStay(other, node)) && !group.Volumes.Any(other => HasNamesake(other, node.Id))
         );
-
-        static bool MayStay(SwarmTask task, Node node) => node.Spec.Availability != NodeAvailability.Drain && Suits(task, node);
     }
+
+    /// <summary>Returns whether a slot and its volumes belong on a node.</summary>
+    internal bool MayStay(SwarmTask user, Node node) =>
+        node.Spec.Availability != NodeAvailability.Drain
+        && Suits(user, node)
+        && (BindHome.Of(View, user)?.Node ?? node).Id == node.Id
+        && AwaitedDataFilter.IsOn(node.Id, TaskNeeds.AwaitedBy(View, user).Where(data => data.NodeId.Length > 0));
 
     /// <summary>Returns a prototype for each slot that the volume belongs to, whether it has a task now or not.</summary>
     internal IEnumerable<SwarmTask> UsersOf(ServiceVolume volume) =>

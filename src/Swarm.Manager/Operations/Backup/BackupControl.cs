@@ -51,7 +51,12 @@ public sealed class BackupControl(IObjectStore store)
                 Services = [.. services.Select(service => service.WithTimes(view.TimeOfDay))],
                 Volumes =
                 [
-                    .. view.Volumes.Where(volume => volume.HasData() && data.OwnersOf(volume).Any() && !data.Map.IsUnwritten(volume)),
+                    .. from volume in view.Volumes
+                    where volume.HasData() && data.OwnersOf(volume).Any()
+                    select volume with
+                    {
+                        Writes = data.Map.IsUnwritten(volume) ? VolumeWrites.None : VolumeWrites.Unknown,
+                    },
                 ],
                 Completions = [.. services.Where(service => service.Job is not null).SelectMany(job => CompletionsOf(view, job))],
             }
@@ -73,6 +78,12 @@ public sealed class BackupControl(IObjectStore store)
     )
     {
         var backup = Decode(bytes);
+        if (!withContent)
+        {
+            // No task waits for a volume that none had written to. A set has its files, perhaps with a write that was not yet reported.
+            backup = backup with { Volumes = backup.Volumes.RemoveAll(volume => volume.Writes == VolumeWrites.None) };
+        }
+
         var view = await store.ReadAsync(cancellation);
         EnsureUnused(view, backup);
         var report = new RestoreReport(

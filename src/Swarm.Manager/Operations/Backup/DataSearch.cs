@@ -32,7 +32,9 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
             from node in view.Nodes.Where(node =>
                 node.Description.Hostname == old.Description.Hostname && node.Status.State == NodeState.Ready
             )
-            where node.Meta.CreatedAt > old.Meta.CreatedAt
+
+            // A machine that has been a member beside the old one is another. A departure may be noticed a little late.
+            where node.Meta.CreatedAt > old.Meta.CreatedAt && node.Meta.CreatedAt > old.Status.Since - NodeHealth.Patience
             select (old, node);
         foreach (var (old, node) in pairs)
         {

@@ -60,7 +60,7 @@ internal sealed record BindHome(Node Node, string Source)
     /// <summary>Returns the only nodes on which a deployment has found the files of a single replica's paths.</summary>
     private static IEnumerable<BindHome> FoundBy(StoreView view, ServiceSpec service, SwarmTask task) =>
         from record in MountRecord.Parse(service.Annotations.Labels.GetValueOrDefault(ProjectLabels.Kinds))
-        where record.Node is not null && service.Replicas <= 1
+        where record.Node is not null && service.Replicas <= 1 && !service.Annotations.Labels.ContainsKey(VolumeLabel.Name)
         where task.Spec.Container.Mounts.Any(mount => mount.Type == MountType.Bind && mount.Target == record.Target)
         from node in view
             .Nodes.Where(node => node.Description.Hostname == record.Node)

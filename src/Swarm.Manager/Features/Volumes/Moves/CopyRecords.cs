@@ -126,7 +126,7 @@ internal static class CopyRecords
                 CopyId = copy.Id,
                 SetAsideAt = isAside ? before?.SetAsideAt ?? now : null,
                 HasDiverged = !isAside || (!copy.IsUnwritten && (before?.HasDiverged ?? MayBeLast(copy))),
-                IsLeftBehind = !isAside && known.Exists(other => other.IsLeftBehind),
+                IsLeftBehind = before?.IsLeftBehind ?? (!isAside && known.Exists(other => other is { IsLeftBehind: true, CopyId: "" })),
                 DataId = copy.DataId,
                 Generation = copy.Generation,
                 Size = copy.Size >= 0 ? copy.Size : before?.Size ?? 0,

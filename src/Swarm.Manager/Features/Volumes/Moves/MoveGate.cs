@@ -11,7 +11,8 @@ internal static class MoveGate
     private static readonly TimeSpan Recheck = TimeSpan.FromSeconds(1);
 
     internal static bool Stops(ServiceFacts facts, SwarmTask task) =>
-        task.Status.State >= TaskState.Assigned && (facts.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(facts, task));
+        task.Status.State >= TaskState.Assigned
+        && (facts.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(facts, task) || MissesData(facts, task));
 
     /// <summary>Returns whether the policy `failover` has given a silent task's volume to its successor on another node.</summary>
     internal static bool HasFailedOver(SwarmTask holder, SwarmTask? successor) =>
@@ -47,6 +48,18 @@ internal static class MoveGate
 
         return (UpdateObstacle.VolumeMove, $"waiting for volume {first.Name} to move");
     }
+
+    /// <summary>A task that was placed without its volume goes back if that returns, or is written to, before it has started.</summary>
+    private static bool MissesData(ServiceFacts facts, SwarmTask task) =>
+        task.Status.State <= TaskState.Ready
+        && facts
+            .Volumes.Of(task)
+            .Any(volume =>
+                volume.NodeId != task.NodeId
+                && volume.MayBeLeft()
+                && facts.View.PhaseOf(volume) == VolumePhase.Ready
+                && !facts.Volumes.IsUnwritten(volume)
+            );
 
     /// <summary>A task that has not started goes back to the scheduler, which names the candidates. One that runs is kept.</summary>
     private static bool WaitsInDoubt(ServiceFacts facts, SwarmTask task) =>

@@ -32,7 +32,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         group.NodeIds.ToList() switch
         {
             [] => false,
-            [var id] => map.View.Nodes.Find(id) is { } node && group.Users.Any(user => !MayStay(user, node)),
+            [var id] => map.View.Nodes.Find(id) is { } node && group.Users.Any(user => !map.MayStay(user, node)),
             _ => true,
         };
 
@@ -79,7 +79,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
     internal string? RefusalOf(VolumeGroup group, string nodeId)
     {
         var node = Nodes[nodeId];
-        if (!TakesVolumes(node.Node))
+        if (!VolumeMap.TakesVolumes(node.Node))
         {
             return "it is not ready and active";
         }
@@ -118,11 +118,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
     /// <summary>Returns whether a move may continue to its target. A target that is silent for a moment does not end it.</summary>
     internal bool StillSuits(VolumeGroup group, string targetId) =>
         map.View.Nodes.Find(targetId) is { Spec.Availability: NodeAvailability.Active } node
-        && group.Users.All(user => MayStay(user, node));
-
-    /// <summary>All nodes are suspect for a moment after an election, which must not make a drain stop its tasks at once.</summary>
-    internal static bool TakesVolumes(Node node) =>
-        node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Active };
+        && group.Users.All(user => map.MayStay(user, node));
 
     private SwarmTask AsAssigned(SwarmTask user) =>
         user with
@@ -134,10 +130,4 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
                 HostPorts = Allocation.HostPorts.Of(map.View.Services.Find(user.ServiceId)!.Spec),
             },
         };
-
-    private bool MayStay(SwarmTask user, Node node) =>
-        node.Spec.Availability != NodeAvailability.Drain
-        && VolumeMap.Suits(user, node)
-        && (BindHome.Of(map.View, user)?.Node ?? node).Id == node.Id
-        && AwaitedDataFilter.IsOn(node.Id, TaskNeeds.AwaitedBy(map.View, user).Where(data => data.NodeId.Length > 0));
 }

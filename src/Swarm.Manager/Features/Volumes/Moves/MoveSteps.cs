@@ -58,7 +58,9 @@ internal static class MoveSteps
                 NodeId = move.TargetNodeId,
             },
             Doubt = VolumeDoubt.None,
-            Writes = isReplacement ? VolumeWrites.Unknown : volume.Writes,
+
+            // A task may have made its first write as it stopped, so the new node must look again.
+            Writes = !isReplacement && volume.Writes == VolumeWrites.Seen ? VolumeWrites.Seen : VolumeWrites.Unknown,
             FirstTaskId = "",
             Move = null,
             Failure = null,

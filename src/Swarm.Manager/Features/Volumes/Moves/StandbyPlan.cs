@@ -97,7 +97,7 @@ internal sealed class StandbyPlan(VolumeMap map, DateTimeOffset now)
         }
 
         return map
-            .View.Nodes.Where(node => MovePlan.TakesVolumes(node) && !group.NodeIds.Contains(node.Id))
+            .View.Nodes.Where(node => VolumeMap.TakesVolumes(node) && !group.NodeIds.Contains(node.Id))
             .OrderBy(node => _moves.RefusalOf(group, node.Id) is not null)
             .ThenBy(node => node.Id != present?.NodeId)
             .ThenBy(node => !group.Volumes.Any(volume => Pulls.BaseOn(volume, node.Id) is not null))

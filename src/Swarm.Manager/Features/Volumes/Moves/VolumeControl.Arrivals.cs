@@ -67,6 +67,21 @@ public sealed partial class VolumeControl
         }
     }
 
+    /// <summary>A task may have written to the volume since the deployment found it empty.</summary>
+    private async Task EnsureUnwrittenAsync(ServiceVolume volume, CancellationToken cancellation)
+    {
+        if (store.View.Volumes.Find(volume.Id)?.NodeId is not [_, ..] nodeId)
+        {
+            return;
+        }
+
+        var home = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [volume.Name] }, cancellation);
+        if (home.Error is not null || home.Live(volume.Name) is { IsEmpty: false, IsUnwritten: false })
+        {
+            throw Conflict($"a task may have written to volume {volume.Name} meanwhile, so it keeps its data");
+        }
+    }
+
     private static (StoreTransaction, ServiceVolume) BeginFill(VolumeMap map, string name, string node, bool replaces)
     {
         var target = NodeOf(map.View, node);

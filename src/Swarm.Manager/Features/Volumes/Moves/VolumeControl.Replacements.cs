@@ -60,6 +60,10 @@ public sealed partial class VolumeControl
             }
 
             await importing;
+            if (import.IsTree)
+            {
+                await EnsureUnwrittenAsync(begun, cancellation);
+            }
         }
         catch (Exception e) when (e is ControlException or IOException or OperationCanceledException)
         {

@@ -94,7 +94,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 
         // A task that was placed while no volume bound it keeps the data that it has written since.
         return task.NodeId.Length > 0
-            && (task.Status.Container is not null || !map.FailsOver(volume))
+            && (task.Status.Container is not null || !volume.MayBeLeft())
             && task.NodeId != volume.NodeId
             && !volume.IsUnbound
             && !task.ExclusiveVolumes.Contains(name)
@@ -127,7 +127,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 
         if (used is not null)
         {
-            joined ??= known.Where(volume => Follows(map, volume, task, used)).Select(volume => Leave(map, volume)).FirstOrDefault();
+            joined ??= known.Where(volume => Follows(map, volume, task, used)).Select(volume => Leave(map, volume, used)).FirstOrDefault();
         }
 
         // Two managers that create a record at once choose the same id, so that one of them fails.
@@ -194,12 +194,13 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
     }
 
     /// <summary>Takes a record from its node. The copy there is set aside if it was unwritten, and otherwise counts as diverged.</summary>
-    private static ServiceVolume Leave(VolumeMap map, ServiceVolume volume)
+    private static ServiceVolume Leave(VolumeMap map, ServiceVolume volume, string used)
     {
         var next = MoveSteps.KeepOthers(volume) with { NodeId = "", Move = null, FirstTaskId = "", Doubt = VolumeDoubt.None };
         if (volume.NodeId.Length > 0 && map.IsUnwritten(volume))
         {
-            return next with { OutdatedNodeIds = [.. volume.OutdatedNodeIds.Union([volume.NodeId])] };
+            var writes = map.View.Nodes.Find(used)?.Description.ReportsWrites == true ? VolumeWrites.None : VolumeWrites.Unknown;
+            return next with { Writes = writes, OutdatedNodeIds = [.. volume.OutdatedNodeIds.Union([volume.NodeId])] };
         }
 
         var left = new OtherVolumeCopy
