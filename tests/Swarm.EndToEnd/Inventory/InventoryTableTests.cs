@@ -153,7 +153,7 @@ public sealed class InventoryTableTests : IAsyncLifetime
         );
         await _lab.ExpectAsync(
             "swarm node data",
-            ["/d/anonymous", .. Stacks.SelectMany(stack => new[] { $"/srv/{stack}", $"shared-{stack}" })]
+            [.. Stacks.SelectMany(stack => new[] { $"{stack}_one_", $"/srv/{stack}", $"shared-{stack}" })]
         );
         await _lab.RunAsync("./deploy updated second");
     }

@@ -118,8 +118,8 @@ public sealed class ProjectTests : ProjectLab
         Compose(web + "  new: {<<: *box, volumes: ['./key:/key:ro']}");
         Assert.Equal(
             """
-            SERVICE   MOUNT        KIND    WRITES      FAILS OVER
-            new       ./key:/key   files   read-only   yes
+            SERVICE   MOUNT        KIND    WRITES      FAILS OVER   RULES
+            new       ./key:/key   files   read-only   yes          read-only, copies
             Would remove service shop_old
             Would send ./key (2.05kB)
             Would update service shop_web, and restart its tasks: Env.KEY

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 
 namespace Swarm.Commands.Backups;
@@ -37,12 +38,43 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
         }
         else
         {
+            await TagImagesAsync(target, lost == 0 ? set.Content?.Manifests ?? [] : [], cancellation);
             await new VolumeRestore(cli, target).RestoreMissingAsync(volumes, backups, cancellation);
         }
 
         if (lost > 0)
         {
             throw new CommandException($"the set lacks {lost} blobs of images or sent files");
+        }
+    }
+
+    /// <summary>Without its tag on a manager, the next deployment would look for an image in a registry.</summary>
+    private async Task TagImagesAsync(EngineClient target, ContentManifest[] restored, CancellationToken cancellation)
+    {
+        var images =
+            from service in await target.ServicesAsync(cancellation)
+            orderby service.UpdatedAt descending
+            let image = service.Spec!.TaskTemplate!.ContainerSpec!.Image!
+            where restored.Any(manifest => image.EndsWith($"@{manifest.Digest}", StringComparison.Ordinal))
+            select (Tag: image.Split('@')[0], Image: image);
+        foreach (var (tag, image) in images.DistinctBy(one => one.Tag))
+        {
+            try
+            {
+                if (
+                    tag.LastIndexOf(':') is var colon
+                    && colon > tag.LastIndexOf('/')
+                    && !await target.IsClusterImageAsync(tag, cancellation)
+                )
+                {
+                    await target.PullImageAsync(image, cancellation);
+                    await target.TagImageAsync(image, tag[..colon], tag[(colon + 1)..], cancellation);
+                }
+            }
+            catch (EngineClientException e)
+            {
+                await WarnAsync([$"the services have their image, but no manager has the tag {tag}: {e.Message}"]);
+            }
         }
     }
 

@@ -135,8 +135,7 @@ public sealed record VolumeStatus(
             VolumePhase.InDoubt => (volume.Doubt == VolumeDoubt.Missing ? "missing" : "unclear", VolumeTexts.TroubleOf(map, volume)!),
             VolumePhase.Away => ("away", $"its node {VolumeTexts.AbsenceOf(map.View.Nodes.Find(volume.NodeId))}"),
             VolumePhase.Installing => ("switching", $"to {map.NameOfNode(volume.NodeId)}: switching"),
-            _ when error.Length == 0 && map.IsUnwritten(volume) => ("current", "no task has written to it"),
-            _ => ("current", error),
+            _ => ("current", error.Length > 0 ? error : RemarksOn(map, volume)),
         };
         return new VolumeStatus(
             volume.Name,
@@ -155,6 +154,16 @@ public sealed record VolumeStatus(
             DataId = volume.Identity?.Id ?? "",
             Generation = volume.Identity?.Generation ?? 0,
         };
+    }
+
+    private static string RemarksOn(VolumeMap map, ServiceVolume volume)
+    {
+        string?[] remarks =
+        [
+            volume.Anonymous is { } mount ? $"anonymous, at {TerminalText.Printable(mount.Target)}" : null,
+            map.IsUnwritten(volume) ? "no task has written to it" : null,
+        ];
+        return string.Join("; ", remarks.OfType<string>());
     }
 
     private static VolumeStandby? DisplayedStandby(VolumeMap map, ServiceVolume volume) =>
