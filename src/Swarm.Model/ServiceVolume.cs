@@ -120,6 +120,10 @@ public sealed record AnonymousMount : VersionedRecord
 
     [Key(2)]
     public string Target { get; init; } = "";
+
+    /// <summary>The service's stack, which outlives the service here.</summary>
+    [Key(3)]
+    public string Stack { get; init; } = "";
 }
 
 /// <summary>What the volume's node has reported. Only anonymous volumes and those of undeclared sources are watched.</summary>

@@ -23,8 +23,6 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
     public static async Task MeasureAsync(string binary, int runs, Results results)
     {
         await Bench.InLabAsync("benchv", 1, 2, binary, lab => new ArrivalBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
-        if (Environment.GetEnvironmentVariable("ONLY_ARRIVAL") is not null)
-            return;
         await Bench.InLabAsync("benchv", 1, 2, binary, lab =>
             new VolumeMoveBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results)
         );

@@ -297,6 +297,13 @@ public sealed partial class MountPlanTests : IDisposable
     }
 
     [Fact]
+    public void Files_of_a_part_with_its_own_volume_are_no_data_of_the_directory()
+    {
+        var files = Transport.ClientFiles.At(_files.With("outer/part/table", "1").With("outer/.gitkeep", "").Root + "/outer");
+        Assert.Equal((true, false), (files.HasData([]), files.HasData([$"{files.Full}/part"])));
+    }
+
+    [Fact]
     public void Older_nodes_get_data_in_an_archive_with_a_warning()
     {
         _records = _records with { TakesData = false };

@@ -12,7 +12,7 @@ public sealed partial class VolumeTests
 
     private ulong _version;
 
-    public static TheoryData<int> FewSeeds => [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("N_SEEDS") ?? "20"))];
+    public static TheoryData<int> FewSeeds => [.. Enumerable.Range(1, 20)];
 
     private ServiceSpec Store
     {
@@ -53,6 +53,40 @@ public sealed partial class VolumeTests
         SetAvailability(home, NodeAvailability.Drain);
         Assert.NotSame(home, Run(Store));
         Assert.Equal((name, Row + 1, 2UL), (Kept.Name, Kept.Orders, Active("shop_db")[0].Slot));
+    }
+
+    [Fact]
+    public void Rollback_returns_to_an_anonymous_volume_that_got_its_name_under_an_older_leader()
+    {
+        const string name = "shop_db_0123456789ab";
+        var named = new Mount
+        {
+            Type = MountType.Volume,
+            Source = name,
+            Target = "/db",
+        };
+        var home = Run(
+            Store with
+            {
+                Task = Store.Task with
+                {
+                    Container = new() { Image = "image:1", Mounts = [named] },
+                },
+            }
+        );
+        var kept = new KeptVolumes
+        {
+            ServiceId = View.Services.Single().Id,
+            Slot = 1,
+            Mounts = $"{name}:/db",
+        };
+        Write(View.Nodes.Find(home.Id)! with { KeptVolumes = [kept] });
+        _world.Call(() => _world.Lead(1));
+        Settle();
+
+        _world.Checks.Volumes.AreEnforced = false;
+        Run(Store);
+        Assert.Equal($"{name}:/db", Active("shop_db").Single().InheritedVolumes);
     }
 
     [Fact]

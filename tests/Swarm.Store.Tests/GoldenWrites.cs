@@ -27,6 +27,7 @@ internal static class GoldenWrites
                 ServiceId = "service1",
                 Slot = 1,
                 Target = "/var/lib/mysql",
+                Stack = "shop",
             },
             Writes = VolumeWrites.Seen,
             Others =

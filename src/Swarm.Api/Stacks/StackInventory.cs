@@ -43,6 +43,7 @@ internal sealed class StackInventory(StoreView view, string stack)
         )
         {
             TakesData = view.Nodes.Where(NodeHealth.TakesTasks).All(node => node.Description.ReportsWrites),
+            Kept = [.. view.Volumes.Where(volume => volume.Anonymous?.Stack == stack).Select(volume => volume.Name)],
             Foreign = [.. ForeignSources()],
         };
     }

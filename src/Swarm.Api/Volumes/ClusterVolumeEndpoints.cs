@@ -127,6 +127,7 @@ internal static class ClusterVolumeEndpoints
             (context.QueryString("stack"), context.QueryString("path")),
             NodeOf(context),
             context.QueryParsedBool("replace"),
+            new Replacement(Joins: context.QueryString("joins"), IsHeld: context.QueryParsedBool("hold")),
             context.Request.Body,
             context.RequestAborted
         );

@@ -109,25 +109,43 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     /// <summary>The data arrives before any service changes, so that no task can start without it.</summary>
     private async Task SendDataAsync(StackPlan plan, StackCheck? check, CancellationToken cancellation)
     {
+        var uploads = (plan.Project?.Uploads ?? []).ConvertAll(upload => (Data: upload, Tree: upload.Open(cancellation)));
         List<string> created = [];
         try
         {
-            foreach (var (upload, tree) in (plan.Project?.Uploads ?? []).ConvertAll(upload => (upload, upload.Open(cancellation))))
+            // Running tasks may have the volumes that exist, so those of one node switch together.
+            foreach (
+                var same in uploads
+                    .OrderBy(upload => upload.Data.Replaces)
+                    .GroupBy(upload => (upload.Data.Replaces, Node: NodeOf(upload.Data)))
+            )
             {
-                if (check?.Nodes?.GetValueOrDefault(upload.Volume) is not [_, ..] node)
+                foreach (var (data, tree) in same)
                 {
-                    throw new ComposeException($"cannot send {upload.Source}: no node is ready and active");
+                    var query = new QueryString()
+                        .Add("stack", stack.Name)
+                        .Add("joins", data.Replaces && data != same.First().Data ? same.First().Data.Volume : null)
+                        .Add("hold", data.Replaces && data != same.Last().Data);
+                    say($"Sending {TextOf(data, tree.Size)}");
+                    await data.SendAsync(client, tree, query, same.Key.Node, sent => Progress(data.Source, sent, tree.Size), cancellation);
+                    created.AddRange(data.Replaces ? [] : [data.Volume]);
                 }
-
-                say($"Sending {TextOf(upload, tree.Size)}");
-                await upload.SendAsync(client, tree, stack.Name, node, sent => Progress(upload.Source, sent, tree.Size), cancellation);
-                created.AddRange(upload.Replaces ? [] : [upload.Volume]);
             }
         }
         catch (ComposeException)
         {
             await TakeBackAsync(created, cancellation);
             throw;
+        }
+
+        string NodeOf(DataUpload upload)
+        {
+            if (check?.Nodes?.GetValueOrDefault(upload.Volume) is not [_, ..] node)
+            {
+                throw new ComposeException($"cannot send {upload.Source}: no node is ready and active");
+            }
+
+            return node;
         }
     }
 

@@ -13,12 +13,12 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
         .SelectMany(spec => spec.Mounts())
         .ToLookup(mount => mount.Source, mount => mount.VolumeOptions?.Labels ?? new Dictionary<string, string?>());
 
-    /// <summary>Must come before the removal of the services, because only they say which anonymous volumes are theirs.</summary>
+    /// <summary>Must come before the removal of the services, whose mounts say which volumes are external.</summary>
     /// <exception cref="ComposeException">The engine cannot say.</exception>
     internal static async Task<StackVolumes> FindAsync(EngineClient client, string stack, CancellationToken cancellation)
     {
         var services = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack));
-        if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { Foreign: not null } records)
+        if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { Kept: not null } records)
         {
             throw new ComposeException("this engine cannot remove the volumes of other nodes: upgrade it, or use `volume rm` on each node");
         }
@@ -66,8 +66,7 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
             return IsOwn(labels);
         }
 
-        return records.Anonymous.Any(volume => volume.Name == copies.Key)
-            || copies.Any(copy => copy.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack);
+        return records.Kept!.Contains(copies.Key) || copies.Any(copy => copy.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack);
     }
 
     private string? PathOf(IGrouping<string, ClusterVolume> copies) =>

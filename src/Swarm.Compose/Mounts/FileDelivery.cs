@@ -1,5 +1,6 @@
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Transport;
+using Swarm.Engine.Volumes;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
@@ -28,7 +29,9 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
             }
 
             var isUnchanged = new Lazy<bool>(() => matches(state.MarkOf(source.Home.Name), source.Here.Pack(omitted)));
-            (var delivery, source) = MountRules.Apply(MountRules.Deliveries, source with { IsUnchanged = isUnchanged });
+            var bringsData = source.Volume.Content is null or { Version: SentFiles.NoVersion } || source.Here.HasData(omitted);
+            source = source with { IsUnchanged = isUnchanged, BringsData = bringsData };
+            (var delivery, source) = MountRules.Apply(MountRules.Deliveries, source);
             _roots[source.Home.Name] = (source.Kind, Deliver(delivery, source, omitted));
             return (_roots[source.Home.Name].Key, source);
         }
@@ -60,12 +63,8 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
         var isLeft =
             former?.Home is not InVolume volume
             || (volume.Subpath is null && volume.Name != source.Home.Name && !state.HasData(volume.Name));
-        if (
-            !forces
-            && isLeft
-            && former?.Kind == SourceKind.Undeclared
-            && source is { Kind: SourceKind.Undeclared or SourceKind.Data, Here.IsFile: false }
-        )
+        var mayHoldData = source is { Kind: SourceKind.Undeclared or SourceKind.Data, Here.IsFile: false };
+        if (!forces && isLeft && mayHoldData && former?.Kind == SourceKind.Undeclared)
         {
             remarks.RefuseExtraFiles(use, former.ContentKey, (file, _) =>
                 $"{use.Details.Place}: the deployment would delete files of {source.Path}, such as {file}. "
@@ -98,7 +97,7 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
             case Delivery.Stream:
                 Uploads.Add(new($"{path}", source.Here, omitted, volume, source.Volume.IsKnown));
                 return null;
-            case Delivery.Send when source is { Kind: SourceKind.Data, Here.HasData: true }:
+            case Delivery.Send when source.Kind == SourceKind.Data && source.Here.HasData(omitted):
                 remarks.Warn(use, $"{path} is sent without its times and .git, which only a single replica on upgraded nodes gets");
                 return Send(source, omitted);
             case Delivery.Update when !forces:
@@ -131,8 +130,11 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
         {
             { Kind: not SourceKind.Data } or { Here.HasContent: false } or { IsVacant: true } => null,
             { Volume.IsKnown: false } => $"{path} is not sent, because the data of {source.Home} is missing or in doubt. "
-                + $"To use these files instead, run `swarm volume recover {volume} --empty`, and deploy again",
+                + $"To use these files instead, scale its services to 0, "
+                + $"run `swarm volume recover {volume} --empty`, and deploy again",
             { Former.Home: InCopy } => $"{path} returns to what tasks once wrote in {source.Home}, so its files here are not sent",
+            { HasReplicas: true } when state.ArchiveIn(volume) is null =>
+                $"{path} is not sent, so its volumes on further nodes begin empty",
             { Declared: null } => $"{path} is data, so its files here are not sent. To confirm that, write {use.LineFor(SourceKind.Data)}. "
                 + "`swarm cp` copies files to the task",
             _ when !state.Current.Exists(mount => mount.Home.Name == volume) =>

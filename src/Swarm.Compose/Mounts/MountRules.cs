@@ -55,7 +55,7 @@ internal static class MountRules
     internal static readonly Rule<Delivery>[] Deliveries =
     [
         new("no files", it => it.IsVacant && !it.Here.Exists, Delivery.Keep),
-        new("new data", it => it.GetsStream && it.IsVacant && (it.Here.HasData || !it.Volume.IsKnown), Delivery.Stream),
+        new("new data", it => it.GetsStream && it.IsVacant && it.BringsData, Delivery.Stream),
         new("outdated files", it => it.GetsStream && it.Here.Exists && it.HasOutdatedVolume, Delivery.Stream),
         new("new volume", it => it.IsVacant && !it.GetsStream, Delivery.Send),
         new("existing data", it => it.Kind == Data, Delivery.Keep),

@@ -82,7 +82,8 @@ internal sealed class MountTable(StackState state)
         {
             (true, _) => "no",
             (_, []) => data.Count > 0 ? "yes, without its data" : "yes",
-            _ => waits.TrueForAll(IsUnwritten) ? "until a task writes" : "no",
+            _ when !waits.TrueForAll(IsUnwritten) => "no",
+            _ => data.Count > waits.Count ? "yes, without its data" : "until a task writes",
         };
 
         bool IsUnwritten(PlacedMount mount) => mount.Kind == SourceKind.Undeclared && !state.MayBeWritten(mount.Home.Name);

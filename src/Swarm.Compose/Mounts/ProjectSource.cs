@@ -61,6 +61,9 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
     /// <summary>Whether its volume has one current copy, and the cluster can fill that from a stream.</summary>
     internal bool TakesData { get; init; }
 
+    /// <summary>Whether the client has more than its vacant volume got before: content, or anything if that got nothing.</summary>
+    internal bool BringsData { get; init; }
+
     /// <summary>Whether the client has the files that its volume got. It reads them, so only the last rules ask.</summary>
     internal Lazy<bool> IsUnchanged { get; init; } = new(false);
 

@@ -8,6 +8,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     internal void Check(ProjectSource source)
     {
         var (path, use) = (source.Path, source.Main);
+        var mustExist = source.Uses.Any(one => one.Mount.BindOptions?.CreateMountpoint == false);
         if (source.Uses.FirstOrDefault(other => other.Details.Declared is { } kind && kind != source.Declared) is { } second)
         {
             remarks.Refuse(second, $"another mount declares {path} as {Model.MountRecord.NameOf(source.Kind)}: a source has one kind");
@@ -20,11 +21,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
         {
             remarks.Refuse(use, $"this engine cannot pass {path} on to its nodes: upgrade it, or write a path that the nodes have");
         }
-        else if (
-            !source.Here.Exists
-            && !state.IsKnown(source.Home.Name)
-            && source.Uses.Any(one => one.Mount.BindOptions?.CreateMountpoint == false)
-        )
+        else if (mustExist && !source.Here.Exists && !state.IsKnown(source.Home.Name))
         {
             remarks.Refuse(use, $"{path} does not exist, and create_host_path is false: create it");
         }
@@ -55,11 +52,8 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             );
         }
 
-        if (
-            source is { Former: null, HasReplicas: false }
-            && !Model.MountPaths.IsOfSystem(full)
-            && state.Nodes(node => !node.HasAnswered) is { } silent
-        )
+        var looksForFiles = source is { Former: null, HasReplicas: false } && !Model.MountPaths.IsOfSystem(full);
+        if (looksForFiles && state.Nodes(node => !node.HasAnswered) is { } silent)
         {
             remarks.Warn(use, $"{silent} did not answer. If the files of {full} are there, constrain the service to that node");
         }
@@ -69,10 +63,8 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             remarks.Warn(use, $"on {withDocker}, {full} belongs to Docker, so the task sees that engine and not this cluster");
         }
 
-        if (
-            (state.OnlyNodeOf(source) ?? state.HoldersOf(full).FirstOrDefault()) is null
-            && state.Nodes(node => node.HasAnswered && !node.Existing.Contains(full)) is { } without
-        )
+        var hasNode = state.OnlyNodeOf(source) is not null || state.HoldersOf(full).Length > 0;
+        if (!hasNode && state.Nodes(node => node.HasAnswered && !node.Existing.Contains(full)) is { } without)
         {
             var result = use.Mount.BindOptions?.CreateMountpoint == false ? "is rejected" : "gets an empty directory";
             remarks.Warn(use, $"{full} does not exist on {without}, where a task {result}. Only relative paths are sent");

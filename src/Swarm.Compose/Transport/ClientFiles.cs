@@ -13,9 +13,6 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
 {
     private const int TarBlock = 512;
 
-    /// <summary>Whether it has a link or a file with content, at any depth.</summary>
-    internal bool HasData { get; private init; }
-
     internal static ClientFiles At(string path)
     {
         var (isFile, isFolder) = (File.Exists(path), Directory.Exists(path));
@@ -25,27 +22,15 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
         {
             if (!isFolder)
             {
-                return isFile && new FileInfo(real).Length > 0
-                    ? files with
-                    {
-                        HasContent = true,
-                        IsPlaceholder = false,
-                        HasData = true,
-                    }
-                    : files;
+                return isFile && new FileInfo(real).Length > 0 ? files with { HasContent = true, IsPlaceholder = false } : files;
             }
 
             var entries = new DirectoryInfo(path).EnumerateFileSystemInfos();
-            return files with
-            {
-                HasContent = entries.Any(),
-                IsPlaceholder = entries.All(entry => entry is FileInfo { Length: 0 }),
-                HasData = HasDataIn(path),
-            };
+            return files with { HasContent = entries.Any(), IsPlaceholder = entries.All(entry => entry is FileInfo { Length: 0 }) };
         }
         catch (UnauthorizedAccessException)
         {
-            return files with { HasContent = true, IsPlaceholder = false, HasData = true }; // a database has taken it over
+            return files with { HasContent = true, IsPlaceholder = false }; // a database has taken it over
         }
         catch (FileNotFoundException)
         {
@@ -87,16 +72,37 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
         }
     }
 
-    /// <summary>It ends at the first link, so it follows none.</summary>
-    private static bool HasDataIn(string folder) =>
-        new FileSystemEnumerable<bool>(
-            folder,
-            (ref entry) => entry.Attributes.HasFlag(FileAttributes.ReparsePoint) || (!entry.IsDirectory && entry.Length > 0),
-            new()
+    /// <summary>Returns whether it has a file with content or a link, at any depth. So it follows no link.</summary>
+    /// <param name="omitted">Absolute paths that do not count.</param>
+    internal bool HasData(IReadOnlyCollection<string> omitted)
+    {
+        if (IsFile || IsPlaceholder)
+        {
+            return !IsPlaceholder;
+        }
+
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = 0,
+            IgnoreInaccessible = false,
+        };
+        try
+        {
+            return new FileSystemEnumerable<bool>(Full, IsData, options)
             {
-                RecurseSubdirectories = true,
-                AttributesToSkip = 0,
-                IgnoreInaccessible = false,
-            }
-        ).Contains(true);
+                ShouldIncludePredicate = Counts,
+                ShouldRecursePredicate = Counts,
+            }.Contains(true);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true; // a database has taken it over
+        }
+
+        bool Counts(ref FileSystemEntry entry) => !omitted.Contains(entry.ToFullPath());
+
+        static bool IsData(ref FileSystemEntry entry) =>
+            entry.Attributes.HasFlag(FileAttributes.ReparsePoint) || entry is { IsDirectory: false, Length: > 0 };
+    }
 }

@@ -30,7 +30,7 @@ internal sealed record DataUpload(string Source, ClientFiles Files, IReadOnlyCol
     internal async Task SendAsync(
         EngineClient client,
         TreeUpload tree,
-        string stack,
+        QueryString options,
         string node,
         Action<long> progress,
         CancellationToken cancellation
@@ -39,8 +39,7 @@ internal sealed record DataUpload(string Source, ClientFiles Files, IReadOnlyCol
         using var content = new TreeContent(tree, progress);
         try
         {
-            var options = new QueryString().Add("stack", stack).Add("path", Source).Add("replace", Replaces);
-            await client.FillVolumeAsync(Volume, node, options, content, cancellation);
+            await client.FillVolumeAsync(Volume, node, options.Add("path", Source).Add("replace", Replaces), content, cancellation);
         }
         catch (Exception) when (content.Unreadable is { } cause)
         {

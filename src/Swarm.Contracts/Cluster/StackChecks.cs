@@ -45,6 +45,9 @@ internal sealed record StackRecords(
 
     /// <summary>The paths outside their projects to which the services of other stacks write.</summary>
     public ForeignSource[]? Foreign { get; init; }
+
+    /// <summary>The names of the anonymous volumes that its present and removed services have kept.</summary>
+    public string[]? Kept { get; init; }
 }
 
 internal sealed record ForeignSource(string Path, string Volume, string Service);

@@ -17,6 +17,9 @@ namespace Swarm.Engine.Volumes;
 /// </remarks>
 internal sealed class SentFiles(string folder)
 {
+    /// <summary>The version of a directory that has got neither an archive nor a stream.</summary>
+    internal const string NoVersion = Partial;
+
     private const string Attribute = "user.swarm.sent";
 
     private const string ContentAttribute = "user.swarm.content";
@@ -67,7 +70,7 @@ internal sealed class SentFiles(string folder)
         {
             using var root = OpenRoot(folder);
             return (
-                MarkOf(root).Version,
+                ExtendedAttributeCalls.GetOf(root, StreamAttribute) is null ? MarkOf(root).Version : Streamed,
                 ExtendedAttributeCalls.GetOf(root, ContentAttribute) is { } hash ? Encoding.UTF8.GetString(hash) : null
             );
         }

@@ -90,13 +90,24 @@ public sealed class ExistingDataTests : ProjectLab
     public async Task Data_replaces_empty_files_once_and_does_not_return_after_a_task_has_deleted_it()
     {
         Write("data/inner/.gitkeep", "");
-        Compose("  db: {<<: *box, volumes: ['./data:/data:data'], deploy: *quick}");
+        Write("log/.gitkeep", "");
+        Compose(
+            """
+              db:
+                <<: *box
+                command: sh -c '[ ! -e /data/letter ] || cat /log/first >/log/seen; exec httpd -f'
+                volumes: ['./data:/data:data', './log:/log:data']
+                deploy: *quick
+            """
+        );
         await ConvergeAsync();
         Assert.Equal("Service shop_db is unchanged", await DeployAsync("--dry-run"));
 
         Write("data/letter", "text");
+        Write("log/first", "line");
         await ConvergeAsync();
-        await ExpectAsync("text", "exec", "shop_db", "sh", "-c", "cat /data/letter && rm -r /data/*");
+        await ExpectAsync("line text", "exec", "shop_db", "sh", "-c", "echo $(cat /log/seen /data/letter)");
+        await InTaskAsync("rm -r /data/*");
         Assert.Equal("Service shop_db is unchanged", await DeployAsync("--dry-run"));
         await ExpectNoAsync("shop_dir_data", "doctor");
     }
@@ -168,6 +179,7 @@ public sealed class ExistingDataTests : ProjectLab
         );
         await ConvergeAsync();
         await InTaskAsync("touch /image/row /named/row /outside/row /data/row");
+        await OkAsync("service", "rm", "shop_db");
         Assert.Contains("Keeping volume shop_dir_data", await OkAsync("stack", "rm", "--volumes", "shop"), StringComparison.Ordinal);
         Assert.Equal("outside\nshop_dir_data", await OkAsync("volume", "ls", "--cluster", "-q"));
         Assert.Equal(2, (await FindOnDisksAsync("row")).Split('\n').Length);

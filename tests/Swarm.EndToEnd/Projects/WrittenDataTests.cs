@@ -162,6 +162,32 @@ public sealed class WrittenDataTests : ProjectLab
     }
 
     [Fact]
+    public async Task Services_with_paths_on_different_nodes_do_not_take_an_unwritten_source_from_each_other()
+    {
+        Write("cookie", "secret");
+        await OkAsync("run", "--rm", "-v", "/srv/e2e-a:/p", "busybox", "touch", "/p/a");
+        await OkAsync("-H", Lab.Paths("w1").DockerHost, "run", "--rm", "-v", "/srv/e2e-b:/p", "busybox", "touch", "/p/b");
+        Compose(
+            """
+              a: {<<: *box, volumes: ['./cookie:/cookie', '/srv/e2e-a:/p'], deploy: *quick}
+              b: {<<: *box, volumes: ['./cookie:/cookie', '/srv/e2e-b:/p'], deploy: *quick}
+            """
+        );
+        await ConvergeAsync();
+        await ExpectAsync(
+            "m1 shop_a.1\nw1 shop_b.1",
+            "volume",
+            "ls",
+            "--cluster",
+            "-f",
+            "state=current",
+            "--format",
+            "{{.Node}} {{.Users}}"
+        );
+        Assert.Equal(2, (await OkAsync("stack", "ps", "-q", "shop")).Split('\n').Length);
+    }
+
+    [Fact]
     public async Task Task_with_data_keeps_its_host_name_and_one_without_gets_its_id()
     {
         await BuildStoreAsync();

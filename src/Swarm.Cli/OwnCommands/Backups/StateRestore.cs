@@ -53,11 +53,14 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
     {
         var images =
             from service in await target.ServicesAsync(cancellation)
-            orderby service.UpdatedAt descending
             let image = service.Spec!.TaskTemplate!.ContainerSpec!.Image!
             where restored.Any(manifest => image.EndsWith($"@{manifest.Digest}", StringComparison.Ordinal))
-            select (Tag: image.Split('@')[0], Image: image);
-        foreach (var (tag, image) in images.DistinctBy(one => one.Tag))
+            group image by image.Split('@')[0] into same
+
+            // Nothing says which of several images had the tag.
+            where same.Distinct().Count() == 1
+            select (Tag: same.Key, Image: same.First());
+        foreach (var (tag, image) in images)
         {
             try
             {

@@ -57,6 +57,11 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
             batch.Update(former with { Users = former.Users.Add(user) });
         }
 
+        if (former is null && Adopted(map, service, seen) is { } named)
+        {
+            batch.Update(named with { Anonymous = seen.Mount });
+        }
+
         if (map.Named(seen.Name).Any() || !batch.HasRoom(2))
         {
             return;
@@ -80,6 +85,10 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
         );
     }
 
+    /// <summary>Returns the record of a volume that a mount has come to name. A rollback needs to know that it was anonymous.</summary>
+    private static ServiceVolume? Adopted(VolumeMap map, Service service, AnonymousVolume seen) =>
+        map.UsedBy(service).FirstOrDefault(volume => volume.Name == seen.Name && volume.Anonymous is null);
+
     private static void RemoveOlderEntries(VolumeMap map, ChangeBatch batch)
     {
         foreach (var node in map.View.Nodes.Where(node => node.KeptVolumes.Any(IsRecorded)))
@@ -88,6 +97,7 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
         }
 
         bool IsRecorded(KeptVolumes entry) =>
-            AnonymousVolumes.KeptBy(map, map.View.Services.Find(entry.ServiceId)).TrueForAll(volume => map.Named(volume.Name).Any());
+            map.View.Services.Find(entry.ServiceId) is not { } service
+            || AnonymousVolumes.KeptBy(map, service).TrueForAll(seen => map.Named(seen.Name).Any() && Adopted(map, service, seen) is null);
     }
 }

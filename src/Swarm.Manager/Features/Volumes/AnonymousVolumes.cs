@@ -36,7 +36,10 @@ internal static partial class AnonymousVolumes
         ).ToList();
         var holder = tasks.Where(task => task.DesiredState == TaskState.Running).MinBy(task => (task.Slot, task.Meta.CreatedAt));
         var last = holder ?? tasks.OrderBy(task => task.Slot).ThenByDescending(task => task.Meta.CreatedAt).FirstOrDefault();
-        return [.. ReportedBy(holder).Concat(recorded).Concat(ReportedBy(last)).DistinctBy(volume => volume.Mount.Target)];
+        return
+        [
+            .. ReportedBy(service, holder).Concat(recorded).Concat(ReportedBy(service, last)).DistinctBy(volume => volume.Mount.Target),
+        ];
     }
 
     private static IEnumerable<AnonymousVolume> Recorded(VolumeMap map, Service service) =>
@@ -46,10 +49,10 @@ internal static partial class AnonymousVolumes
             from kept in node.KeptVolumes
             where kept.ServiceId == service.Id
             from volume in KeptVolumes.Parse(kept.Mounts)
-            select At(volume, node.Id, service.Id, kept.Slot),
+            select At(volume, node.Id, service, kept.Slot),
         ];
 
-    private static IEnumerable<AnonymousVolume> ReportedBy(SwarmTask? task)
+    private static IEnumerable<AnonymousVolume> ReportedBy(Service service, SwarmTask? task)
     {
         if (task is null)
         {
@@ -61,16 +64,17 @@ internal static partial class AnonymousVolumes
                 NamePattern().Match(volume.Name) is { Success: true } name
                 && name.Groups[1].Value is var owner
                 && (owner == "" || owner == task.ServiceName)
-            select At(volume, task.NodeId, task.ServiceId, task.Slot);
+            select At(volume, task.NodeId, service, task.Slot);
     }
 
-    private static AnonymousVolume At((string Name, string Target) volume, string nodeId, string serviceId, ulong slot) =>
+    private static AnonymousVolume At((string Name, string Target) volume, string nodeId, Service service, ulong slot) =>
         new(
             volume.Name,
             nodeId,
             new AnonymousMount
             {
-                ServiceId = serviceId,
+                ServiceId = service.Id,
+                Stack = service.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label, ""),
                 Slot = slot,
                 Target = volume.Target,
             }

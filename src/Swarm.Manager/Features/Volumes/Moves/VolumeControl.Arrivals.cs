@@ -41,16 +41,22 @@ public sealed partial class VolumeControl
 
     /// <summary>Makes a tree the data of a volume, and returns when tasks would get it. No task sees a part of it.</summary>
     /// <param name="replaces">Whether the volume may exist. Its former data is set aside.</param>
+    /// <param name="how">Lets several existing volumes switch together, so that no task starts with only some of them.</param>
     internal async Task FillAsync(
         string name,
         (string Stack, string Path) origin,
         string node,
         bool replaces,
+        Replacement how,
         Stream tree,
         CancellationToken cancellation
     )
     {
-        var begun = await store.CommitAsync(view => BeginFill(new VolumeMap(view), name, node, replaces), nameTaken: null, cancellation);
+        var begun = await store.CommitAsync(
+            view => BeginFill(new VolumeMap(view), name, node, replaces, how.Joins),
+            nameTaken: null,
+            cancellation
+        );
         var move = begun.Move!;
         var import = new VolumeImport
         {
@@ -59,7 +65,12 @@ public sealed partial class VolumeControl
             IsTree = true,
         };
         var labels = import.Labels.Add(StackName.Label, origin.Stack).Add(ProjectLabels.Path, origin.Path);
-        await ImportAsync(begun, import with { Labels = labels }, tree, isHeld: false, cancellation);
+        await ImportAsync(begun, import with { Labels = labels }, tree, how.IsHeld, cancellation);
+        if (how.IsHeld)
+        {
+            return;
+        }
+
         await store.WaitUntilAsync(view => view.Volumes.Find(begun.Id)?.Move?.Id != move.Id, Timeout.InfiniteTimeSpan, time, cancellation);
         if (store.View.Volumes.Find(begun.Id)?.Identity?.Id != move.CopyId)
         {
@@ -70,19 +81,19 @@ public sealed partial class VolumeControl
     /// <summary>A task may have written to the volume since the deployment found it empty.</summary>
     private async Task EnsureUnwrittenAsync(ServiceVolume volume, CancellationToken cancellation)
     {
-        if (store.View.Volumes.Find(volume.Id)?.NodeId is not [_, ..] nodeId)
+        if (volume.NodeId.Length == 0)
         {
             return;
         }
 
-        var home = await _nodes.AskAsync(nodeId, new CopyQuery { Names = [volume.Name] }, cancellation);
+        var home = await _nodes.AskAsync(volume.NodeId, new CopyQuery { Names = [volume.Name] }, cancellation);
         if (home.Error is not null || home.Live(volume.Name) is { IsEmpty: false, IsUnwritten: false })
         {
             throw Conflict($"a task may have written to volume {volume.Name} meanwhile, so it keeps its data");
         }
     }
 
-    private static (StoreTransaction, ServiceVolume) BeginFill(VolumeMap map, string name, string node, bool replaces)
+    private static (StoreTransaction, ServiceVolume) BeginFill(VolumeMap map, string name, string node, bool replaces, string joins)
     {
         var target = NodeOf(map.View, node);
         if (!target.Description.ReportsWrites)
@@ -109,7 +120,14 @@ public sealed partial class VolumeControl
             throw Conflict($"volume {name} has got other data meanwhile: deploy again");
         }
 
-        var begun = Replaceable(map, known.Id) with { Move = MoveSteps.New(known, target.Id, VolumeMoveCause.Replacement), Failure = null };
+        var own = MoveSteps.New(known, target.Id, VolumeMoveCause.Replacement);
+        var joined = joins.Length > 0 ? Find(map, joins).Move : own;
+        if (joined is not { Cause: VolumeMoveCause.Replacement, IsStopping: false } || joined.TargetNodeId != target.Id)
+        {
+            throw Interrupted(known);
+        }
+
+        var begun = Replaceable(map, known.Id) with { Move = own with { Id = joined.Id }, Failure = null };
         return (new StoreTransaction().Update(begun), begun);
     }
 }

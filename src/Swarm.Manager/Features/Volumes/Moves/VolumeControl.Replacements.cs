@@ -60,9 +60,9 @@ public sealed partial class VolumeControl
             }
 
             await importing;
-            if (import.IsTree)
+            foreach (var member in import.IsTree ? Moving(store.View) : [])
             {
-                await EnsureUnwrittenAsync(begun, cancellation);
+                await EnsureUnwrittenAsync(member, cancellation);
             }
         }
         catch (Exception e) when (e is ControlException or IOException or OperationCanceledException)

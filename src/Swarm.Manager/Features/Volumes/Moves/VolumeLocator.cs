@@ -189,7 +189,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             || (
                 volume.Id == map.Find(task, volume.Name)?.Id
                 && map.IsUnwritten(volume)
-                && VolumeGroup.Of(map, volume).Users.All(user => VolumeMap.Suits(user, map.View.Nodes.Find(used)))
+                && map.View.Nodes.Find(used) is { } node
+                && VolumeGroup.Of(map, volume).Users.All(user => map.MayStay(user, node))
             );
     }
 
