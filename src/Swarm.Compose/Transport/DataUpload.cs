@@ -53,10 +53,8 @@ internal sealed record DataUpload(string Source, ClientFiles Files, IReadOnlyCol
 
     private ComposeException Unreadable(Exception cause)
     {
-        var advice =
-            Environment.IsPrivilegedProcess || !cause.Message.Contains("denied", StringComparison.Ordinal)
-                ? ""
-                : ". Deploy it once as root";
+        var isDenied = cause is UnauthorizedAccessException or { HResult: Linux.LinuxError.AccessDenied };
+        var advice = isDenied ? ". Deploy it once as a user who can read all of it, such as root" : "";
         return new($"cannot send {Source}: {cause.Message}{advice}");
     }
 

@@ -12,10 +12,9 @@ namespace Swarm.Manager.Inventory;
 /// </summary>
 internal sealed partial class DataInventory(StoreView view)
 {
-    /// <summary>The services of which any revision needs a volume, or that may keep anonymous ones.</summary>
+    /// <summary>The services of which any revision needs a volume.</summary>
     internal static readonly TableIndex<Service> WithVolumes = TableIndex<Service>.Where(service =>
-        !service.PendingDelete
-        && (VolumeMap.MayKeepVolumes(service) || ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume))
+        !service.PendingDelete && ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume)
     );
 
     internal StoreView View => view;
@@ -27,7 +26,7 @@ internal sealed partial class DataInventory(StoreView view)
     /// <summary>What revisions need of each named volume, by its name.</summary>
     internal ILookup<string, Need> VolumeNeeds =>
         field ??= (
-            from service in view.Services.In(WithVolumes)
+            from service in view.Services.In(WithVolumes).UnionBy(Map.Keepers, service => service.Id)
             let user = new DataUser(service.Spec.Annotations.Name, [service.History.Current])
             from need in ServiceNeeds.Of(service).Concat(Map.KeptBy(service).Select(volume => new Need(DataKind.Volume, volume.Name, user)))
             where need.Kind is DataKind.Volume or DataKind.LocalVolume

@@ -66,9 +66,10 @@ public sealed class LostMachineTests
         );
         await lab.ExpectAsync("swarm service ls --format '{{.Name}} {{.Replicas}}'", "shop_lost 1/1", "shop_pair 2/2");
 
-        // No manager has the tag now.
+        // The restore has brought the tag back, and the service keeps its image when that is gone too.
         const string image = "swarm service inspect shop_app --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}'";
         var pinned = await lab.RunAsync(image);
+        await lab.RunAsync($"swarm rmi {pinned.Split('@')[0]}");
         var update = await lab.RunAsync($"swarm service update -d --no-resolve-image --image {pinned.Split('@')[0]} shop_app");
         Assert.Contains("so the service keeps its image", update);
         Assert.Equal(pinned, await lab.RunAsync(image));

@@ -57,6 +57,32 @@ public sealed class ExistingDataTests : ProjectLab
         }
     }
 
+    [Theory]
+    [InlineData(".")]
+    [InlineData("inner")]
+    [InlineData("inner/table")]
+    public async Task Data_that_the_user_cannot_read_needs_root_only_once(string closed)
+    {
+        Write("data/inner/table", "row");
+        await InFolderAsync($"chown 999 {closed}; chmod 700 {closed}");
+        Compose("  db: {<<: *box, volumes: ['./data:/data:data'], deploy: *quick}");
+        var refused = await DeployAsUserAsync();
+        Assert.Matches("cannot send ./data: .*denied. Deploy it once as a user who can read all of it", refused.Error);
+        Assert.Equal((1, ""), (refused.ExitCode, await OkAsync("service", "ls", "-q")));
+
+        await ConvergeAsync();
+        var later = await DeployAsUserAsync();
+        Assert.True(later is { ExitCode: 0, Error: "" }, $"{later}");
+        Assert.Equal("row", await InTaskAsync("cat /data/inner/table"));
+
+        Task<ShellResult> DeployAsUserAsync() =>
+            Shell.RunAsync(
+                "setpriv",
+                ["--bounding-set=-dac_override,-dac_read_search", LabFixture.Binary, .. Deploy("--detach=false")],
+                ("DOCKER_HOST", Lab.Paths("m1").DockerHost)
+            );
+    }
+
     [Fact]
     public async Task Deployment_after_a_rehearsal_says_how_to_replace_its_data()
     {
@@ -106,7 +132,7 @@ public sealed class ExistingDataTests : ProjectLab
         Write("data/letter", "text");
         Write("log/first", "line");
         await ConvergeAsync();
-        await ExpectAsync("line text", "exec", "shop_db", "sh", "-c", "echo $(cat /log/seen /data/letter)");
+        await ExpectAsync("linetext", "exec", "shop_db", "cat", "/log/seen", "/data/letter");
         await InTaskAsync("rm -r /data/*");
         Assert.Equal("Service shop_db is unchanged", await DeployAsync("--dry-run"));
         await ExpectNoAsync("shop_dir_data", "doctor");
@@ -152,6 +178,9 @@ public sealed class ExistingDataTests : ProjectLab
 
         await Lab.RestartAsync(["w1"], default);
         await ExpectAsync("current", "volume", "ls", "--cluster");
+        await OkAsync("-H", Lab.Paths("w1").DockerHost, "create", "--name", "plain", "-v", "shop_db:/db", "busybox", "true");
+        await StaysAsync("node w1: remove shop_db: volume is in use");
+        await OkAsync("-H", Lab.Paths("w1").DockerHost, "rm", "plain");
         Assert.Equal("shop_db", await OkAsync("volume", "rm", "shop_db"));
         Assert.Equal(("", ""), (await FindOnDisksAsync("table"), await OkAsync("volume", "ls", "--cluster", "-q")));
         Assert.Contains("no such volume", (await RunAsync("volume", "rm", "shop_db@w1")).Error, StringComparison.Ordinal);

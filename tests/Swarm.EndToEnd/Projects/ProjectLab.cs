@@ -26,6 +26,8 @@ public abstract class ProjectLab : IAsyncLifetime
 
     internal string Folder => $"{_root}/{Checkout}";
 
+    internal virtual long? DiskBytes => null;
+
     public async ValueTask InitializeAsync()
     {
         var options = new LabOptions
@@ -36,6 +38,7 @@ public abstract class ProjectLab : IAsyncLifetime
             Workers = 1,
             Offline = true,
             SeparateDisks = true,
+            DiskBytes = DiskBytes,
         };
         Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
     }

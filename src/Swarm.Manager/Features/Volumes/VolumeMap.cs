@@ -20,6 +20,10 @@ internal sealed class VolumeMap(StoreView view)
 
     internal StoreView View { get; } = view;
 
+    /// <summary>The services that have anonymous volumes with a record.</summary>
+    internal IEnumerable<Service> Keepers =>
+        View.Volumes.In(ByKeeper).Keys.Select(id => View.Services.Find(id)).OfType<Service>().Where(service => !service.PendingDelete);
+
     /// <summary>Returns whether the task may have volumes with a record.</summary>
     internal static bool MayMount(SwarmTask task) =>
         task.InheritedVolumes.Length > 0
@@ -75,10 +79,15 @@ internal sealed class VolumeMap(StoreView view)
         );
 
     /// <summary>Returns the claims of the task's spec, and the anonymous volumes of its slot.</summary>
-    internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task) =>
-        MayClaim(task) && View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is { } service
-            ? ClaimsOf(service.Spec, task).Concat(AnonymousClaimsOf(service, task))
-            : [];
+    internal IEnumerable<NamedVolume> ClaimsOf(SwarmTask task)
+    {
+        if (!MayClaim(task) || View.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is not { } service)
+        {
+            return [];
+        }
+
+        return ClaimsOf(service.Spec, task).Concat(AnonymousClaimsOf(service, task));
+    }
 
     /// <summary>Returns the anonymous volumes of a service, also those that only a rollback would mount again.</summary>
     internal IEnumerable<ServiceVolume> KeptBy(Service service) => MayKeepVolumes(service) ? View.Volumes.In(ByKeeper)[service.Id] : [];
@@ -92,8 +101,15 @@ internal sealed class VolumeMap(StoreView view)
         Named(name).FirstOrDefault(volume => volume.Users.Any(user => user.ServiceName == task.ServiceName));
 
     /// <summary>Returns the located volumes that bind a task to their node.</summary>
-    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task) =>
-        MayClaim(task) ? [.. ClaimedBy(task).Where(volume => Ties(volume, task))] : [];
+    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task)
+    {
+        if (!MayClaim(task))
+        {
+            return [];
+        }
+
+        return [.. ClaimedBy(task).Where(volume => Ties(volume, task))];
+    }
 
     /// <summary>Like <see cref="Of"/>, but also returns the volumes that do not <see cref="Ties">tie</see> the task.</summary>
     internal IEnumerable<ServiceVolume> ClaimedBy(SwarmTask task) =>
