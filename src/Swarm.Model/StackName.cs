@@ -8,6 +8,9 @@ public static class StackName
 
     private const string ComposeLabel = "com.docker.compose.project";
 
+    /// <summary>The longest label of a DNS name (RFC 1035).</summary>
+    private const int MaxHostname = 63;
+
     /// <returns>
     /// The name of the stack. For a Compose project, the project name with a leading slash, because a stack may have
     /// the same name. Empty if it belongs to neither.
@@ -16,4 +19,9 @@ public static class StackName
         labels?.GetValueOrDefault(Label) is { Length: > 0 } stack ? stack
         : labels?.GetValueOrDefault(ComposeLabel) is { Length: > 0 } project ? "/" + project
         : "";
+
+    /// <summary>Returns the host name that a stack's single replica keeps if it has data.</summary>
+    /// <param name="service">With the prefix of its stack.</param>
+    internal static string HostnameOf(string service) =>
+        string.Concat(service.Take(MaxHostname).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
 }

@@ -52,7 +52,17 @@ internal static partial class NamedTarget
         return TaskTarget.Of(named, scope.IsAll, onNodes: onTasks is null);
 
         string[] NamesOf(StackTask task) =>
-            [task.Name, task.Service, task.Node, task.Id, task.Container, task.Hostname, .. task.Addresses, .. aliases(task.Service)];
+            [
+                task.Name,
+                task.Service,
+                task.Node,
+                task.Id,
+                task.Container,
+                task.Hostname,
+                task.FixedHostname,
+                .. task.Addresses,
+                .. aliases(task.Service),
+            ];
     }
 
     [GeneratedRegex(@"\w[\w.-]*")]

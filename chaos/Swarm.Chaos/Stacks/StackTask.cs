@@ -18,6 +18,9 @@ public sealed record StackTask(
 {
     internal string Hostname { get; init; } = "";
 
+    /// <summary>The host name that it has instead if it is a single replica with data.</summary>
+    internal string FixedHostname { get; init; } = "";
+
     internal int ExitStatus { get; init; }
 
     public bool IsRunning => State == "running" && Container.Length > 0;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Histories;
+using StackLabels = Swarm.Compose.Conversion.StackLabels;
 using Task = System.Threading.Tasks.Task;
 
 namespace Swarm.Chaos.Stacks;
@@ -188,6 +189,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
         )
         {
             Hostname = HostnameOf(task),
+            FixedHostname = StackLabels.HostnameOf(task.Spec?.ContainerSpec?.Labels, _services[task.ServiceID!].Name),
             ExitStatus = task.Status?.ContainerStatus?.ExitCode ?? 0,
         };
 

@@ -19,6 +19,12 @@ public static class StackLabels
     /// <summary>Label of a job: the digest of its spec. If it changes, the job runs again.</summary>
     public const string Spec = "swarm.stack.spec";
 
+    /// <summary>Returns the host name that a single replica keeps if it has data.</summary>
+    /// <param name="labels">Those of its container.</param>
+    /// <param name="service">Its key in the compose file.</param>
+    internal static string HostnameOf(IReadOnlyDictionary<string, string?>? labels, string service) =>
+        Model.StackName.HostnameOf($"{labels?.GetValueOrDefault(Namespace)}_{service}");
+
     internal static Dictionary<string, string?> With(string stack, IReadOnlyDictionary<string, string?>? labels) =>
         new(labels ?? new Dictionary<string, string?>(), StringComparer.Ordinal) { [Namespace] = stack };
 }

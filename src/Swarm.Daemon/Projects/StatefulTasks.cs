@@ -15,9 +15,6 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
     /// <summary>A label of the container, so that the next daemon knows it too.</summary>
     private const string BeganEmptyLabel = "swarm.task.began-empty";
 
-    /// <summary>The longest label of a DNS name (RFC 1035).</summary>
-    private const int MaxHostname = 63;
-
     internal static bool BeganEmpty(ContainerRecord container) => container.Config.Labels?.ContainsKey(BeganEmptyLabel) == true;
 
     /// <param name="request">With all mounts of the container.</param>
@@ -27,8 +24,7 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         var data = request.HostConfig!.Mounts!.Where(mount => mount.ReadOnly != true && IsData(task, mount)).ToList();
         if (data.Count > 0 && KeepsHostname(task, request))
         {
-            var name = task.ServiceName.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-');
-            request = request with { Hostname = string.Concat(name.Take(MaxHostname)) };
+            request = request with { Hostname = StackName.HostnameOf(task.ServiceName) };
         }
 
         if (isChecked && data.Exists(mount => IsEmpty(mount) && !projects.BringsContent(task, mount.Target!)))
