@@ -108,7 +108,7 @@ public sealed record VolumeUser : VersionedRecord
     public ulong Slot { get; init; }
 }
 
-/// <summary>Where the tasks of a slot get an anonymous volume. A service that is created again has another id, and starts anew.</summary>
+/// <summary>Where the tasks of a slot get an anonymous volume. A recreated service has another id, and gets a new volume.</summary>
 [MessagePackObject]
 public sealed record AnonymousMount : VersionedRecord
 {

@@ -24,10 +24,20 @@ internal readonly struct LabelGroup(ImmutableSortedDictionary<string, string> la
     internal string? Text(string setting) => labels.GetValueOrDefault($"{name}.{setting}")?.Trim() is { Length: > 0 } text ? text : null;
 
     /// <summary>Reads a duration such as 90s or 1h30m.</summary>
-    internal TimeSpan? Duration(string setting, TimeSpan minimum) =>
-        Text(setting) is not { } text ? null
-        : LabelDuration.Parse(text) is { } duration && duration >= minimum ? duration
-        : throw Invalid(setting, $"a duration such as 90s, 15m or 1h30m, from {minimum.TotalSeconds}s to {LabelDuration.Max.TotalDays}d");
+    internal TimeSpan? Duration(string setting, TimeSpan minimum)
+    {
+        if (Text(setting) is not { } text)
+        {
+            return null;
+        }
+
+        if (LabelDuration.Parse(text) is { } duration && duration >= minimum)
+        {
+            return duration;
+        }
+
+        throw Invalid(setting, $"a duration such as 90s, 15m or 1h30m, from {minimum.TotalSeconds}s to {LabelDuration.Max.TotalDays}d");
+    }
 
     /// <summary>Reads a name of the IANA time zone database. The default is UTC, so that all managers agree.</summary>
     internal TimeZoneInfo Zone(string setting)
