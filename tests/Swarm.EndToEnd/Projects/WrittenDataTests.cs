@@ -135,6 +135,7 @@ public sealed class WrittenDataTests : ProjectLab
         await ExpectAsync("cat", "exec", "shop_db", "cat", "/uploads/photo");
     }
 
+    /// <summary>b writes only when it stops, as Redis may, so its node cannot have reported a write when the move is planned.</summary>
     [Fact]
     public async Task Conflicting_constraints_give_each_task_the_files_and_move_its_own_data()
     {
@@ -143,20 +144,26 @@ public sealed class WrittenDataTests : ProjectLab
         Compose(
             """
               a: {<<: *box, image: store, volumes: ['./cookie:/cookie'], deploy: {<<: *quick, placement: {constraints: [node.id!=a]}}}
-              b: {<<: *box, image: store, volumes: ['./cookie:/cookie'], deploy: {<<: *quick, placement: {constraints: [node.id!=b]}}}
+              b:
+                image: store
+                command: sh -c "trap 'echo queue >>/image/b; exit' TERM; touch /ready; sleep 600 & wait"
+                volumes: ['./cookie:/cookie']
+                deploy: {<<: *quick, placement: {constraints: [node.id!=b]}}
             """
         );
         await ConvergeOnWorkerAsync();
-        await InTaskAsync("echo queue >/image/b", "shop_b");
+        await ExpectAsync("/ready", "exec", "shop_b", "ls", "/ready");
+        await ExpectAsync(Unwritten, "volume", "ls", "--cluster", "-f", "name=shop_b", "--format", "{{.Note}}");
         Edit("node.id!=a", "node.hostname==w1");
         Edit("node.id!=b", "node.hostname==m1");
         await ConvergeAsync();
         Assert.Equal(("w1", "m1"), (await NodeAsync("shop_a"), await NodeAsync("shop_b")));
         Assert.Equal("queue\nsecret", await InTaskAsync("cat /image/b /cookie", "shop_b"));
 
+        await ExpectAsync("/ready", "exec", "shop_b", "ls", "/ready");
         Edit("node.hostname==m1", "node.hostname==w1");
         await ConvergeAsync();
-        Assert.Equal("queue\nsecret", await InTaskAsync("cat /image/b /cookie", "shop_b"));
+        Assert.Equal("queue\nqueue\nsecret", await InTaskAsync("cat /image/b /cookie", "shop_b"));
         string[] list = ["volume", "ls", "--cluster", "-f", "name=cookie", "-f", "state=current", "--format", "{{.Node}} {{.Users}}"];
         await UntilAsync("shows one volume", copies => copies == "w1 shop_a.1,shop_b.1", list);
     }

@@ -115,7 +115,10 @@ internal sealed class VolumeMap(StoreView view)
     internal IEnumerable<ServiceVolume> ClaimedBy(SwarmTask task) =>
         ClaimsOf(task).Select(claim => Find(task, claim.Name)).OfType<ServiceVolume>().Where(volume => !volume.IsUnbound);
 
-    /// <summary>A user that must leave the node of an unwritten volume gets its own copy, unless all can move together.</summary>
+    /// <summary>
+    /// A user that must leave the node of an unwritten volume gets its own copy, unless all can move together. A volume with one user
+    /// moves wherever it can, because the report of its first write may be on its way.
+    /// </summary>
     internal bool Ties(ServiceVolume volume, SwarmTask user)
     {
         if (volume is not { Writes: VolumeWrites.None, Standby: null } || View.PhaseOf(volume) != VolumePhase.Ready)
@@ -128,7 +131,8 @@ internal sealed class VolumeMap(StoreView view)
             return true;
         }
 
-        var group = VolumeGroup.Of(this, [volume], ties: (_, _) => true);
+        var isShared = volume.Users.Length > 1;
+        var group = VolumeGroup.Of(this, [volume], ties: (other, _) => isShared || other.Id == volume.Id);
         return View.Nodes.Any(node =>
             TakesVolumes(node) && group.Users.All(other => MayStay(other, node)) && !group.Volumes.Any(other => HasNamesake(other, node.Id))
         );
