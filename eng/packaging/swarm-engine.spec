@@ -5,7 +5,7 @@ Summary: Container runtime for small clusters
 License: See /usr/share/doc/swarm-engine
 Requires: glibc >= %{swarm_glibc}, openssl-libs, ca-certificates, crun, nftables, iproute, tzdata
 Requires(post): shadow-utils
-Recommends: git-core, procps-ng, slirp4netns, xz
+Recommends: busybox, e2fsprogs, git-core, procps-ng, slirp4netns, xz
 AutoReqProv: no
 
 # Stripping would remove the version from the end of the program.

@@ -183,7 +183,8 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     taskFiles,
                     projects,
                     survey,
-                    EngineDescription.Of(facts, options)
+                    EngineDescription.Of(facts, options),
+                    time
                 ),
                 new NodeWork(
                     containers,

@@ -41,6 +41,12 @@ public sealed partial class Lab
             lab._forwarders.Check(port);
         }
 
+        await SweepAsync(host, progress, cancellation);
+        if (options.EndsWithProcess)
+        {
+            SweepAfterThisProcess(options.Binary);
+        }
+
         using var held = await LabLock.TakeAsync(host, lab.Name, cancellation);
         var record = await lab.ReserveAsync(options, progress, cancellation);
         try
@@ -248,6 +254,7 @@ public sealed partial class Lab
             Online = !options.Offline,
             Internet = options.Internet,
             SudoUser = options.SudoUser,
+            Owner = options.EndsWithProcess ? ProcFs.Find(Environment.ProcessId)!.Identity : null,
             TinyThresholds = options.TinyThresholds,
             ClockLibrary = options.Clocks ? NodeClock.FindLibrary(Environment.GetEnvironmentVariable("PATH") ?? "") : null,
         };
@@ -264,7 +271,11 @@ public sealed partial class Lab
 
         ContainerHost.AvoidOverlay(Host, Name, progress);
         _store.Save(record);
-        _store.Select(Name);
+        if (record.Owner is null)
+        {
+            _store.Select(Name);
+        }
+
         return record;
     }
 

@@ -23,6 +23,9 @@ public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
     /// <summary>Folder of the images that this machine pulled for its labs. No lab can have this name.</summary>
     public string ImageCache => Path.Combine(DataRoot, ".images");
 
+    /// <summary>Folder of each <see cref="Linux.TaskHold"/>. It is outside the labs' folders, which a node may not see.</summary>
+    internal string Holds => Path.Combine(RunRoot, ".holds");
+
     /// <summary>Socket at which this machine serves images to the nodes of a lab.</summary>
     public string ImageSocket(string lab) => Path.Combine(LabRun(lab), "images.sock");
 

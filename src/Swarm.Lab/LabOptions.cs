@@ -28,7 +28,7 @@ public sealed record LabOptions
     /// <summary>
     /// Statically linked busybox from which the image busybox:latest is built. If null, no image is loaded.
     /// </summary>
-    public string? Busybox { get; init; } = "/bin/busybox";
+    public string? Busybox { get; init; } = FindBusybox();
 
     /// <summary>
     /// Size in bytes of each node's virtual disk (a sparse file), which disk faults require. If null, nodes use plain
@@ -56,6 +56,9 @@ public sealed record LabOptions
 
     /// <summary>Keeps a lab that failed to start, with its logs.</summary>
     public bool KeepOnFailure { get; init; }
+
+    /// <summary>Takes the lab down when this process ends, even if it is killed.</summary>
+    internal bool EndsWithProcess { get; init; }
 
     /// <inheritdoc cref="State.LabRecord.SudoUser"/>
     internal uint? SudoUser { get; init; }
@@ -109,10 +112,18 @@ public sealed record LabOptions
 
         if (Busybox is not null && !File.Exists(Busybox))
         {
-            throw new LabException($"{Busybox} does not exist: install busybox-static, or specify another path with --busybox");
+            throw new LabException($"{Busybox} does not exist: install the package busybox-static, or busybox on Fedora");
         }
 
         return this;
+    }
+
+    /// <summary>Returns the first busybox in Debian's place, in the PATH or in Fedora's place, or else Debian's path.</summary>
+    internal static string FindBusybox()
+    {
+        string[] folders = ["/bin", .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(Path.IsPathRooted), "/usr/sbin"];
+        var paths = Array.ConvertAll(folders, folder => Path.Combine(folder, "busybox"));
+        return Array.Find(paths, File.Exists) ?? paths[0];
     }
 
     internal static void CheckDisks(long? bytes, int nodes)

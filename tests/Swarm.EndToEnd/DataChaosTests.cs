@@ -93,6 +93,29 @@ public sealed class DataChaosTests : IDisposable
     public Task Gallery_finds_a_broken_migration_and_a_pool_that_stays_broken() =>
         Task.WhenAll(ScoreAsync("migration", "no such column: name"), ScoreAsync("dead-pool", "no recovery within"));
 
+    [Fact]
+    public Task Gallery_finds_damage_that_spreads() =>
+        Task.WhenAll(
+            ScoreAsync("crashing-pool", "add `may-exit: [web]`"),
+            ScoreAsync("deep-health", "its health check failed after fault 1")
+        );
+
+    [Theory]
+    [InlineData("select 1", "held +set in db: none of")]
+    [InlineData("drop table if exists chaos_set", @"held; not tested: .*the data of db .*set in db \(the tests delete its data\)")]
+    public async Task Tests_run_beside_the_workloads_unless_they_delete_their_data(string statement, string text)
+    {
+        var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
+        var tests = $"busybox nc db 5432 </dev/null && {LabFixture.Binary} exec app_db psql -U postgres -c '{statement}'";
+        string[] flags = ["--offline", "--images", $"{root}/artifacts/images/postgres.tar", "--report", _folder.FullName];
+        var run = await Shell.RunAsync(
+            LabFixture.Binary,
+            ["chaos", "test", $"{root}/chaos/examples/postgres/compose.yaml", .. flags, "--only", "2", "--repeats", "1", "--", tests]
+        );
+        Assert.True(run.ExitCode == 0, run.ToString());
+        Assert.Matches(text, run.Output);
+    }
+
     private async Task ScoreAsync(string bug, string verdict)
     {
         var script = Path.GetFullPath("../../../../../chaos/examples/bugs/run", AppContext.BaseDirectory);

@@ -3,64 +3,38 @@ namespace Swarm.EndToEnd;
 /// <summary>Runs the example for pytest as its guide does, and checks that a run does not blame it for the lab or the machine.</summary>
 [Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Native)]
-public sealed class OwnTestsChaosTests : IAsyncLifetime
+public sealed class OwnTestsChaosTests : PytestExample
 {
-    private const string Lab = "e2e-own";
-    private const string Page = "curl -fsm 5 http://127.0.0.1:$WEB_PORT/cgi-bin/page";
+    private const string Overload = "rm /www/x; for i in $(seq 40); do timeout 20 yes >/dev/null 2>&1 & done";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-own-");
-    private readonly int _port = Testing.LocalRegistry.FreePort();
-
-    public async ValueTask InitializeAsync() =>
-        await RunAsync(0, $"cp '{Path.GetFullPath("../../../../../chaos/examples/pytest", AppContext.BaseDirectory)}'/*.* .");
-
-    public async ValueTask DisposeAsync()
-    {
-        await Shell.RunAsync(LabFixture.Binary, ["lab", "down", Lab]);
-        _folder.Delete(recursive: true);
-    }
+    /// <summary>The loops end with the run, which is the parent of their shell.</summary>
+    private const string BusyMachine =
+        "kind: command, command: 'for i in $(seq $((8 * $(nproc)))); do (while kill -0 $PPID; do :; done) >/dev/null 2>&1 & done'";
 
     [Fact]
     public async Task Tests_count_during_a_fault_only_on_request_and_the_printed_command_repeats_it()
     {
         var plan = await RunAsync(0, "swarm chaos suggest compose.yaml > plan.yaml; swarm chaos plan plan.yaml | grep 'pause service ads'");
-        var command = $"swarm chaos test compose.yaml --offline --lab {Lab} --only {plan.Split('.')[0]}";
+        var command = $"swarm chaos test compose.yaml --offline --lab {Lab} --only {plan.Split('.')[0]} --repeats 1";
         Assert.Matches("held +fault .* pause service ads .* after: passed", await RunAsync(0, $"{command} -- pytest-3 -q -k offer"));
 
         var output = await RunAsync(1, $"{command} --during -- pytest-3 -q -k offer");
         Assert.Contains("FAILED test_page.py::test_page_has_an_offer", output, StringComparison.Ordinal);
         Assert.Matches("tests during fault .*\\s*<failure", await RunAsync(0, "cat chaos-reports/*/junit.xml"));
         var repeat = output.Split('\n').First(line => line.StartsWith("  repeat", StringComparison.Ordinal))["  repeat".Length..];
-        await RunAsync(1, repeat.Replace(" -- ", $" --lab {Lab} -- ", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task Test_asks_for_a_fault_which_also_ends_when_its_command_is_killed()
-    {
-        var output = await RunAsync(
-            0,
-            $"""
-            eval "$(swarm lab up {Lab} --offline --managers 1 --workers 1 --publish $WEB_PORT)"
-            swarm stack deploy --detach=false --compose-file compose.yaml shop
-            timeout 60 sh -c 'until {Page} | grep offer; do sleep 0.1; done'
-            pytest-3 -q
-            swarm chaos fault cpu ads -- swarm chaos fault cpu ads -- true || echo "refused with $?"
-            swarm chaos fault kill 'task of ads' -- sh -c 'exit 3' || echo "exited with $?"
-            setsid --wait swarm chaos fault pause ads -- sh -c 'echo "paused: $({Page})."; kill -KILL 0' || echo killed
-            timeout 60 sh -c 'until {Page} | grep offer; do sleep 0.1; done'
-            """
-        );
-        Assert.Matches(@"2 passed.*\nrefused with 125\nexited with 3\npaused: page \.\nkilled\npage offer", output);
+        Assert.Contains("it broke in 2 of 2 runs", await RunAsync(1, repeat.Replace(" -- ", " --repeats 2 -- ", StringComparison.Ordinal)));
+        Assert.Contains("FAILED test_page.py", await RunAsync(0, "cat chaos-reports/*/logs/tests.log"), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("command: rm /www/x", 1, "no recovery within 3 s")]
     [InlineData("command: rm /www/x, undo: 'false', for: 100ms", 2, "The lab failed")]
-    [InlineData("command: 'rm /www/x; for i in 1 2 3 4; do taskset 1 yes >/dev/null 2>&1 & done'", 2, "The machine was too busy")]
-    public async Task Application_is_blamed_only_if_the_fault_has_ended_and_it_had_a_cpu(string fault, int status, string reason)
+    [InlineData($"command: '{Overload}'", 1, "no recovery within 3 s")]
+    [InlineData($"command: '{Overload}' }}, {{ with: previous, {BusyMachine}", 2, "The machine was too busy")]
+    public async Task Application_is_blamed_only_if_the_fault_has_ended_and_the_machine_had_a_cpu(string fault, int status, string reason)
     {
-        await File.WriteAllTextAsync(
-            Path.Combine(_folder.FullName, "chaos.yaml"),
+        await WriteAsync(
+            "chaos.yaml",
             $$"""
             name: blame
             stack: compose.yaml
@@ -73,25 +47,63 @@ public sealed class OwnTestsChaosTests : IAsyncLifetime
         );
         var output = await RunAsync(status, $"swarm chaos run chaos.yaml --offline --lab {Lab}");
         Assert.Contains(reason, output, StringComparison.Ordinal);
-        Assert.Contains("the last 1 of 2 faults (the run stopped)", output, StringComparison.Ordinal);
+        Assert.Contains("faults (the run stopped)", output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Tests_that_get_no_cpu_prove_nothing()
+    public async Task Tests_reach_the_stack_and_this_machine_and_two_runs_do_not_meet()
     {
-        // They pass twice for the baseline. Later runs fail after four processes have shared one CPU.
-        const string tests =
-            "echo >> runs; [ $(wc -l < runs) -le 2 ] || { for i in 1 2 3 4; do timeout 3 taskset 1 yes >/dev/null & done; "
-            + "wait; false; }";
-        var output = await RunAsync(2, $"swarm chaos test compose.yaml --offline --lab {Lab} --only 1 --converge 2s -- '{tests}'");
-        Assert.Matches("UNKNOWN +tests after .*\\s+The machine was too busy", output);
+        await WriteAsync("private.yaml", "services: {ads: {ports: ['127.0.0.1:8099:80']}}");
+        await WriteAsync(
+            "reach",
+            $"""
+            set -e
+            {Page}
+            for host in localhost:8099 ads $(getent hosts tasks.ads | cut -d' ' -f1) 127.0.0.1:$MOCK; do curl -fsm 5 "http://$host/"; done
+            """
+        );
+        var output = await RunAsync(
+            0,
+            $$"""
+            export MOCK={{Testing.LocalRegistry.FreePort()}}
+            timeout 120 busybox httpd -f -p 127.0.0.1:$MOCK >/dev/null 2>&1 & trap "kill $!" EXIT
+            touch index.html
+            run() { swarm chaos test compose.yaml private.yaml --offline --only 3 --repeats 1 -- sh reach; }
+            run >one & run >two; wait $!
+            tail -qn 1 one two | sort
+            """
+        );
+        Assert.Matches(@"^report: \S+-1\.2/report.html\nreport: \S+-1/report.html$|^report: \S+-1/report.html\nreport: \S+-1\.2/", output);
     }
 
-    private async Task<string> RunAsync(int status, string script)
+    [Fact]
+    public async Task Tests_of_a_scenario_that_stop_to_connect_prove_nothing()
     {
-        var path = $"{Path.GetDirectoryName(LabFixture.Binary)}:{Environment.GetEnvironmentVariable("PATH")}";
-        var run = await Shell.RunAsync("bash", ["-ec", $"cd '{_folder.FullName}'\n{script}"], ("PATH", path), ("WEB_PORT", $"{_port}"));
-        Assert.True(run.ExitCode == status, run.ToString());
-        return run.Output;
+        await WriteAsync("cached", $"[ -e passed ] || {{ {Page} && touch passed; }}");
+        await WriteAsync(
+            "chaos.yaml",
+            """
+            name: cached
+            stack: compose.yaml
+            cluster: { managers: 1 }
+            not-tested: a power cut (it needs root)
+            tests: { command: sh cached, during: true }
+            cycles: [{ kind: kill, target: service web, for: 1s }]
+            """
+        );
+        var output = await RunAsync(2, "swarm chaos run chaos.yaml --offline");
+        Assert.Matches("UNKNOWN +tests during fault 1 .* passed, but opened no connection to the stack", output);
+        Assert.Matches(@"seed 1: UNKNOWN; not tested: .*a power cut \(it needs root\)", output);
+        Assert.Contains(">tests</text>", await RunAsync(0, "cat chaos-reports/*/report.html"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public Task Lab_ends_with_a_run_that_is_killed() =>
+        RunAsync(
+            0,
+            $"""
+            setsid --wait swarm chaos test compose.yaml --offline --lab {Lab} -- sh -c 'touch ran; kill -KILL 0' || test -e ran
+            timeout 60 sh -c 'while swarm lab ls | grep -q {Lab}; do sleep 0.1; done'
+            """
+        );
 }

@@ -15,7 +15,7 @@ public sealed class Membership(ClusterAccess cluster)
     /// </summary>
     private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(20);
 
-    /// <summary>The statically linked busybox binary from which <see cref="Image"/> is built.</summary>
+    /// <summary>Debian's path of the static busybox. A lab also looks for it in other places.</summary>
     public const string Busybox = "/bin/busybox";
 
     /// <summary>The image of the workloads' services.</summary>
@@ -122,7 +122,7 @@ public sealed class Membership(ClusterAccess cluster)
     public async Task LoadImageAsync(string node, CancellationToken cancellation)
     {
         using var archive = new MemoryStream();
-        BusyboxImage.Write(archive, Busybox, Image);
+        BusyboxImage.Write(archive, Lab.LabOptions.FindBusybox(), Image);
         archive.Position = 0;
         await cluster.Client(node).LoadImagesAsync(archive, cancellation);
     }

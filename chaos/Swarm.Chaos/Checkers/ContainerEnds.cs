@@ -2,10 +2,7 @@ using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
 
-/// <summary>
-/// Names the containers that ended otherwise than a fault intended. Only a crash before the faults is a violation, because a
-/// program may exit on purpose when it notices that it has lost its database, however late that is.
-/// </summary>
+/// <summary>Finds damage that spreads: containers that exit, or are stopped as unhealthy, although no fault hit them.</summary>
 internal static class ContainerEnds
 {
     public const string Property = "containers end only for a reason";
@@ -15,68 +12,79 @@ internal static class ContainerEnds
 
     private static readonly string[] Killing = ["kill", "power-cut", "bitflip", "truncate", "clock-lost"];
 
+    private static readonly string[] Stopping = ["update", "rollback", "stop", "drain"];
+
     /// <summary>Returns <c>null</c> if there is nothing to say.</summary>
-    public static Finding? Check(StackEvidence stack, IReadOnlyList<FaultEvent> faults)
+    /// <param name="mayExit">The services that are meant to crash and restart when another one fails.</param>
+    public static Finding? Check(StackEvidence stack, IReadOnlyList<FaultEvent> faults, IReadOnlyList<string> mayExit)
     {
-        var (crashes, late, remarks) = (new List<string>(), new List<string>(), new List<string>());
+        var (damage, remarks) = (new List<(string Service, string Text, bool IsCertain)>(), new List<string>());
         var ended =
             from run in stack.Tasks
             join service in stack.Services on run.Service equals service.Name
             where run.End is not null && run.To >= TimeSpan.Zero && !service.IsJob
-            select (run, service);
-        foreach (var (run, service) in ended)
+            select (run, service, run.End);
+        foreach (var (run, service, end) in ended)
         {
             var earlier = faults.Where(fault => !fault.Skipped && fault.Start <= run.To).ToList();
-            var own = earlier.FindAll(fault => fault.End >= run.From && fault.Hits.Any(hit => hit.Names.Contains(run.Name)));
-            var recent = earlier.FindAll(fault => fault.Disturbs(run.To, run.To));
-            var name = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s";
-            var hasReason = own.Count + recent.Count > 0 || stack.Stalls.During(run.To, run.To) > TimeSpan.Zero;
-            if (!hasReason && run.End is { Status: not 0, WasStopped: false, WasUnhealthy: false })
+            var latest = earlier.MaxBy(fault => fault.Start);
+            var own = earlier.FindAll(fault => Hit(fault, run) && MayEnd(fault, run, latest!));
+            var isDisturbed = earlier.Exists(fault => fault.Disturbs(run.To, run.To));
+            var text = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s: {Describe(end, latest)}";
+            var isAllowed = own.Count > 0 || (latest is not null && mayExit.Contains(run.Service));
+            if (!isAllowed && !end.WasStopped && (end.Status != 0 || end.WasUnhealthy || isDisturbed))
             {
-                (earlier.Count == 0 ? crashes : late).Add(
-                    $"{name}: exit status {run.End.Status}{string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text))}"
+                // A health check also fails for lack of a CPU. An exit during a fault has a better explanation.
+                var isStarved = stack.Stalls.Explain(isDisturbed ? latest!.Start : run.To, run.To);
+                var lastLine = string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text));
+                damage.Add((run.Service, text + lastLine, !isStarved || (isDisturbed && !end.WasUnhealthy)));
+            }
+            else if (own.Exists(fault => Stopping.Contains(fault.Kind) && fault.Start >= run.From))
+            {
+                remarks.AddRange(
+                    end.Status == Killed && !service.StopsByKill
+                        ? [$"{run.Name} on {run.Node} ignored its signal to stop, and was killed after the grace period"]
+                        : []
                 );
             }
-            else if (Remark(run.End!, service, own.FindAll(fault => fault.Start >= run.From), earlier.LastOrDefault()) is { } remark)
+            else if (!own.Exists(fault => Killing.Contains(fault.Kind) && fault.Start >= run.From))
             {
-                remarks.Add($"{name}: {remark}");
+                remarks.Add(text);
             }
         }
 
-        if (crashes.Count > 0)
+        if (damage.Count == 0)
         {
-            return Finding.Violated(Property, $"{crashes.Count} crashed without a fault", [.. crashes, .. late, .. remarks]);
+            var count = $"{remarks.Count} ended otherwise than the faults intended";
+            return remarks.Count == 0 ? null : new Finding(Property, Verdict.Held, count, [.. remarks.Take(Finding.MaxDetails)]);
         }
 
-        if (late.Count > 0)
-        {
-            return Finding.Unknown(
-                Property,
-                $"{late.Count} crashed after a recovery: raise 'steady' if faults take that long to show",
-                late.Concat(remarks)
-            );
-        }
-
-        var summary = $"{remarks.Count} ended otherwise than the faults intended";
-        return remarks.Count == 0 ? null : new Finding(Property, Verdict.Held, summary, [.. remarks.Take(Finding.MaxDetails)]);
+        var (summary, lines) = (
+            $"{damage.Count} ended although no fault hit them",
+            damage.Select(one => one.Text).Take(Finding.MaxDetails - 1)
+        );
+        var names = string.Join(',', damage.Select(one => one.Service).Distinct());
+        var advice =
+            $"If that is meant to happen when another service fails, add `may-exit: [{names}]` to the scenario, or `--may-exit {names}`.";
+        return damage.Exists(one => one.IsCertain)
+            ? Finding.Violated(Property, summary, lines.Append(advice))
+            : Finding.Unknown(Property, summary, lines.Prepend(stack.Stalls.Doubt));
     }
 
-    /// <param name="own">The faults that hit this container.</param>
-    private static string? Remark(TaskEnd end, StackService service, List<FaultEvent> own, FaultEvent? latest)
+    /// <summary>Whether a fault hit the task, its whole service or its node. A new version also hits the containers that it starts.</summary>
+    private static bool Hit(FaultEvent fault, TaskRun run) =>
+        fault.IsOpaque
+        || fault.Nodes.Contains(run.Node)
+        || (fault.ChangesVersion && run.From >= fault.Start)
+        || fault.Hits.Any(hit => hit.Names.Contains(run.Name) || (hit.Service == run.Service && hit.IsWhole && fault.IsOnTasks));
+
+    /// <summary>A program may notice its fault late, so that counts until the next cycle begins. An intended end always counts.</summary>
+    private static bool MayEnd(FaultEvent fault, TaskRun run, FaultEvent latest) =>
+        fault.Recovered == latest.Recovered || (fault.Start >= run.From && Killing.Concat(Stopping).Contains(fault.Kind));
+
+    private static string Describe(TaskEnd end, FaultEvent? latest)
     {
-        if (own.Exists(fault => Killing.Contains(fault.Kind)))
-        {
-            return null;
-        }
-
-        if (own.Exists(fault => fault.Kind is "update" or "rollback" or "stop" or "drain"))
-        {
-            return end.Status == Killed && !service.StopsByKill
-                ? "it did not stop on its signal, and was killed after the grace period"
-                : null;
-        }
-
-        var after = latest is null ? "" : $" after fault {latest.Number} ({latest.What})";
+        var after = latest is null ? " without a fault" : $" after fault {latest.Number} ({latest.What})";
         return end switch
         {
             { WasUnhealthy: true } => "its health check failed" + after,

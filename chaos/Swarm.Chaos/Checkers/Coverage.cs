@@ -33,7 +33,6 @@ internal static class Coverage
                 .Select(service => $"{service.Name} ({string.Join(", ", service.Reasons)})"),
             .. stack
                 .Services.Where(service => service is { Data.Count: > 0, IsJob: false, Replicas: not 0 } && !used.Contains(service.Name))
-                .Where(_ => !stack.HasTests)
                 .Select(service =>
                     $"the data of {service.Name} ({(stack.HasWorkloads ? "no workload reads it directly" : "no workload")})"
                 ),

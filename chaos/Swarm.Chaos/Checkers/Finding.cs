@@ -23,6 +23,9 @@ public sealed record Finding(string Property, Verdict Verdict, string Summary, I
     /// <summary>The maximum number of details. More would not add information.</summary>
     public const int MaxDetails = 20;
 
+    /// <summary>Indicates that the details are the end of a program's output, whose last lines say most.</summary>
+    internal bool QuotesOutput { get; init; }
+
     public static Finding Held(string property, string summary) => new(property, Verdict.Held, summary, []);
 
     public static Finding Unknown(string property, string summary, params IEnumerable<string> details) =>

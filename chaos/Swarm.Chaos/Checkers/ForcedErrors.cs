@@ -32,6 +32,8 @@ internal sealed class ForcedErrors(ProbeSpec probe, StackEvidence stack, IReadOn
         return IsOnlySlow(sample) ? $"A request at {sample.Invoked.TotalSeconds:0.0} s had {sample.Error}. {SetTimeout}" : null;
     }
 
+    public bool IsUnexplained(ProbeSample sample) => !sample.IsGood && Disturbing(sample).Count == 0;
+
     public bool LacksRecovery(ProbeSample sample) =>
         !sample.IsGood && Disturbing(sample).Exists(fault => fault.Recovered is null && sample.Invoked > fault.End);
 

@@ -40,6 +40,18 @@ internal sealed class ProbeAnswered(int index) : IChecker
             return Finding.Unknown(spec.Name, $"{all.Failed} of {all.Asked} failed, and no recovery followed the last of them");
         }
 
+        // A limit on errors allows some. Without one, or for a default timeout, nobody has said what such a failure means.
+        var unexplained = probe.Samples.Where(sample =>
+            forced.IsUnexplained(sample) && (!spec.Enforces(ProbeLimit.Errors) || !samples.Contains(sample))
+        );
+        if (broken == ProbeLimit.None && unexplained.ToList() is [var first, ..] outside)
+        {
+            var doubt = stack.Stalls.Explain(first.Invoked, first.Completed)
+                ? stack.Stalls.Doubt
+                : "Set 'errors' and 'timeout' to what you accept.";
+            return Finding.Unknown(spec.Name, $"{outside.Count} of {all.Asked} failed outside all faults", forced.Explain(first), doubt);
+        }
+
         if (broken == ProbeLimit.None)
         {
             var slow = probe.Samples.Select(forced.Remark).OfType<string>().Take(1);

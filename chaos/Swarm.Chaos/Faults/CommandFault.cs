@@ -44,6 +44,9 @@ internal sealed class TaskCommandFault : TaskFault
     public override FaultOptions Options => FaultOptions.Command;
     internal override bool AddsUp => true;
 
+    /// <summary>Only its author knows whether the command may run again, for example one that ends the container.</summary>
+    internal override Linux.HoldStage? Stage(FaultSpec spec) => null;
+
     protected override string Describe(FaultSpec spec) => $"ran {spec.Command}";
 
     protected override async Task<Func<CancellationToken, Task>> ChangeAsync(

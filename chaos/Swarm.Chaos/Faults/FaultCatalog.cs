@@ -38,8 +38,8 @@ public static class FaultCatalog
     /// <summary>The kinds for containers of a stack. Some have the same name as one for nodes.</summary>
     public static readonly IReadOnlyList<TaskFault> ForTasks =
     [
-        new TaskKillFault(),
-        new TaskStopFault(),
+        new TaskEndFault("kill", "kill?signal=KILL", "killed"),
+        new TaskEndFault("stop", "stop", "stopped"),
         new TaskPauseFault(),
         new TaskCpuFault(),
         new TaskMemoryFault(),

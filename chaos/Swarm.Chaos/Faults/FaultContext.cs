@@ -36,6 +36,10 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
     /// <summary>Is called by an update once it has begun, because its injection lasts until it is complete.</summary>
     internal Action<string> Began { get; init; } = static _ => { };
 
+    /// <summary>The ends of the lab's network from which the clients of an application come.</summary>
+    internal IEnumerable<string> Clients =>
+        stack is null ? [] : Lab.Record.Nodes.Select(node => node.Name).Except(cluster.Nodes).Append(Swarm.Lab.Network.Cut.Outside);
+
     /// <summary>The names that this fault has claimed.</summary>
     public IReadOnlyList<string> Claimed => _claimed;
 
@@ -93,7 +97,7 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
         TasksBefore = all;
         return chosen;
 
-        string ClaimOf(StackTask task) => $"{spec.Kind} {task.Id}";
+        string ClaimOf(StackTask task) => $"{spec.Kind} {task.Name}";
     }
 
     /// <summary>Like <see cref="ChooseTasks"/>, but waits a little for a task.</summary>

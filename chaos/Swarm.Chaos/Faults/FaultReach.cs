@@ -23,7 +23,11 @@ internal static class FaultReach
         return happened with
         {
             Hits = hits,
-            Error = happened.Error ?? SparedClocks(context) ?? Spared(FaultCatalog.Of(context.Spec), hits, services),
+            Nodes = nodes,
+            Error = happened.Error
+                ?? injection.Lapse?.Invoke()
+                ?? SparedClocks(context)
+                ?? Spared(FaultCatalog.Of(context.Spec), hits, services),
             Unfelt = injection.Unfelt?.Invoke(),
             ChangesVersion = context.Spec.Version is not null,
             ReplacedServers = injection.ReplacedServers,

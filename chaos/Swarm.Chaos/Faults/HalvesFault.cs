@@ -1,6 +1,6 @@
 namespace Swarm.Chaos.Faults;
 
-/// <summary>Partitions all nodes into two groups that cannot reach each other.</summary>
+/// <summary>Partitions all nodes into two groups that cannot reach each other. Clients are with the majority.</summary>
 internal sealed class HalvesFault : CutFault
 {
     public override string Kind => "halves";
@@ -17,8 +17,9 @@ internal sealed class HalvesFault : CutFault
             (context.Dice.Chance(0.5) ? sides.One : sides.Other).Add(worker);
         }
 
+        var what = $"{string.Join(", ", sides.One)} partitioned from {string.Join(", ", sides.Other)}";
         return Task.FromResult<(string, IReadOnlyList<(string, string)>)?>(
-            ($"{string.Join(", ", sides.One)} partitioned from {string.Join(", ", sides.Other)}", CutShapes.Between(sides.One, sides.Other))
+            (what, CutShapes.Between(sides.One, [.. sides.Other, .. context.Clients]))
         );
     }
 }

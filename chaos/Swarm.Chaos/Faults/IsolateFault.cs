@@ -12,6 +12,6 @@ internal sealed class IsolateFault : CutFault
         CancellationToken cancellation
     ) =>
         await context.ChooseAsync(Target.Manager, cancellation) is [var node]
-            ? ($"{node} cut off", CutShapes.Between([node], [.. context.Cluster.Nodes.Where(n => n != node)]))
+            ? ($"{node} cut off", CutShapes.Between([node], [.. context.Cluster.Nodes.Except([node]), .. context.Clients]))
             : null;
 }

@@ -56,6 +56,9 @@ public sealed record FaultEvent(
     /// <summary>Indicates that it waited in vain for another member to take writes.</summary>
     internal bool LacksFailover { get; init; }
 
+    /// <summary>The nodes that it hit.</summary>
+    internal IReadOnlyList<string> Nodes { get; init; } = [];
+
     /// <summary>The services at the other end of the links that it hit.</summary>
     internal IReadOnlyList<string> Peers { get; init; } = [];
 

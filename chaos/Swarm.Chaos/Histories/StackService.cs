@@ -24,6 +24,9 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
     /// <summary>The ports that it publishes.</summary>
     public IReadOnlyList<int> PublishedPorts { get; init; } = [];
 
+    /// <summary>Those of its published ports that have a fixed number.</summary>
+    internal IReadOnlyList<Api.Wire.PortConfig> Ports { get; init; } = [];
+
     /// <summary>The folders whose content a replacement must find: those of <see cref="Data"/> that are not disposable.</summary>
     internal IReadOnlyList<string> KeptData { get; init; } = [];
 

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Scenarios;
 
@@ -6,8 +8,9 @@ namespace Swarm.Chaos.OwnTests;
 
 /// <summary>Runs a team's tests, never twice at the same time, because they may share their data.</summary>
 /// <param name="run">If it is cancelled, it kills the tests and returns their output so far.</param>
+/// <param name="connections">Returns a number that grows with each connection of the tests to the stack.</param>
 /// <param name="logs">The folder for the output of runs that failed, or <c>null</c>.</param>
-internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, TimeProvider time)
+internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connections, string? logs, TimeProvider time)
 {
     /// <summary>The failures before the faults that are final, and the passes that outweigh a failure after a recovery.</summary>
     private const int Repeats = 3;
@@ -21,6 +24,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
     private static readonly TimeSpan FirstLimit = TimeSpan.FromHours(1);
     private static readonly TimeSpan Margin = TimeSpan.FromMinutes(1);
 
+    private readonly ConcurrentQueue<(DateTimeOffset Began, DateTimeOffset Ended, string? Error)> _runs = new();
     private long? _firstTry;
     private int _failedTries;
     private Failure? _lastDuring;
@@ -31,6 +35,10 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
     public IReadOnlyList<string> LastFailure { get; private set; } = [];
 
     private TimeSpan Limit => Duration == TimeSpan.Zero ? FirstLimit : (Duration * Repeats) + Margin;
+
+    /// <param name="zero">The moment from which the times of the result count.</param>
+    public IReadOnlyList<ProbeSample> Runs(DateTimeOffset zero) =>
+        [.. _runs.Select(one => new ProbeSample(one.Began - zero, one.Ended - zero, one.Error))];
 
     /// <summary>Returns whether the tests pass on a stack that may still be starting. They must then pass again.</summary>
     /// <param name="isReady">Whether all probes are answered.</param>
@@ -73,6 +81,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
     public async Task<Finding> DuringAsync(string fault, Task stop, CancellationToken cancellation)
     {
         var (runs, failures, first) = (0, 0, (List<string>?)null);
+        var before = connections();
         do
         {
             runs++;
@@ -86,7 +95,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
         } while (!stop.IsCompleted);
 
         var (property, summary) = ($"tests during {fault}", $"{runs - failures} of {runs} passed");
-        return first is not null && spec.CountsDuring ? Finding.Violated(property, summary, first) : Finding.Held(property, summary);
+        return first is not null && spec.CountsDuring ? Violated(property, summary, first) : Passed(property, summary, before);
     }
 
     /// <summary>Runs the tests after a recovery. If they fail, repeats them to find out whether that lasts.</summary>
@@ -102,7 +111,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
     )
     {
         var (property, start) = ($"tests after {fault}", time.GetUtcNow());
-        var graceEnd = recovered + spec.Grace;
+        var (graceEnd, before) = (recovered + spec.Grace, connections());
         var (passes, last) = (0, _lastDuring?.Began >= graceEnd ? _lastDuring : null);
         var output = last is null ? null : Quote(last, $"after {fault}");
         while (passes < (last is null ? 1 : Repeats) || time.GetUtcNow() - (last?.Ended ?? start) < steady)
@@ -114,7 +123,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
                 output ??= Quote(failure, $"after {fault}");
                 if (failure.Began >= start + limit && failure.Began >= (graceEnd ?? start))
                 {
-                    return (Finding.Violated(property, $"keep failing ({failure.Reason})", output), false);
+                    return (Violated(property, $"keep failing ({failure.Reason})", output), false);
                 }
             }
 
@@ -123,17 +132,35 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
 
         if (last is null || output is null)
         {
-            return (Finding.Held(property, "passed"), true);
+            return (Passed(property, "passed", before), true);
         }
 
         var summary = $"failed for {(last.Ended - (recovered ?? start)).TotalSeconds:0.0} s, then passed";
         if (last.Began >= graceEnd)
         {
-            return (Finding.Violated(property, summary, output), true);
+            return (Violated(property, summary, output), true);
         }
 
-        const string question = "The application may be slow to recover, or have lost something. If you accept that time, set --grace.";
-        return (last.Ended <= graceEnd ? Finding.Held(property, summary) : Finding.Unknown(property, summary, [question, .. output]), true);
+        const string question =
+            "The application may be slow to recover, or have lost something. To accept that time, set --grace or 'grace'.";
+        return (
+            last.Ended <= graceEnd ? Passed(property, summary, before) : Finding.Unknown(property, summary, [question, .. output]),
+            true
+        );
+    }
+
+    private static Finding Violated(string property, string summary, List<string> output) =>
+        Finding.Violated(property, summary, output) with
+        {
+            QuotesOutput = true,
+        };
+
+    private Finding Passed(string property, string summary, long connectionsBefore)
+    {
+        const string reason = "Tests that are cached, or that skip themselves, show nothing about the fault.";
+        return connections() > connectionsBefore
+            ? Finding.Held(property, summary)
+            : Finding.Unknown(property, $"{summary}, but opened no connection to the stack", reason);
     }
 
     /// <summary>Saves the output of a failure, and returns its end. There is room for two more lines in a finding.</summary>
@@ -159,6 +186,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, string? logs, Time
         var (status, output) = await run(spec.Command, both.Token);
         cancellation.ThrowIfCancellationRequested();
         var reason = limit.IsCancellationRequested ? $"no end within {Limit.TotalSeconds:0} s" : $"exit status {status}";
+        _runs.Enqueue((began, time.GetUtcNow(), status == 0 ? null : reason));
         return status == 0 ? null : new Failure(reason, output, began, time.GetUtcNow());
     }
 

@@ -27,6 +27,7 @@ internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan 
         {
             Every = map.Has("every") || spec.Command is not null ? spec.Every : CycleInterval,
             Timeout = map.Has("timeout") || spec.Timeout > CycleTimeout ? spec.Timeout : CycleTimeout,
+            MaxOpen = MaxOpen(spec, map),
             ExcusesForced = spec.ExcusesForced || !map.Has("errors"),
             Unset =
                 Unset(map, "timeout", ProbeLimit.Timeout)
@@ -54,6 +55,17 @@ internal sealed class ProbeLimits(TimeSpan every, TimeSpan defaultP99, TimeSpan 
         }
 
         return spec;
+    }
+
+    /// <summary>Only times and shares need a fixed rate. Finding any error needs a few requests that an update can interrupt.</summary>
+    private static int? MaxOpen(ProbeSpec spec, YamlMap map)
+    {
+        if (Array.Exists(["every", "timeout", "longest-gap", "p99"], map.Has) || (map.Has("errors") && spec.Errors > 0))
+        {
+            return null;
+        }
+
+        return map.Has("errors") ? 4 : 1;
     }
 
     private static ProbeLimit Unset(YamlMap map, string key, ProbeLimit limit) => map.Has(key) ? ProbeLimit.None : limit;

@@ -4,16 +4,26 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Probes;
 
 /// <summary>
-/// Asks the question of a probe at a fixed rate and records the answers. A question does not wait for the answer to the one
-/// before, because a client that waits would miss most of an outage.
+/// Sends the request of a probe at a fixed rate, and records the responses. A client that waits for them would miss most of an outage, so
+/// only a probe without limits on times and shares does. It then cannot overload the application.
 /// </summary>
 internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider time) : IDisposable
 {
+    /// <summary>A probe that waits sends another request if a response is this late, because the open ones may be lost.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
     /// <summary>It has its own clock, because the baseline comes before that of the run starts.</summary>
     private readonly HistoryRecorder _clock = new(time);
     private readonly ConcurrentQueue<Request> _requests = new();
+    private readonly ConcurrentDictionary<TimeSpan, bool> _open = new();
+    private TimeSpan _overtaken;
+    private TimeSpan _latest;
+    private TimeSpan _latency;
 
     public ProbeSpec Spec => spec;
+
+    /// <summary>The usual time between two requests. If the probe waits, that follows from its latest good response.</summary>
+    public TimeSpan Pace => spec.MaxOpen is { } most && _latency / most > spec.Every ? _latency / most : spec.Every;
 
     /// <summary>Returns the answers to the questions since a moment, in the order of the questions.</summary>
     /// <param name="zero">The moment from which the times of the result count.</param>
@@ -31,7 +41,10 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
         try
         {
-            return await question.AskAsync(both.Token);
+            var start = _clock.Now;
+            var problem = await question.AskAsync(both.Token);
+            _latency = problem is null ? _clock.Now - start : _latency;
+            return problem;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -48,7 +61,11 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
         while (!stop.IsCancellationRequested)
         {
             open.RemoveAll(asked => asked.IsCompletedSuccessfully);
-            open.Add(AskAsync(interruption));
+            if (!MustWait())
+            {
+                open.Add(AskAsync(interruption));
+            }
+
             var now = _clock.Now;
             next = next + spec.Every > now ? next + spec.Every : now;
             await Task.Delay(next - now, time, stop)
@@ -59,6 +76,13 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
     }
 
     public void Dispose() => (question as IDisposable)?.Dispose();
+
+    /// <summary>Requests that a later one has overtaken do not count, or those that an outage has lost would hold up the recovery.</summary>
+    private bool MustWait()
+    {
+        var isPatient = _clock.Now - _latest < Patience + _latency;
+        return isPatient && _open.Keys.Count(invoked => invoked > _overtaken) >= spec.MaxOpen;
+    }
 
     private IEnumerable<Request> Since(DateTimeOffset since) => _requests.SkipWhile(request => _clock.StartedAt + request.Invoked < since);
 
@@ -72,10 +96,13 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
     {
         var request = new Request(_clock.Now);
         _requests.Enqueue(request);
+        (_open[request.Invoked], _latest) = (true, request.Invoked);
         try
         {
             var problem = await TryAsync(interruption);
             request.Answer = new Answer(_clock.Now, problem);
+            _open.TryRemove(request.Invoked, out _);
+            _overtaken = problem is null && request.Invoked > _overtaken ? request.Invoked : _overtaken;
         }
         catch (OperationCanceledException) when (interruption.IsCancellationRequested)
         {

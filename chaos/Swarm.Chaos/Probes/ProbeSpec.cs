@@ -42,6 +42,9 @@ public sealed record ProbeSpec
     /// <summary>The limits that the user did not set. Exceeding one of them gives only a remark.</summary>
     internal ProbeLimit Unset { get; init; }
 
+    /// <summary>The number of open requests at which the probe waits for a response. <c>null</c> if it keeps its rate.</summary>
+    internal int? MaxOpen { get; init; }
+
     /// <summary>The error of a question that reaches <see cref="Timeout"/>.</summary>
     internal string Unanswered => $"no answer within {Timeout.TotalSeconds:0.#} s";
 

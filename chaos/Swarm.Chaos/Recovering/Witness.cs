@@ -29,7 +29,7 @@ internal sealed record Witness(
     public static Witness Of(ProbeRun probe, TimeSpan steady)
     {
         var spec = probe.Spec;
-        var least = (int)Math.Ceiling(Math.Max(steady / spec.Every, Math.Min(Requests, Enough / spec.Every)));
+        var least = (int)Math.Ceiling(Math.Max(steady / probe.Pace, Math.Min(Requests, Enough / probe.Pace)));
         return new Witness(spec.Name, least, Math.Min(spec.Errors, MaxTolerance), since => [
                 [.. probe.Settled(since).Select(Timed)],
             ]);

@@ -43,7 +43,8 @@ public static class HtmlReport
         foreach (var finding in report.Findings.Where(f => f.Verdict != Verdict.Held).OrderByDescending(f => f.Verdict).Take(Headlines))
         {
             page.Append($"<p class=\"word {finding.Verdict}\">{Text(finding.Property)}: {Text(finding.Summary)}</p>\n");
-            page.AppendJoin("", finding.Details.Take(HeadlineDetails).Select(detail => $"<p>{Text(detail)}</p>\n"));
+            var details = finding.QuotesOutput ? finding.Details.TakeLast(HeadlineDetails + 1) : finding.Details.Take(HeadlineDetails);
+            page.AppendJoin("", details.Select(detail => $"<p>{Text(detail)}</p>\n"));
         }
 
         if (report.Gaps is { } gaps)

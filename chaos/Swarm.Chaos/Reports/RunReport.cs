@@ -37,6 +37,9 @@ public sealed record RunReport
     /// <summary>The probes of the application under test.</summary>
     public IReadOnlyList<ProbeFigures> Probes { get; init; } = [];
 
+    /// <summary>Each run of a team's tests.</summary>
+    internal IReadOnlyList<ProbeSample> TestRuns { get; init; } = [];
+
     /// <summary>The containers of the application, in the order of their starts.</summary>
     public IReadOnlyList<TaskRun> Tasks { get; init; } = [];
 

@@ -58,6 +58,18 @@ internal static class TimelineDrawing
     {
         top = TaskDrawing.Write(page, report.Tasks, axis, top);
         top = StoreDrawing.Write(page, report.Operations, axis, top) + 6;
+        if (report.TestRuns.Count > 0)
+        {
+            RowLabel(page, top + 11, "tests");
+            foreach (var run in report.TestRuns.Where(run => run.Completed > axis.From))
+            {
+                var x = axis.X(run.Invoked);
+                Bar(page, x, top, Math.Max(2, axis.X(run.Completed) - x), run.IsGood ? "#5aa97b" : "#c0262d", run.Error ?? "passed");
+            }
+
+            top += Lane + 6;
+        }
+
         foreach (var probe in report.Probes)
         {
             ProbeDrawing.Write(page, probe, axis, top);
@@ -84,6 +96,7 @@ internal static class TimelineDrawing
                 report.Operations.Any(o => o.Workload is not null),
                 "Operations are green if acknowledged, grey if refused and yellow if unknown. Tall red ones prove a violation."
             ),
+            (report.TestRuns.Count > 0, "Each run of the tests is green if it passed, and red if it failed."),
             (report.Probes.Count > 0, "A probe's line is green while it is answered: the higher, the slower. Red is an outage."),
             (
                 report.Operations.Any(o => o.Workload is null),

@@ -51,12 +51,12 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             }
         }
 
-        using var ports = new PublishedPorts(scenario.Stack?.Tests is null ? [] : Versions(plan).SelectMany(version => version.Services));
-        options.Say($"starting lab {options.Lab}");
+        var wanted = LabOptions(images);
+        options.Say($"starting lab {wanted.Name}");
         LabApi lab;
         try
         {
-            lab = await LabApi.UpAsync(options.Host, LabOptions(images), static _ => { }, cancellation);
+            lab = await LabApi.UpAsync(options.Host, wanted, static _ => { }, cancellation);
         }
         catch (Exception e)
             when (e is (LabException and not MissingSupportException) or TimeoutException
@@ -70,7 +70,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         try
         {
             using var cluster = new ClusterAccess(lab, time, ClientNode);
-            return await presence.GuardAsync(token => RunInLabAsync(cluster, plan, images, ports, token), cancellation);
+            return await presence.GuardAsync(token => RunInLabAsync(cluster, plan, images, token), cancellation);
         }
         finally
         {
@@ -81,9 +81,6 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         }
     }
 
-    private List<Stack> Versions(IEnumerable<PlannedFault> plan) =>
-        [scenario.Stack!.Content, .. plan.Select(fault => fault.Spec.Version?.Content).OfType<Stack>()];
-
     /// <summary>Returns the supply for all versions of the application, or <c>null</c> if there is none.</summary>
     private ImageSupply? Images(IEnumerable<PlannedFault> plan)
     {
@@ -92,7 +89,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             return null;
         }
 
-        var versions = Versions(plan);
+        List<Stack> versions = [stack.Content, .. plan.Select(fault => fault.Spec.Version?.Content).OfType<Stack>()];
         var all = stack.Content with
         {
             Services = [.. versions.SelectMany(version => version.Services)],
@@ -105,7 +102,6 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         ClusterAccess cluster,
         IReadOnlyList<PlannedFault> plan,
         ImageSupply? images,
-        PublishedPorts ports,
         CancellationToken cancellation
     )
     {
@@ -123,27 +119,26 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         options.Say("loading the images");
         await images!.LoadAsync(cluster, [.. cluster.Nodes], cancellation);
         options.Say($"deploying {spec.File}");
-        using var application = await DeployAsync(spec, cluster, cancellation);
-        await using var forwarding = new BackgroundWork(stop => ports.RunAsync(application.Shell.Network.ConnectAsync, stop), cancellation);
-        if (spec.Tests is not null)
-        {
-            options.Say(
-                "the tests reach " + string.Join(", ", ports.Descriptions.DefaultIfEmpty("no service: none publishes a fixed TCP port"))
-            );
-        }
-
+        var (shell, networks) = await DeployAsync(spec, cluster, cancellation);
+        await using var tests = networks is [_, var own] ? new TestNetwork(shell, own) : null;
+        using var application = new StackTest(spec, shell, tests, options);
+        await (tests?.OpenAsync(options.Say, cancellation) ?? Task.CompletedTask);
         return await run.TestApplicationAsync(application, cancellation);
     }
 
     /// <summary>Deploys the application. Does not wait for its tasks.</summary>
-    private async Task<StackTest> DeployAsync(StackSpec spec, ClusterAccess cluster, CancellationToken cancellation)
+    private async Task<(StackShell, IReadOnlyList<ClientNetwork>)> DeployAsync(
+        StackSpec spec,
+        ClusterAccess cluster,
+        CancellationToken cancellation
+    )
     {
         if (scenario.Cluster.DiskBytes is { } free)
         {
             StackDisks.Leave(cluster, free);
         }
 
-        var folder = new DirectoryInfo(options.Folder ?? Path.Combine(options.Host.LabData(options.Lab), ".run"));
+        var folder = new DirectoryInfo(options.Folder ?? Path.Combine(options.Host.LabData(cluster.Lab.Name), ".run"));
         if (folder.Exists)
         {
             folder.Delete(recursive: true);
@@ -157,8 +152,9 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             scenario.Cluster.Labels?.GetValueOrDefault(node) ?? []
         ));
         var (content, nodes) = SeededPlacement.Apply(spec.Content, [.. described], seed);
-        var (watch, network) = await new StackSetup(cluster, content, ClientNode!, options.Say) { Nodes = nodes }.DeployAsync(cancellation);
-        return new StackTest(spec, new StackShell(cluster, watch, network, folder.FullName, seed), options);
+        var setup = new StackSetup(cluster, content, ClientNode!, options.Say) { Nodes = nodes, Clients = spec.Tests is null ? 1 : 2 };
+        var (watch, network) = await setup.DeployAsync(cancellation);
+        return (new StackShell(cluster, watch, network, folder.FullName, seed), setup.Networks);
     }
 
     /// <summary>The last worker of a lab with an application. It runs only the client that probes the application.</summary>
@@ -168,11 +164,11 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
     {
         var lab = new LabOptions
         {
-            Name = options.Lab,
+            Name = options.NewLabName(),
+            EndsWithProcess = !options.Keep,
             Managers = scenario.Cluster.Managers,
             Workers = scenario.Cluster.Workers + (ClientNode is null ? 0 : 1),
             Binary = options.Binary,
-            Busybox = Membership.Busybox,
             DiskBytes = StackDisks.Size(scenario),
             Clocks = Needs(fault => fault.NeedsClocks),
             // A lab without pulls needs no image process, which an older binary cannot start.
@@ -204,7 +200,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             }
             catch (LabException e)
             {
-                // The verdict is still valid. The next run with this lab name reports the leftover lab.
+                // The verdict is still valid. The lab is tried again when this process has ended.
                 options.Say($"cannot remove lab {lab.Name}: {e.Message}");
             }
         }

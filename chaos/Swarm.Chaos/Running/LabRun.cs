@@ -29,7 +29,32 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         return Report(history, injector, test, [.. test.Findings, FaultsHappened.Check(injector.Events)]).WithFigures();
     }
 
+    /// <exception cref="RunException">The application does not work without a fault.</exception>
     public async Task<RunReport> TestApplicationAsync(StackTest stack, CancellationToken cancellation)
+    {
+        var start = cluster.Time.GetUtcNow();
+        try
+        {
+            return await JudgeApplicationAsync(stack, cancellation);
+        }
+        catch (RunException e)
+        {
+            List<string> lines = [e.Message];
+            if (MachineWatch.IsBusy(cluster.Time))
+            {
+                lines.Add(new Stalls([]).Doubt);
+            }
+
+            if (options.Logs is { } logs)
+            {
+                lines.Add("logs: " + ReportFiles.WriteLog(logs, Chronicle.Of(await stack.Journal.FinishAsync(start, cancellation))));
+            }
+
+            throw new RunException(string.Join("\n  ", lines), e);
+        }
+    }
+
+    private async Task<RunReport> JudgeApplicationAsync(StackTest stack, CancellationToken cancellation)
     {
         options.Say("waiting until the stack works");
         await stack.StartAsync(cancellation);
@@ -72,7 +97,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             var report = Report(history, injector, test, [.. verdicts.Findings(), .. more]) with
             {
                 Cycles = [.. verdicts.Results.Select(cycle => cycle with { Command = cycle.Faults is [var only] ? Command(only) : null })],
-                Untested = left == 0 ? [] : [$"the last {left} of {plan.Count} faults (the run stopped)"],
+                Untested = [.. FaultsLeftOut(left)],
             };
             report = judge.AddTo(report, end ?? history.Now, isPartial: left > 0 || end is null).WithFigures();
             var isUnproven = left > 0 && report.Verdict == Verdict.Held;
@@ -92,8 +117,24 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         return findings.Where(finding => finding.Verdict != Verdict.Held).Select(finding => finding with { Verdict = Verdict.Unknown });
     }
 
-    private string Command(int? only) =>
-        (options.Repeat ?? RepeatCommand.OfRun(options.ScenarioPath, options.Internet ? ["--internet"] : [])).For(seed, only);
+    private IEnumerable<string> FaultsLeftOut(int unreached)
+    {
+        if (unreached > 0)
+        {
+            yield return $"the last {unreached} of {plan.Count} faults (the run stopped)";
+        }
+
+        if (scenario.Only is { } only && FaultPlan.Draw(scenario with { Only = null }, seed).Count > 1)
+        {
+            yield return $"all faults but {only} (--only)";
+        }
+    }
+
+    private string Command(int? only)
+    {
+        string?[] flags = [options.Offline ? "--offline" : null, options.Internet ? "--internet" : null];
+        return (options.Repeat ?? RepeatCommand.OfRun(options.ScenarioPath, flags.OfType<string>())).For(seed, only);
+    }
 
     private RunReport Report(HistoryRecorder history, Injector injector, ClusterTest test, IReadOnlyList<Finding> findings) =>
         new()

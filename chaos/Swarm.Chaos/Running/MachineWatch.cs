@@ -6,39 +6,66 @@ using Swarm.Chaos.Stacks;
 namespace Swarm.Chaos.Running;
 
 /// <summary>
-/// Measures how late this process wakes up, and how long the containers and the run's commands wait for a CPU. Linux shares the CPUs
-/// between cgroups and sessions, and wakes a timer quickly, so each can starve while the others do not.
+/// Measures how late this process wakes up, and how long the containers and the run's commands wait for a CPU. Their waits count only
+/// while a small computation of this process is slow, too. Linux shares the CPUs between cgroups, so an application that overloads itself
+/// leaves this process its share.
 /// </summary>
 internal sealed class MachineWatch(HistoryRecorder history, Func<IEnumerable<TaskContainer>> containers, TimeProvider time)
 {
     /// <summary>A program is starved if its threads together wait for this share of the time.</summary>
     private const double Starved = 0.5;
 
+    /// <summary>The machine is busy if a computation takes this many times its CPU time. One rival cgroup can at most double it.</summary>
+    private const double Slowdown = 2.5;
+
+    private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan WorkInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Between two readings of the clock that are further apart, the thread had no CPU.</summary>
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(0.2);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Sample = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _ofRun = new();
     private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _ofPrograms = new();
+    private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _busy = new();
 
     /// <summary>The longest delay of this process so far.</summary>
     public TimeSpan Late { get; private set; }
 
-    /// <summary>Returns the stalls, without those that a fault was meant to cause.</summary>
-    public Stalls Stalls(IEnumerable<FaultEvent> faults)
+    public Stalls Stalls
     {
-        var squeezes = faults.Where(fault => fault is { Kind: "cpu", Skipped: false }).ToList();
-        return new([
-            .. _ofRun,
-            .. _ofPrograms.Where(stall => !squeezes.Exists(fault => fault.Start <= stall.To && stall.From <= fault.End)),
-        ]);
+        get
+        {
+            var busy = new Stalls([.. _busy]);
+            return new([.. _ofRun, .. _ofPrograms.Where(stall => busy.Explain(stall.From, stall.To))]);
+        }
+    }
+
+    /// <summary>Computes for a moment, and returns whether other programs took most of the CPU meanwhile.</summary>
+    public static bool IsBusy(TimeProvider time)
+    {
+        var start = time.GetTimestamp();
+        var (done, elapsed) = (TimeSpan.Zero, TimeSpan.Zero);
+        while (done < Work)
+        {
+            var step = time.GetElapsedTime(start) - elapsed;
+            (done, elapsed) = (step < Step ? done + step : done, elapsed + step);
+        }
+
+        return elapsed > Work * Slowdown;
     }
 
     /// <summary>Measures until cancelled.</summary>
     public Task RunAsync(CancellationToken stop)
     {
         var known = Waits();
-        return Task.WhenAll(EachAsync(Interval, MeasureRun, stop), EachAsync(Sample, MeasurePrograms, stop));
+        return Task.WhenAll(
+            EachAsync(Interval, MeasureRun, stop),
+            EachAsync(Sample, MeasurePrograms, stop),
+            EachAsync(WorkInterval, MeasureMachine, stop)
+        );
 
         void MeasurePrograms(TimeSpan from, TimeSpan to)
         {
@@ -51,6 +78,14 @@ internal sealed class MachineWatch(HistoryRecorder history, Func<IEnumerable<Tas
                 var longest = added.Max(threads => threads.Max());
                 _ofPrograms.Enqueue((longest > to - from ? to - longest : from, to));
             }
+        }
+    }
+
+    private void MeasureMachine(TimeSpan from, TimeSpan to)
+    {
+        if (IsBusy(time))
+        {
+            _busy.Enqueue((from, to));
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Swarm.Api.Client;
 using Swarm.Chaos.Reports;
 using Swarm.Lab;
@@ -7,10 +8,12 @@ namespace Swarm.Chaos.Running;
 /// <summary>The options of a chaos run.</summary>
 public sealed record RunOptions
 {
+    internal const string DefaultLab = "chaos";
+
     public required LabHost Host { get; init; }
 
-    /// <summary>The name of the lab that the run creates and removes.</summary>
-    public string Lab { get; init; } = "chaos";
+    /// <summary>The name of the lab that the run creates and removes. The default gets a random end, unless the lab is kept.</summary>
+    public string Lab { get; init; } = DefaultLab;
 
     /// <summary>The swarm executable that the nodes run.</summary>
     public required string Binary { get; init; }
@@ -46,4 +49,10 @@ public sealed record RunOptions
 
     /// <summary>Receives what a run has seen when it is cancelled.</summary>
     internal Action<RunReport>? Interrupted { get; init; }
+
+    internal string NewLabName()
+    {
+        var isFree = Keep && !Swarm.Lab.Lab.Names(Host).Contains(Lab);
+        return Lab != DefaultLab || isFree ? Lab : $"{Lab}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+    }
 }

@@ -16,7 +16,7 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
     private (TimeSpan From, string Reason)? _brokenLab;
     private TimeSpan _judged;
 
-    public Stalls Stalls => WithLabFailures(machine.Stalls(injector.Events));
+    public Stalls Stalls => WithLabFailures(machine.Stalls);
 
     private DateTimeOffset Zero => history.StartedAt;
 
@@ -100,7 +100,8 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
             Operations = [.. report.Operations.Concat(operations).OrderBy(operation => operation.Invoked)],
             Probes = [.. seen.Probes.Select(probe => ProbeFigures.Of(probe, end))],
             Tasks = seen.Tasks,
-            Untested = [.. report.Untested, .. Coverage.Untested(seen, report.Faults)],
+            Untested = [.. report.Untested, .. Coverage.Untested(seen, report.Faults), .. stack.LeftOut],
+            TestRuns = stack.Tests?.Runs(Zero) ?? [],
             LongestWriteGap = stack
                 .Stores.Select(store => WriteGap.Of(store.Operations(Zero), end).Length)
                 .Append(report.LongestWriteGap)
@@ -180,7 +181,7 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
             .. data.Values.Select(judged => WithOnset(judged, evidence.Faults)),
             .. stack.Stores.Select(store => Writes(store, seen, evidence.Faults, since)),
             .. seen.Probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)),
-            ContainerEnds.Check(seen, evidence.Faults),
+            ContainerEnds.Check(seen, evidence.Faults, stack.MayExit),
             seen.Services.Any(service => service.Data.Count > 0) ? new VolumesKept().Check(evidence) : null,
         ];
         return findings.OfType<Finding>();

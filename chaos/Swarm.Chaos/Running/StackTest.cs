@@ -1,7 +1,6 @@
 using Swarm.Chaos.OwnTests;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Recovering;
-using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Stores;
@@ -22,13 +21,14 @@ internal sealed class StackTest : IDisposable
     private readonly Queue<CommandSpec> _setup;
     private readonly List<ProbeRun> _probes;
     private readonly List<StoreWorkload> _stores = [];
+    private readonly List<string> _leftOut = [];
 
-    public StackTest(StackSpec spec, StackShell shell, RunOptions options)
+    public StackTest(StackSpec spec, StackShell shell, TestNetwork? tests, RunOptions options)
     {
         (_spec, Shell, _options, _time, _setup) = (spec, shell, options, shell.Cluster.Time, new Queue<CommandSpec>(spec.Setup));
         Journal = new TaskJournal(shell.Cluster, shell.Stack);
         Invariants = [.. spec.Invariants.Select(command => new Invariant(command, shell.RunAsync, _time))];
-        Tests = spec.Tests is null ? null : new TestRuns(spec.Tests, shell.RunOutsideAsync, options.Logs, _time);
+        Tests = tests is null ? null : new TestRuns(spec.Tests!, tests.RunAsync, tests.CountConnections, options.Logs, _time);
         _probes =
         [
             .. spec.Probes.Select(probe => new ProbeRun(
@@ -45,6 +45,8 @@ internal sealed class StackTest : IDisposable
     public TestRuns? Tests { get; }
     public IReadOnlyList<ProbeRun> Probes => _probes;
     public IReadOnlyList<StoreWorkload> Stores => _stores;
+    public IReadOnlyList<string> MayExit => _spec.MayExit;
+    public IEnumerable<string> LeftOut => _leftOut.Concat(_spec.LeftOut);
     public StackWatch Watch => Shell.Stack;
     public WriterWatch Writers => new(Shell, _stores);
 
@@ -54,21 +56,13 @@ internal sealed class StackTest : IDisposable
     {
         var failures = new StartFailures(Shell.Cluster, Watch);
         var start = _time.GetUtcNow();
-        try
+        if (await WaitAsync(failures, cancellation) is { Count: > 0 } problems)
         {
-            if (await WaitAsync(failures, cancellation) is { Count: > 0 } problems)
-            {
-                var waited = _time.GetUtcNow() - start;
-                string[] lines = [.. problems, .. await failures.DescribeAsync(cancellation)];
-                throw new RunException(
-                    $"the stack is not healthy after {waited.TotalSeconds:0} s, before any fault:\n  " + string.Join("\n  ", lines)
-                );
-            }
-        }
-        catch (RunException e) when (_options.Logs is { } logs)
-        {
-            var tasks = await Journal.FinishAsync(start, cancellation);
-            throw new RunException($"{e.Message}\n  logs: {ReportFiles.WriteLog(logs, Chronicle.Of(tasks))}", e);
+            var waited = _time.GetUtcNow() - start;
+            string[] lines = [.. problems, .. await failures.DescribeAsync(cancellation)];
+            throw new RunException(
+                $"the stack is not healthy after {waited.TotalSeconds:0} s, before any fault:\n  " + string.Join("\n  ", lines)
+            );
         }
 
         foreach (var invariant in Invariants)
@@ -157,36 +151,63 @@ internal sealed class StackTest : IDisposable
         _stores.AddRange(
             _spec.Stores.Skip(_stores.Count).Select(store => new StoreWorkload(store, [.. ClientPlace.All(store, Shell)], _time))
         );
-        var trials = await Task.WhenAll(_stores.Select(store => store.TryAsync(cancellation)));
-        var failing = await FailingAsync(cancellation);
-        List<string> problems = [.. trials.SelectMany(lines => lines), .. failing.Values];
-        if (Tests is null)
+        var before = await ProblemsAsync(cancellation);
+        if (Tests is null || (before.Count > 0 && !_spec.IsGuessed))
         {
-            return problems;
+            return [.. before.SelectMany(lines => lines)];
         }
 
-        if (!await Tests.TryAsync(isReady: problems.Count == 0, _options.Say, cancellation))
+        if (!await Tests.TryAsync(isReady: before.Count == 0, _options.Say, cancellation))
         {
-            return [.. problems, .. Tests.LastFailure];
+            return [.. before.SelectMany(lines => lines), .. Tests.LastFailure];
         }
 
-        // The tests show that the stack works, so a probe that was derived from its compose file asks the wrong question.
-        foreach (var (probe, problem) in await FailingAsync(cancellation))
+        var after = await ProblemsAsync(cancellation);
+        if (after.Count > 0 && !_spec.IsGuessed)
         {
-            _options.Say($"a recovery does not wait for {problem}");
+            throw new RunException($"the tests have broken another check, without any fault: {after.First().First()}");
+        }
+
+        // The tests show that the stack works, so a guess that fails asks the wrong question, or the tests delete its data.
+        var broken = _stores
+            .Where(store => before.Contains(store) || after.Contains(store))
+            .SelectMany(store => store.Spec.Members)
+            .ToList();
+        foreach (var store in _stores.FindAll(store => store.Spec.Members.Intersect(broken).Any()))
+        {
+            _stores.Remove(store);
+            Drop(store, store.Spec.Name, before.Contains(store) ? "it fails without a fault" : "the tests delete its data");
+        }
+
+        foreach (var probe in _probes.FindAll(after.Contains))
+        {
             _probes.Remove(probe);
-            probe.Dispose();
+            Drop(probe, probe.Spec.Name, "it fails without a fault");
         }
 
         return [];
+
+        void Drop(IDisposable check, string name, string reason)
+        {
+            _options.Say($"leaving out {after[check].Concat(before[check]).FirstOrDefault(name)}");
+            _leftOut.Add($"{name} ({reason})");
+            check.Dispose();
+        }
     }
 
-    private async Task<Dictionary<ProbeRun, string>> FailingAsync(CancellationToken cancellation)
+    /// <summary>Tries each workload and each probe once, and returns the problems of those that fail.</summary>
+    private async Task<ILookup<IDisposable, string>> ProblemsAsync(CancellationToken cancellation)
     {
-        var problems = await Task.WhenAll(_probes.Select(probe => probe.TryAsync(cancellation)));
-        return _probes
-            .Zip(problems)
-            .Where(pair => pair.Second is not null)
-            .ToDictionary(pair => pair.First, pair => $"{pair.First.Spec.Name}: {pair.Second}");
+        var trials = await Task.WhenAll(_stores.Select(store => store.TryAsync(cancellation)));
+        var answers = await Task.WhenAll(_probes.Select(probe => probe.TryAsync(cancellation)));
+        IEnumerable<(IDisposable Check, string Problem)> problems =
+        [
+            .. _stores.Zip(trials).SelectMany(trial => trial.Second, (trial, line) => ((IDisposable)trial.First, line)),
+            .. _probes
+                .Zip(answers)
+                .Where(one => one.Second is not null)
+                .Select(one => ((IDisposable)one.First, $"{one.First.Spec.Name}: {one.Second}")),
+        ];
+        return problems.ToLookup(one => one.Check, one => one.Problem);
     }
 }

@@ -43,10 +43,7 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
                 at is not null ? default
                 : stack is null ? map.Read("every", ReadSpan, Units.ASpan)
                 : map.Read("every", ReadSpan, Units.ASpan, DefaultPause),
-            For =
-                !fault.Lasts || (Takes(FaultOptions.Command) && !map.Has("undo")) ? default
-                : stack is null ? map.Read("for", ReadSpan, Units.ASpan)
-                : map.Read("for", ReadSpan, Units.ASpan, DefaultLength),
+            For = Length(map, fault),
             From = at is null ? map.Read("from", Units.Duration, Units.ADuration, TimeSpan.Zero) : default,
             Until =
                 at is null
@@ -117,6 +114,21 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
         return spec;
 
         bool Takes(FaultOptions option) => fault.Options.HasFlag(option);
+    }
+
+    private Span Length(YamlMap map, IFault fault)
+    {
+        if (fault is TaskEndFault)
+        {
+            return map.Read("for", ReadSpan, Units.ASpan, default);
+        }
+
+        if (!fault.Lasts || (fault.Options.HasFlag(FaultOptions.Command) && !map.Has("undo")))
+        {
+            return default;
+        }
+
+        return stack is null ? map.Read("for", ReadSpan, Units.ASpan) : map.Read("for", ReadSpan, Units.ASpan, DefaultLength);
     }
 
     private static double Ratio(YamlMap map, IFault fault)

@@ -107,7 +107,7 @@ public static class ScenarioReader
                 AtOnce = atOnce > 0 ? atOnce : null,
                 HasCycles = hasCycles,
                 Steady = map.Read("steady", Units.Positive, Units.APositive, Scenario.DefaultSteady),
-                FailsFast = map.Read<bool>("fail-fast", text => bool.TryParse(text, out var isOn) ? isOn : null, "true or false", false),
+                FailsFast = map.IsOn("fail-fast"),
             };
         }
 
@@ -169,12 +169,13 @@ public static class ScenarioReader
             .Select(fault =>
                 reader.Read(fault) is { IsAimed: false, Failover: null } spec
                 && RunningSpec.Kinds.Contains(spec.Kind)
+                && (spec.Kind == "pause" || spec.For.High == TimeSpan.Zero)
                 && TaskTarget.Parse(spec.Target) is not null
                     ? spec
                     : throw fault.Wrong(
                         "kind",
                         $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}"
-                            + " and without 'which' and 'failover'"
+                            + " and without 'which' and 'failover'. Only a pause takes 'for'"
                     )
             )
             .ToList();

@@ -35,18 +35,30 @@ public static class StackReader
             Probes = map.Has("probes") ? ProbeCatalog.ReadAll(map, calls) : [],
             Stores = stores.ConvertAll(store => store with { Count = stores.Count }),
             Invariants = [.. calls.Commands(map, "invariant"), .. calls.Commands(map, "invariants")],
+            Tests = map.MapOrNull("tests") is { } tests ? Tests(tests, calls) : null,
+            MayExit = calls.Services(map, "may-exit"),
+            LeftOut = map.TextsOrNull("not-tested") ?? [],
             Start = map.Read("start", Units.Duration, Units.ADuration, DefaultStart),
         };
-        if (spec.Probes.Count + spec.Stores.Count + spec.Invariants.Count == 0)
+        if (spec.Probes.Count + spec.Stores.Count + spec.Invariants.Count == 0 && spec.Tests is null)
         {
             throw map.Wrong(
                 "stack",
-                "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], 'workloads' or an 'invariant'"
+                "nothing to judge the stack by: add 'probes', such as [{ http: \"http://web/\" }], 'workloads', 'tests' or an 'invariant'"
             );
         }
 
         return spec;
     }
+
+    private static TestSpec Tests(YamlMap map, CallReader calls) =>
+        map.Ended(
+            new TestSpec(
+                calls.Line(map, "command") ?? throw map.Missing("command"),
+                map.IsOn("during"),
+                map.ReadOrNull("grace", Units.Duration, Units.ADuration)
+            )
+        );
 
     internal static CallReader Calls(Stack content, string folder) => new([.. content.Services.Select(service => service.Key)], folder);
 

@@ -34,6 +34,15 @@ public sealed record StackSpec
 
     internal TestSpec? Tests { get; init; }
 
+    /// <summary>The services that are meant to crash and restart when another one fails.</summary>
+    internal IReadOnlyList<string> MayExit { get; init; } = [];
+
+    /// <summary>What the scenario itself says that it does not test.</summary>
+    internal IReadOnlyList<string> LeftOut { get; init; } = [];
+
+    /// <summary>Indicates that nobody has read the probes and workloads, so that those which do not fit the stack are dropped.</summary>
+    internal bool IsGuessed { get; init; }
+
     /// <summary>The time that the application may take to become healthy before the first fault.</summary>
     public required TimeSpan Start { get; init; }
 }

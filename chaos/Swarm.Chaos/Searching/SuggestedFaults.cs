@@ -18,6 +18,7 @@ internal sealed partial class SuggestedFaults
         Lossy = 2,
         PowerOff = 1,
         NodeOff = 5,
+        CheckMargin = 3,
         Replacement = 20;
 
     /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
@@ -25,10 +26,11 @@ internal sealed partial class SuggestedFaults
         SentinelPatience = 30;
 
     /// <summary>The quick faults, then those that last, and in the end those that move tasks to the same node.</summary>
-    private static readonly string[] Order = ["lost-answer", "update", "kill", "refuse", "slow", "pause", "power-cut", "isolate"];
+    private static readonly string[] Order = ["lost-answer", "update", "kill", "refuse", "slow", "pause", "cut", "power-cut", "isolate"];
 
     private readonly List<string> _first = [];
     private readonly List<(string Kind, string Text)> _rest = [];
+    private readonly List<string> _leftOut = [];
 
     /// <param name="canCutPower">Whether the run has root, which power cuts and pauses of containers need.</param>
     public SuggestedFaults(IReadOnlyList<StackPart> parts, bool canCutPower)
@@ -40,6 +42,9 @@ internal sealed partial class SuggestedFaults
             AddStore(store, Election + (sentinel is not null && store.Client == "redis" ? Patience(sentinel) : 0), canCutPower);
         }
 
+        _leftOut.AddRange(
+            parts.Where(part => part.HasData).Skip(MaxParts).Select(store => $"the loss of a node of {store.Names} (too many stores)")
+        );
         foreach (var part in parts.Where(part => part != sentinel))
         {
             if (part.MayBeUnrelated)
@@ -51,6 +56,14 @@ internal sealed partial class SuggestedFaults
                 AddDependency(part, canCutPower);
             }
 
+            AddLongOutage(
+                part,
+                [
+                    .. parts
+                        .Where(other => other != part && other != sentinel && other.Program?.IsStore != true)
+                        .SelectMany(other => other.Members),
+                ]
+            );
             part.Members.ToList().ForEach(member => Add("update", $"service {member.Name}"));
         }
 
@@ -77,6 +90,9 @@ internal sealed partial class SuggestedFaults
 
     public IReadOnlyList<string> Lines => [.. _first, .. _rest.OrderBy(line => Array.IndexOf(Order, line.Kind)).Select(line => line.Text)];
 
+    /// <summary>The faults that belong here but are missing, each with the reason.</summary>
+    public IReadOnlyList<string> LeftOut => _leftOut;
+
     /// <summary>The time that the stack needs to be ready for a fault, or <c>null</c> for the default.</summary>
     public int? Steady { get; }
 
@@ -102,6 +118,7 @@ internal sealed partial class SuggestedFaults
         if (!canCutPower)
         {
             _first.Add("# As root, replace that kill by a power-cut, which loses what was not synced.");
+            _leftOut.Add($"a power cut of {store.Names} (it needs root)");
         }
         else if (store.IsSingle)
         {
@@ -162,6 +179,7 @@ internal sealed partial class SuggestedFaults
         if (!canPause)
         {
             _rest.Add(("pause", $"# As root, also pause {part.Names}, which finds calls without a timeout."));
+            _leftOut.Add($"a pause of {part.Names} (it needs root)");
         }
         else if (part.HasData)
         {
@@ -179,6 +197,22 @@ internal sealed partial class SuggestedFaults
         {
             Add("pause", $"service {part.Names}");
         }
+    }
+
+    /// <summary>Keeps a dependency away for longer than the health checks of its callers may fail.</summary>
+    private void AddLongOutage(StackPart part, IReadOnlyList<PartMember> others)
+    {
+        var callers = others.Where(other => other.Patience(hangs: false) > TimeSpan.Zero).ToList();
+        if (callers.Count == 0 || !(part.HasData || part.Members[0].IsCalled))
+        {
+            return;
+        }
+
+        // Members that are all killed may rightly lose what they have in memory.
+        var isCut = part is { HasData: true, IsSingle: false };
+        var length = (int)Math.Ceiling(callers.Max(caller => caller.Patience(hangs: isCut)).TotalSeconds) + CheckMargin;
+        var peers = isCut ? $", to: \"{string.Join(", ", callers.Select(caller => caller.Name))}\"" : "";
+        Add(isCut ? "cut" : "kill", $"service {part.Names}", length, peers);
     }
 
     private void Add(string kind, string target, int length = 0, string more = "") => _rest.Add((kind, Line(kind, target, length, more)));

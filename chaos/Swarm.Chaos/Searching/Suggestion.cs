@@ -66,14 +66,15 @@ public static partial class Suggestion
             lines.Add($"steady: {steady}s   # the time in which the sentinels find the replicas");
         }
 
-        if (!options.HasTests)
+        if (faults.LeftOut.Count > 0)
         {
-            lines.Add("fail-fast: true   # no fault follows the first violation");
-            lines.AddRange(Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads).DefaultIfEmpty(AnyWorkload)));
+            lines.Add($"not-tested: {OneOrList(faults.LeftOut)}   # the verdict names these");
         }
 
+        lines.Add("fail-fast: true   # no fault follows the first violation");
+        lines.AddRange(Section("workloads", parts.Where(part => part.HasData).SelectMany(Workloads).DefaultIfEmpty(AnyWorkload)));
         string[] update = options.UpdateTo.Count == 0 ? [] : [$"- {{ kind: update, stack: {OneOrList(options.UpdateTo)} }}"];
-        lines.AddRange([.. Probes(parts, options.HasTests), .. Section("cycles", [.. update, .. faults.Lines])]);
+        lines.AddRange([.. Probes(parts), .. Section("cycles", [.. update, .. faults.Lines])]);
         return string.Join('\n', lines) + '\n';
     }
 
@@ -126,12 +127,11 @@ public static partial class Suggestion
         }
     }
 
-    /// <param name="hasTests">Whether the probes only show the recovery, so that they have no limits.</param>
-    private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts, bool hasTests)
+    private static IEnumerable<string> Probes(IReadOnlyList<StackPart> parts)
     {
-        var limits = hasTests ? "" : ", <<: *limits";
+        const string limits = ", <<: *limits";
         var questions = parts
-            .Where(part => part.Client is null || part.IsSingle || hasTests)
+            .Where(part => part.Client is null || part.IsSingle)
             .Select(part => (part.Names, Text: Question(part)))
             .ToList();
         var lines = questions.ConvertAll(question =>
@@ -217,7 +217,4 @@ internal sealed record SuggestionOptions(
 {
     /// <summary>The compose files of another version, or none.</summary>
     public IReadOnlyList<string> UpdateTo { get; init; } = [];
-
-    /// <summary>Whether a team's tests judge the stack. They may empty its stores, so it gets no workloads.</summary>
-    public bool HasTests { get; init; }
 }

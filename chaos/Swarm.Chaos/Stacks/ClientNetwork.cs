@@ -24,6 +24,8 @@ public sealed class ClientNetwork(int pid, string outside, IPAddress node) : IDi
 
     public NetworkNamespace Namespace => _inside;
 
+    internal IPAddress Node => node;
+
     /// <summary>Connects to the first address of a name that accepts.</summary>
     /// <exception cref="IOException">The name has no address.</exception>
     /// <exception cref="SocketException">No address accepts.</exception>

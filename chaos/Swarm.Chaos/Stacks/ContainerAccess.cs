@@ -32,11 +32,7 @@ public sealed class ContainerAccess(ClusterAccess cluster, StackWatch stack, Sta
             : throw new IOException("the container has ended");
 
     /// <summary>Returns the addresses that lead to a service: its virtual ones and those of its tasks.</summary>
-    public IReadOnlyList<string> AddressesOf(string service) =>
-        [
-            .. stack.VirtualAddresses.GetValueOrDefault(service) ?? [],
-            .. stack.Tasks.Where(t => t.Service == service).SelectMany(t => t.Addresses).Distinct(),
-        ];
+    public IReadOnlyList<string> AddressesOf(string service) => [.. stack.AddressesOf(service)];
 
     /// <summary>Returns how often the container has had to wait for its limit of processor time.</summary>
     internal async Task<long> ThrottledAsync(CancellationToken cancellation)

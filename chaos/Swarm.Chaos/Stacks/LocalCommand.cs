@@ -12,7 +12,7 @@ namespace Swarm.Chaos.Stacks;
 /// </summary>
 internal static class LocalCommand
 {
-    private const string ResolverFile = "/etc/resolv.conf";
+    public const string ResolverFile = "/etc/resolv.conf";
 
     /// <param name="network"><c>null</c> for this machine's own network.</param>
     /// <returns>The exit status, and the standard output followed by the standard error.</returns>
@@ -44,8 +44,14 @@ internal static class LocalCommand
     }
 
     /// <summary>Starts a program whose three standard streams are pipes.</summary>
+    /// <param name="resolver">Further lines for its /etc/resolv.conf.</param>
     /// <exception cref="IOException">The program does not start.</exception>
-    public static Process Start(ClientNetwork? network, CommandSpec command, IReadOnlyDictionary<string, string> variables)
+    public static Process Start(
+        ClientNetwork? network,
+        CommandSpec command,
+        IReadOnlyDictionary<string, string> variables,
+        string resolver = ""
+    )
     {
         var info = new ProcessStartInfo(ProgramOf(command.Arguments[0], command.Folder), command.Arguments.Skip(1))
         {
@@ -59,7 +65,7 @@ internal static class LocalCommand
             info.Environment[name] = value;
         }
 
-        return network is null ? Start(info) : StartInside(network, info);
+        return network is null ? Start(info) : StartInside(network, info, resolver);
     }
 
     /// <summary>Reads a whole stream and keeps its end, where a program says why it failed.</summary>
@@ -81,13 +87,13 @@ internal static class LocalCommand
     }
 
     /// <summary>A child process inherits the namespaces of the thread that starts it. The thread ends afterwards.</summary>
-    private static Process StartInside(ClientNetwork network, ProcessStartInfo info)
+    private static Process StartInside(ClientNetwork network, ProcessStartInfo info, string lines)
     {
         info.Environment[LabNamespaces.Variable] = $"{Environment.ProcessId}";
         var resolver = Path.GetTempFileName();
         try
         {
-            File.WriteAllText(resolver, "nameserver 127.0.0.11\noptions ndots:0\n");
+            File.WriteAllText(resolver, "nameserver 127.0.0.11\noptions ndots:0\n" + lines);
             return network.Namespace.Run(() =>
             {
                 // Unmounts must still arrive, or the program would keep the disk of a node busy after a power cut.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
@@ -20,6 +19,12 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     /// <summary>The labels that the nodes get first.</summary>
     internal IReadOnlyList<PlacedNode> Nodes { get; init; } = [];
 
+    /// <summary>The number of client containers. Tests have their own, so that their connections can be told from those of the probes.</summary>
+    internal int Clients { get; init; } = 1;
+
+    /// <summary>The network of each client container, once the stack is deployed.</summary>
+    internal IReadOnlyList<ClientNetwork> Networks { get; private set; } = [];
+
     /// <summary>Creates the networks, the client and the services, in this order. Does not wait for the services.</summary>
     /// <exception cref="RunException">The cluster refuses the stack, or the client does not start.</exception>
     public async Task<(StackWatch Watch, ClientNetwork Network)> DeployAsync(CancellationToken cancellation)
@@ -34,8 +39,8 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             }
 
             await DeployAsync(manager, stack with { Services = [], Networks = [.. stack.Networks.Select(Provided)] }, say, cancellation);
-            var network = await PlaceClientAsync(manager, cancellation);
-            return (new StackWatch(cluster, await DeployAsync(manager, stack, say, cancellation)), network);
+            Networks = await PlaceClientAsync(manager, cancellation);
+            return (new StackWatch(cluster, await DeployAsync(manager, stack, say, cancellation)), Networks[0]);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException or TimeoutException)
         {
@@ -75,13 +80,14 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     /// Starts a sleeping container on the client's node, and closes this node for all other tasks. It is a service, because
     /// only services may use networks that are not attachable.
     /// </summary>
-    private async Task<ClientNetwork> PlaceClientAsync(EngineClient manager, CancellationToken cancellation)
+    private async Task<List<ClientNetwork>> PlaceClientAsync(EngineClient manager, CancellationToken cancellation)
     {
         var networks = stack.Networks.Where(n => n.Request is null or { Driver: null or "" or "overlay" });
         var created = await manager.CreateServiceAsync(
             new ServiceSpec
             {
                 Name = ClientName,
+                Mode = new() { Replicated = new() { Replicas = (ulong)Clients } },
                 TaskTemplate = new TaskSpec
                 {
                     ContainerSpec = new ContainerSpec
@@ -97,25 +103,22 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             },
             cancellation
         );
-        var task = await RunningAsync(manager, created.ID, cancellation);
+        var tasks = await RunningAsync(manager, created.ID, cancellation);
         await new Membership(cluster).SetAvailabilityAsync(client, "pause", cancellation);
-        var container = await cluster
-            .Client(client)
-            .JsonAsync(HttpMethod.Get, $"/containers/{task.Status!.ContainerStatus!.ContainerID}/json", cancellation);
-        return new ClientNetwork(
-            container.GetProperty("State").GetProperty("Pid").GetInt32(),
+        return tasks.ConvertAll(task => new ClientNetwork(
+            (int)task.Status!.ContainerStatus!.PID!,
             cluster.Lab.OutsideNamespace,
             cluster.Lab.Address(client)
-        );
+        ));
     }
 
-    private async Task<TaskInspect> RunningAsync(EngineClient manager, string service, CancellationToken cancellation)
+    private async Task<List<TaskInspect>> RunningAsync(EngineClient manager, string service, CancellationToken cancellation)
     {
         var start = cluster.Time.GetTimestamp();
         while (true)
         {
             var tasks = await manager.TasksAsync(cancellation, new KeyValuePair<string, string>("service", service));
-            if (tasks.FirstOrDefault(t => t.Status?.State == "running") is { } running)
+            if (tasks.Where(t => t.Status?.State == "running").ToList() is var running && running.Count == Clients)
             {
                 return running;
             }
@@ -123,12 +126,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
             if (cluster.Time.GetElapsedTime(start) > ClientLimit)
             {
                 var states = string.Join(", ", tasks.Select(t => $"{t.Status?.State} {t.Status?.Err}".Trim()));
-                throw new RunException(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"the probing client did not start in {ClientLimit.TotalSeconds} s: {states}"
-                    )
-                );
+                throw new RunException($"the probing client did not start in {ClientLimit.TotalSeconds} s: {states}");
             }
 
             await Task.Delay(PollInterval, cluster.Time, cancellation);

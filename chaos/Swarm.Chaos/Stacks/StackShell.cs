@@ -8,13 +8,12 @@ namespace Swarm.Chaos.Stacks;
 /// <param name="folder">The directory that commands on this machine share during the run.</param>
 internal sealed class StackShell(ClusterAccess cluster, StackWatch stack, ClientNetwork network, string folder, long seed)
 {
-    private const int MaxTestOutput = 1 << 20;
-
     private readonly ConcurrentDictionary<CommandSpec, int> _turns = new();
 
     public ClusterAccess Cluster => cluster;
     public StackWatch Stack => stack;
     public ClientNetwork Network => network;
+    public string Folder => folder;
 
     /// <summary>Returns the variables of a program on this machine.</summary>
     public Dictionary<string, string> Variables() =>
@@ -42,26 +41,6 @@ internal sealed class StackShell(ClusterAccess cluster, StackWatch stack, Client
 
         var task = tasks[_turns.AddOrUpdate(command, 0, (_, turn) => turn + 1) % tasks.Count];
         return cluster.Client(task.Node).ExecAsync(task.Container, command.Arguments, cancellation);
-    }
-
-    /// <summary>Runs a command in this machine's own network. If it is killed, its output so far is returned, too.</summary>
-    public async Task<(int Status, string Output)> RunOutsideAsync(CommandSpec command, CancellationToken kill)
-    {
-        // A pipe would stay open as long as any process that the command leaves behind.
-        var file = Path.Combine(folder, ".output");
-        string[] redirected = ["/bin/sh", "-c", """exec >"$1" 2>&1; shift; exec "$@" """, "sh", file, .. command.Arguments];
-        using var process = LocalCommand.Start(null, command with { Arguments = redirected }, Variables());
-        process.StandardInput.Close();
-        await using (kill.Register(() => process.Kill(entireProcessTree: true)))
-        {
-            await process.WaitForExitAsync(CancellationToken.None);
-        }
-
-        using var output = new StreamReader(
-            file,
-            new FileStreamOptions { Mode = FileMode.OpenOrCreate, Options = FileOptions.DeleteOnClose }
-        );
-        return (process.ExitCode, await LocalCommand.ReadAsync(output, MaxTestOutput, CancellationToken.None));
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>

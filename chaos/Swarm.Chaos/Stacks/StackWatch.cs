@@ -19,6 +19,9 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     /// <summary>The time limit for one manager. A healthy one responds in milliseconds.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
     private readonly ConcurrentDictionary<string, string> _nodes = new(StringComparer.Ordinal);
+
+    /// <summary>The service that had each address last. A task that is being stopped still uses it.</summary>
+    private readonly ConcurrentDictionary<string, string> _owners = new(StringComparer.Ordinal);
     private volatile IReadOnlyList<StackTask> _tasks = [];
     private volatile IReadOnlyDictionary<string, StackService> _services = services;
     private volatile string? _responsive;
@@ -107,7 +110,9 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
                     }
                 }
 
-                _tasks = [.. found.Select(Describe).OrderBy(t => t.Service, StringComparer.Ordinal).ThenBy(t => t.Slot)];
+                List<StackTask> tasks = [.. found.Select(Describe).OrderBy(t => t.Service, StringComparer.Ordinal).ThenBy(t => t.Slot)];
+                tasks.ForEach(task => task.Addresses.ToList().ForEach(address => _owners[address] = task.Service));
+                _tasks = tasks;
                 _responsive = manager;
                 return true;
             }
@@ -125,6 +130,14 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
 
     /// <summary>The services by their IDs.</summary>
     internal IReadOnlyDictionary<string, StackService> Expected => _services;
+
+    /// <inheritdoc cref="ContainerAccess.AddressesOf"/>
+    internal IEnumerable<string> AddressesOf(string service) =>
+        _owners
+            .Where(owner => owner.Value == service)
+            .Select(owner => owner.Key)
+            .Union(VirtualAddresses.GetValueOrDefault(service) ?? [])
+            .Order(StringComparer.Ordinal);
 
     internal string IdOf(string service) => _services.First(one => one.Value.Name == service).Key;
 

@@ -23,11 +23,14 @@ public static class ReadyMadeClients
     /// <summary>The option -I keeps files in the scenario's folder from hiding modules of Python.</summary>
     internal static CommandSpec Command(string store, string folder) => new([Python, "-I", "-c", Source(store)], null, folder);
 
+    internal static bool IsSupported(StoreSpec workload) =>
+        workload.Program?.Arguments[0] != Python
+        || (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, Python)));
+
     /// <exception cref="MissingSupportException">The workload needs Python, which is not installed.</exception>
     internal static void RequireSupport(StoreSpec workload)
     {
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
-        if (workload.Program?.Arguments[0] == Python && !folders.Any(folder => File.Exists(Path.Combine(folder, Python))))
+        if (!IsSupported(workload))
         {
             throw new MissingSupportException($"the client of '{workload.Name}' needs Python 3.9 or later: install {Python}");
         }

@@ -124,6 +124,8 @@ internal sealed class YamlMap(ComposeMap map)
     /// <summary>Reads a key that is absent or has one word as its value, such as `duplicates: allow`.</summary>
     public bool Says(string key, string word) => Read<bool>(key, text => text == word ? true : null, $"'{word}'", otherwise: false);
 
+    public bool IsOn(string key) => Read<bool>(key, text => bool.TryParse(text, out var isOn) ? isOn : null, "true or false", false);
+
     public int Number(string key, int least, int most) =>
         Read(key, text => ParseInt(text, least, most), $"a number from {least} to {most}");
 

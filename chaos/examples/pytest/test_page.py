@@ -1,4 +1,4 @@
-"""An ordinary test, and one that asks for a fault."""
+"""An ordinary test, and two that ask for a fault."""
 import contextlib
 import os
 import subprocess
@@ -12,7 +12,7 @@ def fault(*words: str) -> Iterator[None]:
     with subprocess.Popen(["swarm", "chaos", "fault", *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as command:
         assert command.stdout and command.stdout.readline(), "the fault did not begin"
         yield
-    assert command.returncode == 0, "the fault did not end"
+    assert command.returncode == 0, "the fault has lapsed, or did not end"
 
 
 def page() -> str:
@@ -28,3 +28,8 @@ def test_page_appears_while_ads_is_cut_off() -> None:
     with fault("cut", "ads", "to=web"):
         assert page() == "page"
     assert page() == "page offer"
+
+
+def test_page_appears_while_ads_is_down() -> None:
+    with fault("stop", "ads"):
+        assert page() == "page"

@@ -6,6 +6,7 @@ using Swarm.Engine.Containers;
 using Swarm.Engine.Images;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
+using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using ContainerCreateRequest = Swarm.Engine.Containers.Wire.ContainerCreateRequest;
@@ -23,7 +24,8 @@ internal sealed class ContainerExecutor(
     TaskFiles files,
     ProjectFiles projects,
     MountSurvey survey,
-    NodeDescription description
+    NodeDescription description,
+    TimeProvider time
 ) : ITaskExecutor
 {
     /// <summary>More lines than a status shows, because some may be empty.</summary>
@@ -109,6 +111,9 @@ internal sealed class ContainerExecutor(
     {
         var container = Find(task.Id)
             ?? throw new TaskFailedException($"container of task {task.Id} not found: it was removed after it had been prepared");
+        string[] keys = [task.ServiceId, TaskHold.KeyOf(task.ServiceId, task.Slot, description.Hostname)];
+        var waiter = (description.Hostname, container.Id);
+        await TaskHold.WaitAsync(keys, HoldStage.Start, waiter, isOver: () => container.State.IsRunning, time, cancellation);
         try
         {
             foreach (var name in task.ExclusiveVolumes)
@@ -124,6 +129,7 @@ internal sealed class ContainerExecutor(
             taskImages.NoteUse(container.Record.ImageId);
             projects.Start(task, container.Record);
             await engine.Lifecycle.StartAsync(container, cancellation);
+            await TaskHold.WaitAsync(keys, HoldStage.Report, waiter, isOver: () => !container.State.IsRunning, time, cancellation);
             return StatusOf(container);
         }
         catch (EngineException e)

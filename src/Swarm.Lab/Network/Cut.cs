@@ -11,6 +11,9 @@ public sealed record Cut(string From, string To, CutPath Path = CutPath.All)
     /// <summary>Exceeds a full mesh of the largest possible lab, so a longer list is a mistake.</summary>
     public const int MaxEdges = 65536;
 
+    /// <summary>Stands for the lab's published ports, and drops no packet itself. No node can have this name.</summary>
+    internal const string Outside = Fabric.BridgeName;
+
     private const string Usage = "use 'm1->m2' to drop packets from m1 to m2";
 
     /// <summary>Parses links such as `m1->m2 m2>m3`, separated by spaces or commas.</summary>
@@ -46,10 +49,12 @@ public sealed record Cut(string From, string To, CutPath Path = CutPath.All)
             );
         }
 
-        var cuts = edges.Select(e => new Cut(lab.Node(e.From).Name, lab.Node(e.To).Name, path)).Distinct().ToList();
+        var cuts = edges.Select(e => new Cut(Known(e.From), Known(e.To), path)).Distinct().ToList();
         return cuts.FirstOrDefault(c => c.From == c.To) is { } self
             ? throw new LabException($"cannot cut {self.From} off from itself: {Usage}")
             : cuts;
+
+        string Known(string name) => name == Outside ? name : lab.Node(name).Name;
     }
 
     public override string ToString() => $"{From}->{To}" + (Path == CutPath.All ? "" : $" ({Path.ToString().ToLowerInvariant()} path)");

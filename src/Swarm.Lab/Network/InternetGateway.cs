@@ -20,7 +20,7 @@ internal sealed class InternetGateway(LabHost host, string lab)
     /// The gateway's network, in which it takes fixed addresses. No lab has this index, so without a route, a request for a name fails
     /// at once.
     /// </summary>
-    private const string Network = "10.77.255.0/24";
+    public const string Network = "10.77.255.0/24";
 
     private static readonly IPAddress Address = IPAddress.Parse("10.77.255.2");
 
@@ -34,15 +34,18 @@ internal sealed class InternetGateway(LabHost host, string lab)
 
     public bool IsRunning => ProcFs.WithArguments(Arguments).Any();
 
+    /// <summary>Returns the path of the program, or null if it is not installed.</summary>
+    public static string? Find() =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(':', StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => Path.Combine(folder, Program))
+            .FirstOrDefault(File.Exists);
+
     /// <summary>Returns the path of the program.</summary>
     /// <exception cref="MissingSupportException">This machine lacks the program or TAP interfaces.</exception>
     public static string Require()
     {
-        var path = (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(':', StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => Path.Combine(folder, Program))
-            .FirstOrDefault(File.Exists);
-        if (path is null)
+        if (Find() is not { } path)
         {
             throw new MissingSupportException($"a lab needs the program {Program} to reach the internet: install the package {Program}");
         }

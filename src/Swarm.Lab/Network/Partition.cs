@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using System.Text;
 using Swarm.Lab.State;
 
@@ -113,6 +114,8 @@ public static class Partition
             };
 
         StringBuilder AppendSources(IEnumerable<string> names) =>
-            rules.Append("    ip saddr { ").AppendJoin(", ", names.Select(name => AddressPlan.Node(lab, lab.Node(name)))).Append(" }");
+            rules.Append("    ip saddr { ").AppendJoin(", ", names.Select(AddressOf)).Append(" }");
+
+        IPAddress AddressOf(string name) => name == Cut.Outside ? AddressPlan.Fabric(lab.Index) : AddressPlan.Node(lab, lab.Node(name));
     }
 }

@@ -17,13 +17,9 @@ public sealed class PortForwarder(LabHost host, string lab, PublishedPort port)
     /// <summary>Maximum number of connections. Other clients wait in the listener's queue.</summary>
     private const int MaxConnections = 4096;
 
-    /// <summary>Time within which a node must accept a connection. Allows for one lost packet.</summary>
+    /// <summary>Time within which a node must accept a connection if another one can be tried. Allows for one lost packet.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>Seconds of silence and number of unanswered probes after which a node is considered dead (tcp(7)).</summary>
-    private const int KeepAliveSeconds = 5,
-        KeepAliveProbes = 3;
 
     private readonly LabStore _store = new(host);
     private readonly SemaphoreSlim _free = new(MaxConnections);
@@ -83,14 +79,14 @@ public sealed class PortForwarder(LabHost host, string lab, PublishedPort port)
     private async Task<Socket> ConnectAsync(CancellationToken cancellation)
     {
         var record = _store.Get(lab);
-        foreach (var name in Order(record.Nodes.Select(n => (n.Name, new NodeMachine(host, record, n).Condition)), _last))
+        var nodes = Order(record.Nodes.Select(n => (n.Name, new NodeMachine(host, record, n).Condition)), _last).ToList();
+        var reached = nodes.FindAll(name => !Partition.Unheard(record, name).Contains(Cut.Outside));
+        nodes = reached.Count > 0 ? reached : nodes;
+        foreach (var name in nodes)
         {
+            // Once it is connected, silence stays silence: only the client may give a connection up.
             var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
-            using var limit = new CancellationTokenSource(ConnectTimeout, host.Time);
+            using var limit = new CancellationTokenSource(name == nodes[^1] ? Timeout.InfiniteTimeSpan : ConnectTimeout, host.Time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
             try
             {

@@ -71,6 +71,10 @@ public sealed record LabRecord
     [JsonInclude]
     internal long? TinyThresholds { get; init; }
 
+    /// <summary>The process with which the lab ends, or null if it stays until it is taken down.</summary>
+    [JsonInclude]
+    internal ProcessIdentity? Owner { get; init; }
+
     /// <summary>Images that `lab load` put on the nodes: their names, and paths of archives.</summary>
     public ImmutableArray<string> Images { get; init; } = [];
 

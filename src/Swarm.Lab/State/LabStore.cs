@@ -25,13 +25,13 @@ public sealed class LabStore(LabHost host)
                     .Order(StringComparer.Ordinal),
             ];
 
-    /// <summary>The lab that was created or selected last, or null if there is none.</summary>
+    /// <summary>The lab that was created or selected last, or null if there is none. Those of a process come after all others.</summary>
     public string? Current
     {
         get
         {
             var labs = Names().Select(Find).OfType<LabRecord>().ToList();
-            return (labs.Find(lab => lab.Name == Selected) ?? labs.MaxBy(lab => lab.Created))?.Name;
+            return (labs.Find(lab => lab.Name == Selected) ?? labs.MaxBy(lab => (lab.Owner is null, lab.Created)))?.Name;
         }
     }
 

@@ -244,6 +244,13 @@ public sealed class ProbeAnsweredTests
         Assert.Equal(Verdict.Unknown, Check(Samples(5, 10), [], replicas: 1, probe: Web with { Unset = ~ProbeLimit.None }).Verdict);
 
     [Fact]
+    public void Failures_outside_all_faults_do_not_hold_without_limits()
+    {
+        var finding = Check(Samples(2, 3), [], replicas: 1, probe: Web with { Unset = ~ProbeLimit.None, ExcusesForced = true });
+        Assert.Equal((Verdict.Unknown, "10 of 100 failed outside all faults"), (finding.Verdict, finding.Summary));
+    }
+
+    [Fact]
     public void Outage_after_a_failure_of_the_lab_is_unknown()
     {
         var broken = new Stalls([]).WithBrokenLab(Seconds(4.95), Seconds(10), "w1 did not start");

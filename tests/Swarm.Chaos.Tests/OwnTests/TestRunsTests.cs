@@ -48,6 +48,14 @@ public sealed class TestRunsTests
         Assert.Equal((verdict, "0 of 1 passed"), (finding.Verdict, finding.Summary));
     }
 
+    [Fact]
+    public async Task Tests_that_pass_without_a_connection_prove_nothing()
+    {
+        var tests = Tests(".", connections: 0);
+        var after = await _time.DriveAsync(() => tests.AfterAsync("fault 1", _time.Start, default, default, CancellationToken.None));
+        Assert.Equal(Verdict.Unknown, after.Finding.Verdict);
+    }
+
     [Theory]
     [InlineData("x", "before any fault, the tests fail")]
     [InlineData("x.", "they must be repeatable")]
@@ -65,10 +73,16 @@ public sealed class TestRunsTests
     }
 
     /// <param name="results">A letter for each run, which takes a second: x fails. They repeat.</param>
-    private TestRuns Tests(string results, bool countsDuring = false, TimeSpan? grace = null)
+    private TestRuns Tests(string results, bool countsDuring = false, TimeSpan? grace = null, int connections = 1)
     {
         var runs = 0;
-        return new TestRuns(new TestSpec(new CommandSpec(["tests"], null, "/"), countsDuring, grace), RunAsync, null, _time);
+        return new TestRuns(
+            new TestSpec(new CommandSpec(["tests"], null, "/"), countsDuring, grace),
+            RunAsync,
+            () => runs * connections,
+            null,
+            _time
+        );
 
         async Task<(int, string)> RunAsync(CommandSpec command, CancellationToken cancellation)
         {

@@ -21,4 +21,30 @@ public sealed class ProbeRunTests
         await running;
         Assert.Equal("exit status 1: 1 failed", Assert.Single(probe.Answered(time.Start, time.Start)).Error);
     }
+
+    [Theory]
+    [InlineData("expect: x", 1)]
+    [InlineData("errors: 0%", 4)]
+    [InlineData("longest-gap: 1s", 9)]
+    public async Task Probe_keeps_its_rate_only_if_it_has_a_limit_that_needs_that(string keys, int requests)
+    {
+        var (time, asked) = (new FakeTimeProvider(), 0);
+        var map = YamlMap.Parse("probe", new StringReader(keys));
+        var spec = ProbeLimits.ForCycles(ProbeLimits.Request.Read(map, "slow"), map);
+        using var probe = new ProbeRun(spec, new CommandQuestion(HangAsync, spec), time);
+        using var stop = new CancellationTokenSource(TimeSpan.FromMilliseconds(440), time);
+        await time.DriveAsync(async () =>
+        {
+            await probe.RunAsync(stop.Token, stop.Token);
+            return true;
+        });
+        Assert.InRange(asked, Math.Min(requests, 5), requests);
+
+        async Task<(int, string)> HangAsync(CommandSpec command, CancellationToken cancellation)
+        {
+            asked++;
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
+            return (0, "");
+        }
+    }
 }

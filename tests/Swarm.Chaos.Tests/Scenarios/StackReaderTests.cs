@@ -42,7 +42,7 @@ public sealed class StackReaderTests : IDisposable
         Assert.Equal((0.005, 2, 0.3, 0.05), (web.Errors, web.LongestGap.TotalSeconds, web.P99.TotalSeconds, web.Every.TotalSeconds));
         Assert.Equal("db", stack.Probes[1].Host);
         Assert.Equal(_folder.FullName, stack.Invariant!.Folder);
-        Assert.IsType<TaskKillFault>(FaultCatalog.Of(scenario.Faults[0]));
+        Assert.IsType<TaskEndFault>(FaultCatalog.Of(scenario.Faults[0]));
         Assert.IsType<KillFault>(FaultCatalog.Of(scenario.Faults[2]));
         Assert.Equal(TimeSpan.FromMilliseconds(200), scenario.Faults[1].By.High);
         Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, 1));

@@ -26,6 +26,36 @@ public sealed class SuggestionTests
         Assert.DoesNotContain(folder.Read(folder.Suggest(canCutPower: false)).Faults, one => one.Kind == "power-cut");
     }
 
+    [Theory]
+    [InlineData("healthcheck: { test: x, interval: 2s }", "b: { image: redis }", "kill, target: \"service b\", for: 9s")]
+    [InlineData("healthcheck: { interval: 4s }", "b: { image: postgres }", "kill, target: \"service b\", for: 11s")]
+    [InlineData("", "b1: { image: etcd }, b2: { image: etcd }", "cut, target: \"service b1, b2\", to: \"web\", for: 9s")]
+    public void One_fault_of_a_dependency_outlasts_the_health_check_of_its_caller(string own, string dependency, string fault)
+    {
+        using var folder = new StackFolder($"services: {{ {dependency}, web: {{ image: web, {own} }} }}");
+        var check = new Api.Wire.HealthConfig
+        {
+            Test = ["CMD", "x"],
+            Interval = 2_000_000_000,
+            Timeout = 1_000_000_000,
+        };
+        var text = folder.Suggest(
+            new() { ["web"] = new ImageFacts([], []) { Healthcheck = check with { Retries = own.Contains("test") ? 0 : 2 } } }
+        );
+        Assert.Contains(fault, text, StringComparison.Ordinal);
+        Assert.NotEmpty(folder.Read(text).Faults);
+    }
+
+    [Fact]
+    public void Scenario_names_the_faults_that_need_root()
+    {
+        using var folder = new StackFolder("services: { db: { image: postgres }, web: { image: web } }");
+        Assert.Equal(
+            ["a power cut of db (it needs root)", "a pause of db (it needs root)", "a pause of web (it needs root)"],
+            folder.Read(folder.Suggest(canCutPower: false)).Stack!.LeftOut
+        );
+    }
+
     [Fact]
     public void Dependencies_hang_and_lose_answers_and_replicas_are_updated()
     {

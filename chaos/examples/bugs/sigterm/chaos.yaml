@@ -6,6 +6,6 @@ cluster: { managers: 1 }
 duration: 6s
 x-limits: &limits { errors: 0%, p99: 5s }
 probes:
-  - { http: "http://web/report", <<: *limits }
+  - { http: "http://web/report", every: 100ms, <<: *limits }
 faults:
   - { kind: update, target: service web, at: 3s }

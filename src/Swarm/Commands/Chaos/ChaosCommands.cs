@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
+using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Timeline;
@@ -45,7 +46,7 @@ internal static class ChaosCommands
         return cli.Local(flags.AddAllTo(new Command("run", "Run a scenario") { scenario, seed, seeds }), (parsed, cancellation) =>
             WithVerdictAsync(cli, () =>
                 flags
-                    .Read(parsed)
+                    .Read(parsed, RepeatCommand.OfRun(parsed.GetRequiredValue(scenario), flags.Repeated(parsed)))
                     .RunAsync(parsed.GetRequiredValue(scenario), Seeds(parsed.GetValue(seeds), parsed.GetValue(seed)), cancellation)
             )
         );

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using Swarm.Chaos;
-using Swarm.Chaos.Access;
 using Swarm.Chaos.OwnTests;
 using Swarm.Commands.Labs;
 using Swarm.Lab;
@@ -22,6 +21,10 @@ internal sealed class FaultCommand(Cli cli)
     /// <summary>The holder's last line after success. Its exit status is lost with its parent.</summary>
     private const string Ended = "ended";
 
+    /// <summary>The holder's first word. It says whether the fault does anything if it ends at once.</summary>
+    private const string Event = "event",
+        State = "state";
+
     private readonly LabContext _labs = new(cli, LabHost.Default(cli.Time));
     private readonly Argument<string> _kind = new("KIND") { Description = "Kind of the fault, such as pause, slow, kill or isolate" };
     private readonly Argument<string> _target = new("TARGET")
@@ -30,7 +33,7 @@ internal sealed class FaultCommand(Cli cli)
     };
     private readonly Argument<string[]> _keys = new("KEY=VALUE")
     {
-        Description = "Further keys of the fault, such as delay=200ms",
+        Description = "Further keys of the fault, such as delay=200ms or for=30s",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<bool> _holder = new("--holder") { Hidden = true };
@@ -39,7 +42,7 @@ internal sealed class FaultCommand(Cli cli)
     {
         var program = new TrailingCommand(
             _keys,
-            "Program to run. Without one, the fault is printed, and lasts until the input ends",
+            "Program to run. Without one, the fault is printed, and lasts for its duration or until the input ends",
             isRequired: false
         );
         var command = new Command("fault", "Apply a fault to a service of a running lab while a program runs")
@@ -54,20 +57,6 @@ internal sealed class FaultCommand(Cli cli)
         return cli.Local(command, (parsed, cancellation) =>
             parsed.GetValue(_holder) ? HoldAsync(parsed, cancellation) : RunAsync(parsed, program, cancellation)
         );
-    }
-
-    private static Dictionary<string, string> Pairs(IEnumerable<string> words)
-    {
-        var pairs = new Dictionary<string, string>();
-        foreach (var word in words)
-        {
-            if (word.Split('=', 2) is not [var key, var value] || !pairs.TryAdd(key, value))
-            {
-                throw new CommandException($"'{word}' must be a new KEY=VALUE: a program follows '--'", Cli.UsageError);
-            }
-        }
-
-        return pairs;
     }
 
     private static Process Start(ProcessStartInfo start)
@@ -88,11 +77,25 @@ internal sealed class FaultCommand(Cli cli)
             .WaitAsync(cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    private FaultRequest Request(ParseResult parsed, IEnumerable<string> keys)
+    {
+        try
+        {
+            return FaultRequest.Parse(parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_target), keys);
+        }
+        catch (RunException e)
+        {
+            throw new CommandException($"{e.Message}: a program follows '--'", Cli.UsageError);
+        }
+    }
+
     private async Task<int> RunAsync(ParseResult parsed, TrailingCommand trailing, CancellationToken cancellation)
     {
         var (keys, program) = trailing.Read(parsed);
+        var request = Request(parsed, keys);
+        var inputEnd = program.Length == 0 && request.Length is null ? InputEndAsync(cancellation) : null;
         string[] lab = parsed.GetValue(_labs.Name) is { } name ? [_labs.Name.Name, name] : [];
-        string[] fault = [parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_target), .. keys];
+        string[] fault = [request.Kind, request.Target, .. keys];
         using var holder = Start(
             new ProcessStartInfo("setsid", ["--fork", Environment.ProcessPath!, "chaos", "fault", _holder.Name, .. lab, .. fault])
             {
@@ -100,53 +103,79 @@ internal sealed class FaultCommand(Cli cli)
                 RedirectStandardOutput = true,
             }
         );
+        var began = await holder.StandardOutput.ReadLineAsync(CancellationToken.None);
+        var rest = holder.StandardOutput.ReadToEndAsync(CancellationToken.None);
         var status = Failed;
         try
         {
-            if (await holder.StandardOutput.ReadLineAsync(CancellationToken.None) is { } what)
+            cancellation.ThrowIfCancellationRequested();
+            if (began?.Split(' ', 2) is [var sort, var what])
             {
-                cancellation.ThrowIfCancellationRequested();
-                status = await RunProgramAsync(what, program, cancellation);
+                status = await LastAsync(what, isEvent: sort == Event, program, inputEnd, rest, cancellation);
             }
         }
         finally
         {
             holder.StandardInput.Close();
-            var rest = await holder.StandardOutput.ReadToEndAsync(CancellationToken.None);
-            status = rest.Split('\n').Contains(Ended) ? status : Failed;
+            status = (await rest).Split('\n').Contains(Ended) ? status : Failed;
         }
 
         return status;
     }
 
-    private async Task<int> RunProgramAsync(string what, string[] program, CancellationToken cancellation)
+    /// <summary>Waits for the program, or else for the end of the input, or else for the holder, which then has a duration.</summary>
+    private async Task<int> LastAsync(
+        string what,
+        bool isEvent,
+        string[] program,
+        Task? inputEnd,
+        Task held,
+        CancellationToken cancellation
+    )
     {
-        if (program.Length == 0)
+        if (program.Length > 0)
         {
-            await cli.Out.WriteLineAsync(what);
-            await InputEndAsync(cancellation);
-            return 0;
+            await cli.Error.WriteLineAsync(what);
+            using var process = Start(new ProcessStartInfo(program[0], program[1..]));
+            await using var ending = cancellation.Register(() => Linux.ChildProcess.Signal(process.Id, Linux.Signal.Terminate));
+            await process.WaitForExitAsync(CancellationToken.None);
+            return process.ExitCode;
         }
 
-        await cli.Error.WriteLineAsync(what);
-        using var process = Start(new ProcessStartInfo(program[0], program[1..]));
-        await using var ending = cancellation.Register(() => Linux.ChildProcess.Signal(process.Id, Linux.Signal.Terminate));
-        await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode;
+        if (inputEnd is { IsCompleted: true })
+        {
+            const string advice = "the input has already ended, as in the background of a script: add for=30s, or a program after '--'";
+            await cli.Error.WriteLineAsync(
+                isEvent ? $"the fault happens only once, because {advice}" : $"the fault cannot last, because {advice}"
+            );
+            if (!isEvent)
+            {
+                return Failed;
+            }
+        }
+
+        await cli.Out.WriteLineAsync(what);
+        await Task.WhenAny(inputEnd ?? Task.Delay(Timeout.InfiniteTimeSpan, cli.Time, cancellation), held);
+        return 0;
     }
 
     private async Task<int> HoldAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var keys = Pairs(parsed.GetValue(_keys) ?? []);
+        var request = Request(parsed, parsed.GetValue(_keys) ?? []);
         Linux.CreationMask.Reset();
         await _labs.BecomeRootAsync("swarm chaos fault", cancellation);
-        using var cluster = new ClusterAccess(_labs.Open(parsed), cli.Time);
-        var fault = new RequestedFault(cluster, parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_target), keys);
         try
         {
-            if (await fault.HoldAsync(cli.Out.WriteLine, InputEndAsync(cancellation), new SeededRandom(1)) is { } unfelt)
+            var fault = await LabFault.StartAsync(_labs.Open(parsed), request);
+            await using (fault)
             {
-                await cli.Error.WriteLineAsync($"the fault had no effect: {unfelt}");
+                await cli.Out.WriteLineAsync($"{(fault.Lasts ? State : Event)} {fault.Description}");
+                await Task.WhenAny(InputEndAsync(cancellation), fault.Held);
+            }
+
+            if (fault.Unfelt is { } reason)
+            {
+                await cli.Error.WriteLineAsync($"the fault had no effect: {reason}");
             }
         }
         catch (Exception e) when (e is RunException or TimeoutException)

@@ -1,15 +1,18 @@
 using System.CommandLine;
 using Swarm.Chaos.Reports;
+using Swarm.Chaos.Running;
 
 namespace Swarm.Commands.Chaos;
 
 /// <summary>Options that all commands with chaos runs have.</summary>
 internal sealed class RunFlags(Cli cli)
 {
-    private readonly Option<string> _lab = new("--lab")
+    /// <summary>A fault that breaks an application every second time holds this often in a row in 3 of 100 tries.</summary>
+    private const int RepeatsOfOneFault = 5;
+
+    private readonly Option<string?> _lab = new("--lab")
     {
-        DefaultValueFactory = _ => "chaos",
-        Description = "Name of the lab created for the run",
+        Description = "Name of the lab created for the run (default: a new one, or chaos with --keep)",
         HelpName = "name",
     };
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the lab after the run" };
@@ -31,6 +34,16 @@ internal sealed class RunFlags(Cli cli)
     };
 
     private readonly Option<int?> _only = new("--only") { Description = "Number of the only fault to apply", HelpName = "number" };
+    private readonly Option<int?> _repeats = new("--repeats")
+    {
+        Description = $"Number of runs, each in a new lab (default 1, or {RepeatsOfOneFault} with --only)",
+        HelpName = "number",
+    };
+    private readonly Option<string[]> _mayExit = new("--may-exit")
+    {
+        Description = "Services that are meant to crash and restart when another one fails",
+        HelpName = "service",
+    };
     private readonly Option<bool> _failFast = new("--fail-fast") { Description = "Stop at the first violation by an application" };
     private readonly Option<bool> _offline = Labs.LabLifeCommands.Offline();
     private readonly Option<bool> _internet = Labs.LabLifeCommands.Internet();
@@ -63,6 +76,8 @@ internal sealed class RunFlags(Cli cli)
         command.Add(_keep);
         command.Add(_format);
         command.Add(_only);
+        command.Add(_repeats);
+        command.Add(_mayExit);
         command.Add(_failFast);
         return AddTo(command);
     }
@@ -75,9 +90,10 @@ internal sealed class RunFlags(Cli cli)
         return AddSingleTo(command);
     }
 
-    /// <summary>Returns the flags that a repetition of the run needs, as they were given.</summary>
+    /// <summary>Returns the flags that a repetition of the run needs, as they were given. A lab that is kept would be in its way.</summary>
     public IEnumerable<string> Repeated(ParseResult parsed, params Option[] more) =>
-        more.Concat([_offline, _internet])
+        more.Concat([_offline, _internet, _mayExit, _failFast, _binary, _folder, _format, _live, _atOnce, cli.Host])
+            .Concat(parsed.GetValue(_keep) ? [] : [_lab])
             .SelectMany(
                 IEnumerable<string> (option) =>
                 {
@@ -95,7 +111,7 @@ internal sealed class RunFlags(Cli cli)
             cli,
             new RunSettings(
                 parsed.GetRequiredValue(_folder),
-                parsed.GetRequiredValue(_lab),
+                parsed.GetValue(_lab) ?? RunOptions.DefaultLab,
                 parsed.GetValue(_keep),
                 parsed.GetValue(_binary),
                 parsed.GetValue(_format),
@@ -109,7 +125,21 @@ internal sealed class RunFlags(Cli cli)
                 Internet = parsed.GetValue(_internet),
                 Only = parsed.GetValue(_only),
                 FailsFast = parsed.GetValue(_failFast),
+                MayExit = [.. (parsed.GetValue(_mayExit) ?? []).SelectMany(list => list.Split(','))],
+                Repeats = Repeats(parsed),
                 Repeat = repeat,
             }
         );
+
+    /// <summary>Containers in use are broken only as often as the user has said.</summary>
+    private int Repeats(ParseResult parsed)
+    {
+        var (asked, keeps) = (parsed.GetValue(_repeats), parsed.GetValue(_keep));
+        if (asked < 1 || (asked > 1 && keeps))
+        {
+            throw new CommandException("--repeats must be at least 1, and exactly 1 with --keep", Cli.UsageError);
+        }
+
+        return asked ?? (parsed.GetValue(_only) is null || keeps || parsed.GetValue(_live) ? 1 : RepeatsOfOneFault);
+    }
 }

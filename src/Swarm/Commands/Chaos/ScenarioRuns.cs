@@ -34,8 +34,12 @@ internal sealed record RunSettings(
     public bool Internet { get; init; }
     public int? Only { get; init; }
     public bool FailsFast { get; init; }
+    public IReadOnlyList<string> MayExit { get; init; } = [];
 
-    /// <summary>Repeats a run that has no scenario file.</summary>
+    /// <summary>Number of runs for each seed.</summary>
+    public int Repeats { get; init; } = 1;
+
+    /// <summary>The command with all its flags. `null` if the run writes its own.</summary>
     public RepeatCommand? Repeat { get; init; }
 }
 
@@ -56,7 +60,17 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
             throw new CommandException($"{path} has no 'stack', so it is judged only in the end: omit --fail-fast", Cli.UsageError);
         }
 
-        scenario = scenario with { Only = settings.Only, FailsFast = scenario.FailsFast || settings.FailsFast };
+        if (settings.MayExit.Except(scenario.Stack?.Content.Services.Select(service => service.Key) ?? []).FirstOrDefault() is { } unknown)
+        {
+            throw new CommandException($"--may-exit must name services of the stack, and '{unknown}' is none", Cli.UsageError);
+        }
+
+        scenario = scenario with
+        {
+            Only = settings.Only,
+            FailsFast = scenario.FailsFast || settings.FailsFast,
+            Stack = scenario.Stack is { } stack ? stack with { MayExit = [.. stack.MayExit, .. settings.MayExit] } : null,
+        };
         CheckConsent(scenario, path);
         await PrepareAsync(scenario, cancellation);
         Withdraw(scenario.Name, seeds.DefaultIfEmpty(scenario.Seed), path, "it has not begun");
@@ -93,15 +107,26 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     /// <exception cref="RunException">The run could not be completed.</exception>
     public async Task<RunReport> RunOnceAsync(Scenario scenario, string path, long seed, Action<string> say, CancellationToken cancellation)
     {
-        var folder = ReportFiles.Folder(settings.Reports, scenario.Name, seed);
+        using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed);
+        return await RunOnceAsync(scenario, path, seed, folder.Location, say, cancellation);
+    }
 
+    private async Task<RunReport> RunOnceAsync(
+        Scenario scenario,
+        string path,
+        long seed,
+        string folder,
+        Action<string> say,
+        CancellationToken cancellation
+    )
+    {
         // This report stays if the process is killed.
         ReportFiles.Replace(folder, Unfinished(scenario.Name, seed, path, "it has not ended"));
         RunReport? partial = null;
         try
         {
             var running = scenario.Running is null
-                ? RunInLabAsync(scenario, path, seed, say, Keep, cancellation)
+                ? RunInLabAsync(scenario, path, seed, folder, say, Keep, cancellation)
                 : RunLiveAsync(scenario, path, seed, say, cancellation);
             var report = await running;
             ReportFiles.Write(folder, report);
@@ -125,9 +150,9 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     /// <summary>Writes the files of a report again, after later runs have replaced them. Returns the path of its page.</summary>
     public string Restore(RunReport report)
     {
-        var folder = ReportFiles.Folder(settings.Reports, report.Scenario, report.Seed);
-        ReportFiles.Write(folder, report);
-        return Path.Combine(folder, "report.html");
+        using var folder = ReportFolder.Claim(settings.Reports, report.Scenario, report.Seed);
+        ReportFiles.Write(folder.Location, report);
+        return folder.Page;
     }
 
     private Scenario Load(string path, IReadOnlyList<long> seeds)
@@ -146,13 +171,10 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     /// <summary>Replaces the reports that earlier runs with these seeds have left.</summary>
     private void Withdraw(string name, IEnumerable<long> seeds, string path, string reason)
     {
-        foreach (var seed in seeds)
+        foreach (var seed in seeds.Where(seed => Directory.Exists(ReportFiles.Folder(settings.Reports, name, seed))))
         {
-            var folder = ReportFiles.Folder(settings.Reports, name, seed);
-            if (Directory.Exists(folder))
-            {
-                ReportFiles.Replace(folder, Unfinished(name, seed, path, reason));
-            }
+            using var folder = ReportFolder.Claim(settings.Reports, name, seed);
+            ReportFiles.Replace(folder.Location, Unfinished(name, seed, path, reason));
         }
     }
 
@@ -166,12 +188,12 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         Scenario scenario,
         string path,
         long seed,
+        string folder,
         Action<string> say,
         Action<RunReport> interrupted,
         CancellationToken cancellation
     )
     {
-        var folder = ReportFiles.Folder(settings.Reports, scenario.Name, seed);
         var run = new ChaosRun(
             scenario,
             seed,
@@ -256,12 +278,12 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         }
 
         await Progress.WriteLineAsync();
+        using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed);
         try
         {
-            var report = await RunOnceAsync(scenario, path, seed, Print, cancellation);
+            var report = await RepeatAsync(() => RunOnceAsync(scenario, path, seed, folder.Location, Print, cancellation), folder);
             report.Write(settings.Format, cli.Out);
-            var page = Path.Combine(ReportFiles.Folder(settings.Reports, scenario.Name, seed), "report.html");
-            await Progress.WriteLineAsync($"report: {page}");
+            await Progress.WriteLineAsync($"report: {folder.Page}");
             return (
                 report.Verdict,
                 $"{scenario.Name, -24} seed {seed, -5} {TextReport.Word(report.Verdict)}"
@@ -278,6 +300,46 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
 
             return (Verdict.Unknown, $"{scenario.Name, -24} seed {seed, -5} could not run: {e.Message}");
         }
+    }
+
+    /// <summary>Runs the scenario as often as asked, each time in a new lab. Returns the worst report, which says how often it broke.</summary>
+    private async Task<RunReport> RepeatAsync(Func<Task<RunReport>> run, ReportFolder folder)
+    {
+        if (settings.Repeats == 1)
+        {
+            return await run();
+        }
+
+        var reports = new List<RunReport>();
+        while (reports.Count < settings.Repeats)
+        {
+            try
+            {
+                var report = await run();
+                if (reports.TrueForAll(earlier => earlier.Verdict < report.Verdict))
+                {
+                    folder.Save();
+                }
+
+                reports.Add(report);
+                Print($"run {reports.Count} of {settings.Repeats}: {TextReport.Word(report.Verdict)}");
+            }
+            catch (RunException e) when (reports.Exists(report => report.Verdict == Verdict.Violated))
+            {
+                Print($"run {reports.Count + 1} could not be carried out: {e.Message}"); // the violation stands
+                break;
+            }
+        }
+
+        var worst = reports.MaxBy(report => report.Verdict)!;
+        var counts = reports.CountBy(report => report.Verdict).ToDictionary();
+        var summary =
+            $"it broke in {counts.GetValueOrDefault(Verdict.Violated)} of {reports.Count} runs"
+            + (counts.TryGetValue(Verdict.Unknown, out var unknown) ? $", and the verdict of {unknown} is unknown" : "");
+        worst = worst with { Findings = [.. worst.Findings, new Finding("the repeats", worst.Verdict, summary, [])] };
+        folder.RestoreSaved();
+        ReportFiles.Write(folder.Location, worst);
+        return worst;
     }
 
     private void Print(string line)

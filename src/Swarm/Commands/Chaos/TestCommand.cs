@@ -4,12 +4,13 @@ using Swarm.Chaos.Probes;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
+using Swarm.Chaos.Stores;
 using Swarm.Chaos.Yaml;
 using Swarm.Compose;
 
 namespace Swarm.Commands.Chaos;
 
-/// <summary>`swarm chaos test`: runs a team's own tests under the suggested faults.</summary>
+/// <summary>`swarm chaos test`: runs the suggested scenario, with a team's own tests as one more check.</summary>
 internal sealed class TestCommand(Cli cli)
 {
     private readonly Argument<string[]> _files = SearchCommands.ComposeFiles();
@@ -41,7 +42,7 @@ internal sealed class TestCommand(Cli cli)
     {
         var tests = new TrailingCommand(
             _files,
-            "Command that runs the tests on this machine, against the published ports",
+            "Command that runs the tests on this machine, against the stack's published ports or names",
             isRequired: true
         );
         var command = new Command("test", "Run your own tests before, during and after each suggested fault")
@@ -85,9 +86,12 @@ internal sealed class TestCommand(Cli cli)
             Story = $"{tests.Command} must pass while {scenario.Stack!.File} goes through {scenario.Faults.Count} faults.",
             Seed = parsed.GetValue(_seed) ?? scenario.Seed,
             Converge = converge,
+            FailsFast = false,
             Stack = scenario.Stack with
             {
                 Tests = tests,
+                IsGuessed = true,
+                Stores = [.. scenario.Stack.Stores.Where(ReadyMadeClients.IsSupported)],
                 Start = scenario.Stack.Start + converge,
                 Images = [.. (parsed.GetValue(_images) ?? []).Select(Path.GetFullPath)],
             },
@@ -102,7 +106,7 @@ internal sealed class TestCommand(Cli cli)
         try
         {
             var (project, options) = await SearchCommands.ExamineAsync(cli, parsed, files, "tests", _updateTo, cancellation);
-            using var text = new StringReader(Suggestion.Write(project, options with { HasTests = true }));
+            using var text = new StringReader(Suggestion.Write(project, options));
             return ScenarioReader.Read("the suggested scenario", text);
         }
         catch (Exception e) when (e is ComposeException or IOException)

@@ -19,6 +19,7 @@ internal static class LabCommands
             LabOutsideCommands.ServeImages(context),
             LabNetworkCommands.Relay(context),
             Keep(context),
+            Sweep(context),
         };
         command.AddSection(
             "Lab Commands",
@@ -70,6 +71,17 @@ internal static class LabCommands
         command.AddSection("Disk Faults", LabDiskCommands.OfDisks(context));
         return command;
     }
+
+    /// <summary>Runs after a process that had labs of its own. Only other commands start it.</summary>
+    private static Command Sweep(LabContext context) =>
+        context.Local(
+            new Command(Swarm.Lab.Lab.SweepCommand, "Take down the labs whose process has ended") { Hidden = true },
+            async (_, cancellation) =>
+            {
+                await Swarm.Lab.Lab.SweepAsync(context.Host, context.Progress, cancellation);
+                return 0;
+            }
+        );
 
     /// <summary>Runs the process that keeps the namespaces of a user's labs alive. Only other commands start it.</summary>
     private static Command Keep(LabContext context) =>

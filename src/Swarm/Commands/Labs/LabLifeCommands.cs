@@ -237,7 +237,7 @@ internal static class LabLifeCommands
     public static Option<string> Busybox() =>
         new("--busybox")
         {
-            DefaultValueFactory = _ => "/bin/busybox",
+            DefaultValueFactory = _ => LabOptions.FindBusybox(),
             Description = "Static busybox binary for the image busybox:latest",
             HelpName = "file",
         };

@@ -1,0 +1,185 @@
+using Swarm.Api.Wire;
+using Swarm.Chaos.Access;
+using Swarm.Chaos.Faults;
+using Swarm.Chaos.Stacks;
+using Swarm.Compose.Conversion;
+using LabApi = Swarm.Lab.Lab;
+using Task = System.Threading.Tasks.Task;
+
+namespace Swarm.Chaos.OwnTests;
+
+/// <summary>A fault of a service in a running lab. It lasts until it is disposed.</summary>
+public sealed class LabFault : IAsyncDisposable
+{
+    /// <summary>EWOULDBLOCK, the error of flock(2).</summary>
+    private const int Locked = 11;
+
+    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ClusterAccess _cluster;
+    private readonly FaultRequest _request;
+    private readonly TaskCompletionSource<string> _began = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private LabFault(LabApi lab, FaultRequest request)
+    {
+        (_cluster, _request) = (new ClusterAccess(lab, lab.Host.Time), request);
+        Held = HoldAsync();
+    }
+
+    /// <summary>What was done, such as "shop_db.1 on m1 paused".</summary>
+    public string Description { get; private set; } = "";
+
+    /// <summary>Why the fault had no effect, such as "it matched no packet", or <c>null</c>. That is known once it has ended.</summary>
+    public string? Unfelt { get; private set; }
+
+    /// <summary>Whether the kind has no effect once it has ended, unlike a kill or an update.</summary>
+    internal bool Lasts { get; private set; }
+
+    /// <summary>Completes when the fault has ended, and the tasks run again.</summary>
+    internal Task Held { get; }
+
+    /// <summary>Applies a fault as `swarm chaos fault` does, and returns when it is in effect.</summary>
+    /// <param name="target">A service, or a target such as "task of db" or "node of db".</param>
+    /// <param name="keys">Further keys, such as "delay=200ms" or "for=10s".</param>
+    /// <exception cref="RunException">The fault is invalid, or did not happen.</exception>
+    public static Task<LabFault> StartAsync(LabApi lab, string kind, string target, params string[] keys) =>
+        StartAsync(lab, FaultRequest.Parse(kind, target, keys));
+
+    /// <summary>Ends the fault, and waits until the tasks that it hit run again.</summary>
+    /// <exception cref="RunException">The fault has lapsed, or the tasks do not run afterwards.</exception>
+    public async ValueTask DisposeAsync()
+    {
+        _end.TrySetResult();
+        await Held;
+    }
+
+    internal static async Task<LabFault> StartAsync(LabApi lab, FaultRequest request)
+    {
+        var fault = new LabFault(lab, request);
+        await await Task.WhenAny(fault._began.Task, fault.Held);
+        fault.Description = await fault._began.Task;
+        return fault;
+    }
+
+    /// <summary>None of this is cancelled, because it would leave the fault half done.</summary>
+    private async Task HoldAsync()
+    {
+        using var cluster = _cluster;
+        var never = CancellationToken.None;
+        var services = await cluster.AskAsync((client, token) => client.ServicesAsync(token), RequestLimit, never);
+        var spec = _request.Read(cluster, services);
+        var fault = FaultCatalog.Of(spec);
+        (fault as TaskFault)?.RequireSupport();
+        var stack = Watch(services);
+        await Task.WhenAll(stack.LookAsync(never), stack.ReadAddressesAsync(never));
+        await using var watching = new BackgroundWork(stack.RunAsync, never);
+
+        var incomplete = stack.Incomplete.Select(service => service.Key).ToList();
+        await using var turn = ClaimAcrossProcesses(fault, spec);
+        var context = new FaultContext(cluster, new Claims(), spec, new SeededRandom(1), stack)
+        {
+            Began = what => _began.TrySetResult(what),
+        };
+        Lasts = fault.Lasts;
+        var injection = await fault.InjectAsync(context, never);
+        string? lapse = null;
+        try
+        {
+            if (injection.Skipped || injection.Problem is not null)
+            {
+                throw new RunException($"{spec.Kind} did not happen: {injection.Problem ?? injection.What}");
+            }
+
+            lapse = await LastAsync(injection.What, watchesNodes: fault is { Lasts: true } and not FlapFault, context.Claimed);
+        }
+        finally
+        {
+            await (injection.Undo?.Invoke(never) ?? Task.CompletedTask);
+        }
+
+        var hit = FaultReach.Hits(context, injection).Select(one => stack.IdOf(one.Service)).Except(incomplete);
+        await WaitCompleteAsync(hit);
+        if ((lapse ?? injection.Lapse?.Invoke()) is { } reason)
+        {
+            throw new RunException($"{spec.Kind} has lapsed: {reason}");
+        }
+
+        Unfelt = injection.Unfelt?.Invoke();
+    }
+
+    /// <summary>Waits for the end. Returns why a fault of nodes or of their network has lapsed, or <c>null</c>.</summary>
+    private async Task<string?> LastAsync(string what, bool watchesNodes, IReadOnlyList<string> claimed)
+    {
+        var (start, first, hasChanged) = (_cluster.Time.GetTimestamp(), StateOf(claimed), false);
+        _began.TrySetResult(what);
+        while (!_end.Task.IsCompleted && _cluster.Time.GetElapsedTime(start) < (_request.Length ?? TimeSpan.MaxValue))
+        {
+            await Task.WhenAny(_end.Task, Task.Delay(PollInterval, _cluster.Time));
+            hasChanged |= watchesNodes && StateOf(claimed) != first;
+        }
+
+        return hasChanged ? $"another command has changed the lab after {what}" : null;
+    }
+
+    private string StateOf(IReadOnlyList<string> claimed)
+    {
+        var lab = _cluster.Lab;
+        if (!claimed.Contains(Claims.Network))
+        {
+            return string.Join(' ', claimed.Intersect(_cluster.Nodes).Select(node => (lab.Condition(node), lab.Disk(node))));
+        }
+
+        var record = lab.Record;
+        return $"{string.Join(' ', record.Cuts)} {record.Delay} {string.Join(' ', record.Nodes.Select(node => node.Loss))}";
+    }
+
+    /// <summary>Locks a file for a fault that another command's would replace or undo. Otherwise returns <c>null</c>.</summary>
+    private FileStream? ClaimAcrossProcesses(IFault fault, FaultSpec spec)
+    {
+        var subject = fault switch
+        {
+            CutFault or LossFault or DelayFault or FlapFault => "the network between the nodes",
+            TaskFault { AddsUp: false, Lasts: true } => $"the {spec.Kind} of {TaskTarget.Parse(spec.Target)!.Service}",
+            _ => null,
+        };
+        try
+        {
+            var folder = _cluster.Lab.Host.LabData(_cluster.Lab.Name);
+            return subject is null
+                ? null
+                : File.Open(Path.Combine(folder, "." + subject), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException e) when (e.HResult == Locked)
+        {
+            throw new RunException($"{spec.Kind} did not happen: another command holds {subject}", e);
+        }
+    }
+
+    private StackWatch Watch(IEnumerable<Service> services) =>
+        new(
+            _cluster,
+            services.ToDictionary(
+                service => service.ID,
+                service => ServiceDescription.Of(new StackService(service.Spec!.Name!, service.Spec))
+            )
+        );
+
+    /// <summary>The services are read again, because a test may have scaled or removed them.</summary>
+    private async Task WaitCompleteAsync(IEnumerable<string> ids)
+    {
+        var services = await _cluster.AskAsync((client, token) => client.ServicesAsync(token), StartLimit, CancellationToken.None);
+        var (stack, start) = (Watch(services.IntersectBy(ids, service => service.ID)), _cluster.Time.GetTimestamp());
+        while (await stack.MissingAsync([], CancellationToken.None) is [var problem, ..])
+        {
+            if (_cluster.Time.GetElapsedTime(start) > StartLimit)
+            {
+                throw new RunException($"{_request.Kind} has ended, but after {StartLimit.TotalSeconds} s {problem}");
+            }
+
+            await Task.Delay(PollInterval, _cluster.Time);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+using System.Net;
+using Swarm.Chaos.Probes;
+using Swarm.Chaos.Stacks;
+using Swarm.Lab.Containers;
+using Swarm.Lab.Network;
+using Swarm.Networking.Netlink;
+using Swarm.Networking.Nftables;
+
+namespace Swarm.Chaos.OwnTests;
+
+/// <summary>
+/// Runs a team's tests in the network of a container beside that of the probes. There the kernel leads the stack's published ports from
+/// 127.0.0.1 into the cluster, and counts the connections to the stack.
+/// </summary>
+internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAsyncDisposable
+{
+    private const string Counter = "ip chaos_count",
+        Ports = "ip chaos_ports";
+
+    private const int MaxOutput = 1 << 20;
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    private readonly MachineAccess _machine = new(network.Namespace);
+    private IReadOnlyList<Route> _routes = [];
+    private BackgroundWork? _following;
+    private string? _rules;
+    private string _resolver = "";
+
+    /// <summary>Returns the number of packets so far that have begun a connection to the stack.</summary>
+    public long CountConnections() => RuleCounters.Sum(network.Namespace, Counter);
+
+    public async Task OpenAsync(Action<string> say, CancellationToken cancellation)
+    {
+        using (var socket = RouteSocket.In(network.Namespace))
+        {
+            _routes = socket.Routes();
+        }
+
+        network.Namespace.Run(() => File.WriteAllText("/proc/sys/net/ipv4/conf/all/route_localnet", "1"));
+        var counter = $$"""
+            table {{Counter}} {
+                chain post {
+                    type filter hook postrouting priority 0;
+                    oifname != { lo, {{MachineAccess.LinkName}} } meta l4proto { tcp, udp } ct state new counter
+                }
+            }
+
+            """;
+        await NftOneShot.ApplyAsync(network.Namespace, counter, cancellation);
+        await LeadPortsAsync(cancellation);
+        _following = new BackgroundWork(FollowAsync, cancellation);
+        if (await _machine.ConnectAsync(AddressPlan.Network(shell.Cluster.Lab.Record), cancellation))
+        {
+            // The container's name server fails for other names than the stack's, so resolvers ask the next one.
+            var search = File.ReadLines(LocalCommand.ResolverFile).Where(line => line.Split(' ', '\t') is ["search" or "domain", ..]);
+            _resolver = string.Join('\n', [$"nameserver {InternetGateway.NameServer}", .. search, ""]);
+        }
+        else
+        {
+            say("the tests reach only the stack and this machine's loopback: for its network, install slirp4netns");
+        }
+    }
+
+    /// <summary>Runs a command. If it is killed, its output so far is returned, too.</summary>
+    public async Task<(int Status, string Output)> RunAsync(CommandSpec command, CancellationToken kill)
+    {
+        _machine.Mirror([.. shell.Stack.Services.SelectMany(service => service.PublishedPorts)]);
+
+        // A pipe would stay open as long as any process that the command leaves behind.
+        var file = Path.Combine(shell.Folder, ".output");
+        string[] redirected = ["/bin/sh", "-c", """exec >"$1" 2>&1; shift; exec "$@" """, "sh", file, .. command.Arguments];
+        using var process = LocalCommand.Start(network, command with { Arguments = redirected }, shell.Variables(), _resolver);
+        process.StandardInput.Close();
+        await using (kill.Register(() => process.Kill(entireProcessTree: true)))
+        {
+            await process.WaitForExitAsync(CancellationToken.None);
+        }
+
+        using var output = new StreamReader(
+            file,
+            new FileStreamOptions { Mode = FileMode.OpenOrCreate, Options = FileOptions.DeleteOnClose }
+        );
+        return (process.ExitCode, await LocalCommand.ReadAsync(output, MaxOutput, CancellationToken.None));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using var container = network;
+        await using var machine = _machine;
+        await (_following?.DisposeAsync() ?? default);
+    }
+
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await LeadPortsAsync(CancellationToken.None);
+            await Task.Delay(Interval, shell.Cluster.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>A change spares the connections that are open.</summary>
+    private async Task LeadPortsAsync(CancellationToken cancellation)
+    {
+        var lines =
+            from service in shell.Stack.Services
+            from port in service.Ports
+            let destination = DestinationOf(service.Name, port)
+            where destination is not null
+            select $"ip daddr 127.0.0.1 {port.Protocol ?? "tcp"} dport {port.PublishedPort} dnat to {destination}";
+        var rules = $$"""
+            table {{Ports}}
+            delete table {{Ports}}
+            table {{Ports}} {
+                chain out {
+                    type nat hook output priority -110;
+                    {{string.Join('\n', lines)}}
+                }
+                chain post { type nat hook postrouting priority 90; ip saddr 127.0.0.1 oifname != lo masquerade; }
+            }
+
+            """;
+        if (rules != _rules)
+        {
+            await NftOneShot.ApplyAsync(network.Namespace, _rules = rules, cancellation);
+        }
+    }
+
+    /// <summary>A port of all nodes is entered on the client's own. Any other leads to one task, and is closed while none runs.</summary>
+    private string? DestinationOf(string service, Api.Wire.PortConfig port)
+    {
+        if (port.PublishMode != "host" && _routes.Any(route => route.Destination is null))
+        {
+            return $"{network.Node}:{port.PublishedPort}";
+        }
+
+        var addresses = shell.Stack.Tasks.Where(task => task.Service == service && task.IsRunning).SelectMany(task => task.Addresses);
+        return addresses
+            .Where(address => address.Contains('.') && _routes.Any(route => route.Destination?.Contains(IPAddress.Parse(address)) == true))
+            .Select(address => $"{address}:{port.TargetPort}")
+            .FirstOrDefault();
+    }
+}

@@ -1,0 +1,60 @@
+using Swarm.Chaos.Reports;
+
+namespace Swarm.Commands.Chaos;
+
+/// <summary>The directory of one report. It is locked, so that a run with the same name and seed at the same time takes another.</summary>
+internal sealed class ReportFolder : IDisposable
+{
+    /// <summary>EWOULDBLOCK, the error of flock(2).</summary>
+    private const int Locked = 11;
+
+    private readonly FileStream _lock;
+
+    private ReportFolder(string location)
+    {
+        Location = location;
+        _lock = File.Open(Beside("lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+    }
+
+    public string Location { get; }
+
+    public string Page => Path.Combine(Location, "report.html");
+
+    private string Saved => Beside("saved");
+
+    /// <summary>Takes NAME-SEED, or else NAME-SEED.2 and so on.</summary>
+    public static ReportFolder Claim(string root, string scenario, long seed)
+    {
+        Directory.CreateDirectory(root);
+        for (var number = 1; ; number++)
+        {
+            try
+            {
+                return new ReportFolder(ReportFiles.Folder(root, scenario, seed) + (number == 1 ? "" : $".{number}"));
+            }
+            catch (IOException e) when (e.HResult == Locked)
+            {
+                // Another run writes there.
+            }
+        }
+    }
+
+    /// <summary>Puts the files aside while further runs use the directory.</summary>
+    public void Save() => Replace(Location, Saved);
+
+    public void RestoreSaved() => Replace(Saved, Location);
+
+    public void Dispose() => _lock.Dispose();
+
+    private static void Replace(string source, string target)
+    {
+        if (Directory.Exists(target))
+        {
+            Directory.Delete(target, recursive: true);
+        }
+
+        Directory.Move(source, target);
+    }
+
+    private string Beside(string suffix) => Path.Combine(Path.GetDirectoryName(Location)!, $".{Path.GetFileName(Location)}.{suffix}");
+}
