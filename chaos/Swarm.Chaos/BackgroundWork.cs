@@ -12,6 +12,30 @@ internal sealed class BackgroundWork : IAsyncDisposable
         _running = work(_stop.Token);
     }
 
+    public static BackgroundWork Repeat(
+        Func<CancellationToken, Task> step,
+        TimeSpan pause,
+        TimeProvider time,
+        CancellationToken cancellation
+    ) => new(stop => RepeatAsync(step, pause, time, stop), cancellation);
+
+    /// <summary>Repeats a step until it is stopped, which is no error.</summary>
+    public static async Task RepeatAsync(Func<CancellationToken, Task> step, TimeSpan pause, TimeProvider time, CancellationToken stop)
+    {
+        try
+        {
+            while (true)
+            {
+                await step(stop);
+                await Task.Delay(pause, time, stop);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Stopped as requested.
+        }
+    }
+
     public async Task StopAsync()
     {
         await _stop.CancelAsync();

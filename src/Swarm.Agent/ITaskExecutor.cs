@@ -31,6 +31,9 @@ public interface ITaskExecutor
     /// </exception>
     Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation);
 
+    /// <summary>Waits while a fault of a lab keeps the task from starting.</summary>
+    internal Task WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Starts the prepared container. Does nothing if it is already running.</summary>
     /// <exception cref="TaskFailedException">The container could not be started.</exception>
     Task<ContainerStatus> StartAsync(SwarmTask task, CancellationToken cancellation);

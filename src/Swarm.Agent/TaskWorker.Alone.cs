@@ -100,6 +100,7 @@ internal sealed partial class TaskWorker
             // Programs in tasks expect new files at each start, without the locks of an earlier run.
             await executor.DiscardAsync(_task.Id, cancellation);
             await executor.PrepareAsync(_task, secrets, progress: _ => { }, cancellation);
+            await executor.WaitForReleaseAsync(_task, cancellation);
             var container = await executor.StartAsync(_task, cancellation);
             await executor.BecomeHealthyAsync(_task, cancellation);
             Report(TaskState.Running, message, container: container);

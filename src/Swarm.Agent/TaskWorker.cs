@@ -235,6 +235,7 @@ internal sealed partial class TaskWorker
             await predecessor.EndedAsync(cancellation);
         }
 
+        await _context.Executor.WaitForReleaseAsync(_task, cancellation);
         await _context.Ports.EnterAsync(this, ReportHeldPort, cancellation);
         ContainerStatus container;
         using (await _context.Starts.EnterAsync(cancellation))

@@ -42,9 +42,9 @@ public sealed partial class Lab
         }
 
         await SweepAsync(host, progress, cancellation);
-        if (options.EndsWithProcess)
+        if (options.Sweeper is { } sweeper)
         {
-            SweepAfterThisProcess(options.Binary);
+            SweepAfterThisProcess(sweeper);
         }
 
         using var held = await LabLock.TakeAsync(host, lab.Name, cancellation);
@@ -254,7 +254,7 @@ public sealed partial class Lab
             Online = !options.Offline,
             Internet = options.Internet,
             SudoUser = options.SudoUser,
-            Owner = options.EndsWithProcess ? ProcFs.Find(Environment.ProcessId)!.Identity : null,
+            Owner = options.Sweeper is null ? null : ProcFs.Find(Environment.ProcessId)!.Identity,
             TinyThresholds = options.TinyThresholds,
             ClockLibrary = options.Clocks ? NodeClock.FindLibrary(Environment.GetEnvironmentVariable("PATH") ?? "") : null,
         };

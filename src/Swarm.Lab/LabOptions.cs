@@ -57,8 +57,8 @@ public sealed record LabOptions
     /// <summary>Keeps a lab that failed to start, with its logs.</summary>
     public bool KeepOnFailure { get; init; }
 
-    /// <summary>Takes the lab down when this process ends, even if it is killed.</summary>
-    internal bool EndsWithProcess { get; init; }
+    /// <summary>The swarm program that takes the lab down when this process has ended, or null if the lab stays.</summary>
+    internal string? Sweeper { get; init; }
 
     /// <inheritdoc cref="State.LabRecord.SudoUser"/>
     internal uint? SudoUser { get; init; }

@@ -67,13 +67,11 @@ internal sealed class TaskHold : IDisposable
             var file = FileOf(folder, waiter);
             try
             {
-                await File.WriteAllBytesAsync(file, [], cancellation);
+                await using var waiting = File.Create(file, bufferSize: 1, FileOptions.DeleteOnClose);
                 while (File.Exists(file) && IsLocked(folder) && !isOver())
                 {
                     await Task.Delay(PollInterval, time, cancellation);
                 }
-
-                File.Delete(file);
             }
             catch (DirectoryNotFoundException)
             {

@@ -59,7 +59,8 @@ public sealed class OwnTestsChaosTests : PytestExample
             $"""
             set -e
             {Page}
-            for host in localhost:8099 ads $(getent hosts tasks.ads | cut -d' ' -f1) 127.0.0.1:$MOCK; do curl -fsm 5 "http://$host/"; done
+            for host in localhost:8099 ads $(getent hosts tasks.ads | cut -d' ' -f1); do curl -fsm 5 "http://$host/"; done
+            curl -fsm 5 http://127.0.0.1:$MOCK/cgi-bin/back >>browsed
             """
         );
         var output = await RunAsync(
@@ -67,9 +68,12 @@ public sealed class OwnTestsChaosTests : PytestExample
             $$"""
             export MOCK={{Testing.LocalRegistry.FreePort()}}
             timeout 120 busybox httpd -f -p 127.0.0.1:$MOCK >/dev/null 2>&1 & trap "kill $!" EXIT
-            touch index.html
+            mkdir cgi-bin
+            printf '#!/bin/sh\necho; curl -fsm 5 http://127.0.0.1:%s/cgi-bin/page' $WEB_PORT >cgi-bin/back
+            chmod +x cgi-bin/back
             run() { swarm chaos test compose.yaml private.yaml --offline --only 3 --repeats 1 -- sh reach; }
             run >one & run >two; wait $!
+            grep -q offer browsed
             tail -qn 1 one two | sort
             """
         );
@@ -92,10 +96,14 @@ public sealed class OwnTestsChaosTests : PytestExample
             """
         );
         var output = await RunAsync(2, "swarm chaos run chaos.yaml --offline");
-        Assert.Matches("UNKNOWN +tests during fault 1 .* passed, but opened no connection to the stack", output);
+        Assert.Matches("UNKNOWN +tests during fault 1 .* passed, but \\d+ opened no connection to the stack", output);
         Assert.Matches(@"seed 1: UNKNOWN; not tested: .*a power cut \(it needs root\)", output);
         Assert.Contains(">tests</text>", await RunAsync(0, "cat chaos-reports/*/report.html"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Faults_that_the_tests_ask_for_are_not_held_against_the_application() =>
+        Assert.Contains("seed 1: held", await RunAsync(0, "swarm chaos test compose.yaml --offline --only 1 --repeats 1 -- pytest-3 -q"));
 
     [Fact]
     public Task Lab_ends_with_a_run_that_is_killed() =>

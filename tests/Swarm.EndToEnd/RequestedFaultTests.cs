@@ -72,7 +72,10 @@ public sealed class RequestedFaultTests : PytestExample
             swarm chaos fault pause ads -- sh -c 'swarm unpause $(swarm ps -qf name=ads)' 2>&1 | tail -n 1; echo "status $PIPESTATUS"
             """
         );
-        Assert.Matches(@"^the fault cannot last, because the input has already ended.*\nstatus 125\nthe fault happens only once", output);
+        Assert.Matches(
+            @"^the fault cannot last, because the input has already ended.*\n.*\nstatus 125\nthe fault happens only once",
+            output
+        );
         Assert.Matches(@"\nrefused: page \.\n.*isolate has lapsed.*\nstatus 125\n.*pause has lapsed.*\nstatus 125", output);
     }
 

@@ -10,6 +10,9 @@ internal static class ContainerEnds
     /// <summary>The exit status after SIGKILL.</summary>
     private const int Killed = 137;
 
+    /// <summary>The time in which a health check with the default settings fails, and the grace period after that.</summary>
+    private static readonly TimeSpan CheckTime = TimeSpan.FromSeconds(100);
+
     private static readonly string[] Killing = ["kill", "power-cut", "bitflip", "truncate", "clock-lost"];
 
     private static readonly string[] Stopping = ["update", "rollback", "stop", "drain"];
@@ -34,10 +37,8 @@ internal static class ContainerEnds
             var isAllowed = own.Count > 0 || (latest is not null && mayExit.Contains(run.Service));
             if (!isAllowed && !end.WasStopped && (end.Status != 0 || end.WasUnhealthy || isDisturbed))
             {
-                // A health check also fails for lack of a CPU. An exit during a fault has a better explanation.
-                var isStarved = stack.Stalls.Explain(isDisturbed ? latest!.Start : run.To, run.To);
                 var lastLine = string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text));
-                damage.Add((run.Service, text + lastLine, !isStarved || (isDisturbed && !end.WasUnhealthy)));
+                damage.Add((run.Service, text + lastLine, !IsStarved(stack.Stalls, run, isDisturbed ? latest : null)));
             }
             else if (own.Exists(fault => Stopping.Contains(fault.Kind) && fault.Start >= run.From))
             {
@@ -71,16 +72,34 @@ internal static class ContainerEnds
             : Finding.Unknown(Property, summary, lines.Prepend(stack.Stalls.Doubt));
     }
 
-    /// <summary>Whether a fault hit the task, its whole service or its node. A new version also hits the containers that it starts.</summary>
-    private static bool Hit(FaultEvent fault, TaskRun run) =>
-        fault.IsOpaque
-        || fault.Nodes.Contains(run.Node)
-        || (fault.ChangesVersion && run.From >= fault.Start)
-        || fault.Hits.Any(hit => hit.Names.Contains(run.Name) || (hit.Service == run.Service && hit.IsWhole && fault.IsOnTasks));
+    /// <summary>A new version also hits the containers that it starts.</summary>
+    private static bool Hit(FaultEvent fault, TaskRun run)
+    {
+        if (fault.IsOpaque || fault.Nodes.Contains(run.Node) || (fault.ChangesVersion && run.From >= fault.Start))
+        {
+            return true;
+        }
+
+        var hits = fault.Hits.Where(hit => hit.Service == run.Service && !fault.SparesTasks);
+        return hits.Any(hit => hit.Names.Contains(run.Name) || (hit.IsWhole && fault.IsOnTasks));
+    }
 
     /// <summary>A program may notice its fault late, so that counts until the next cycle begins. An intended end always counts.</summary>
     private static bool MayEnd(FaultEvent fault, TaskRun run, FaultEvent latest) =>
-        fault.Recovered == latest.Recovered || (fault.Start >= run.From && Killing.Concat(Stopping).Contains(fault.Kind));
+        fault.Disturbs(run.To, run.To)
+        || fault.Recovered == latest.Recovered
+        || (fault.Start >= run.From && Killing.Concat(Stopping).Contains(fault.Kind));
+
+    /// <summary>A health check fails for some time before its container ends. An exit during a fault has a better explanation.</summary>
+    private static bool IsStarved(Stalls stalls, TaskRun run, FaultEvent? disturbing)
+    {
+        if (disturbing is not null)
+        {
+            return run.End!.WasUnhealthy && stalls.Explain(disturbing.Start, run.To);
+        }
+
+        return stalls.During(run.End!.WasUnhealthy ? run.To - CheckTime : run.To, run.To) > TimeSpan.Zero;
+    }
 
     private static string Describe(TaskEnd end, FaultEvent? latest)
     {

@@ -37,7 +37,7 @@ internal static class Coverage
                     $"the data of {service.Name} ({(stack.HasWorkloads ? "no workload reads it directly" : "no workload")})"
                 ),
             .. faults.Where(fault => fault.Unfelt is not null).Select(fault => $"{fault.Kind} in fault {fault.Number} ({fault.Unfelt})"),
-            .. faults.Where(fault => fault.LacksFailover).Select(fault => $"a failover in fault {fault.Number} (none was seen)"),
+            .. faults.SelectMany(fault => fault.Gaps),
         ];
     }
 }

@@ -3,37 +3,7 @@ namespace Swarm.Chaos.Faults;
 /// <summary>All fault kinds that scenarios can use.</summary>
 public static class FaultCatalog
 {
-    public static readonly IReadOnlyList<IFault> All =
-    [
-        new KillFault(),
-        new DaemonKillFault(),
-        new PauseFault(),
-        new DaemonPauseFault(),
-        new RestartFault(),
-        new HalvesFault(),
-        new IsolateFault(),
-        new OneWayFault(),
-        new RingFault(),
-        new BridgeFault(),
-        new DataPathFault(),
-        new ControlPathFault(),
-        new FlapFault(),
-        new LossFault(),
-        new DiskFullFault(),
-        new DiskBreakFault(),
-        new DiskSlowFault(),
-        new PowerCutFault(),
-        new MoveFault(),
-        new DrainFault(),
-        new TransferFault(),
-        new DemoteFault(),
-        new RejoinFault(),
-        new WipeFault(),
-        new ClockFault(),
-        new ClockLostFault(),
-        new DelayFault(),
-        new CommandFault(),
-    ];
+    public static readonly IReadOnlyList<IFault> All = [.. NodeFault.All, .. NetworkFault.All, .. MembershipFaults.All, new CommandFault()];
 
     /// <summary>The kinds for containers of a stack. Some have the same name as one for nodes.</summary>
     public static readonly IReadOnlyList<TaskFault> ForTasks =
@@ -43,13 +13,8 @@ public static class FaultCatalog
         new TaskPauseFault(),
         new TaskCpuFault(),
         new TaskMemoryFault(),
-        new TaskCutFault(),
-        new TaskLossFault(),
-        new TaskDnsFault(),
-        new TaskRefuseFault(),
-        new TaskLostAnswerFault(),
-        new TaskSlowFault(),
-        new TaskRateFault(),
+        .. TaskRulesFault.All,
+        .. TaskLinkFault.All,
         new TaskCommandFault(),
     ];
 

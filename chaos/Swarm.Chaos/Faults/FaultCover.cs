@@ -50,7 +50,11 @@ internal sealed class FaultCover(FaultContext context, ChangeContainer change, I
         }
 
         var errors = await Task.WhenAll(chosen.Select(task => ApplyAsync(task, cancellation)));
-        _following = stage is null ? null : new BackgroundWork(stop => FollowAsync(stop, cancellation), cancellation);
+
+        // A change that has begun is not stopped, or nobody could undo it.
+        _following = stage is null
+            ? null
+            : BackgroundWork.Repeat(_ => CatchUpAsync(cancellation), Interval, context.Cluster.Time, cancellation);
         return errors;
     }
 
@@ -62,6 +66,7 @@ internal sealed class FaultCover(FaultContext context, ChangeContainer change, I
         }
         finally
         {
+            _holds.ForEach(one => one.Hold.Dispose());
             await Task.WhenAll(_changes.Values.Select(one => RestoreAsync(one, cancellation)));
         }
     }
@@ -79,23 +84,6 @@ internal sealed class FaultCover(FaultContext context, ChangeContainer change, I
 
     private string KeyOf(StackTask task) =>
         IsWhole(task) ? _stack.IdOf(task.Service) : TaskHold.KeyOf(_stack.IdOf(task.Service), task.Slot, task.Node);
-
-    /// <summary>A change that has begun is not stopped, or nobody could undo it.</summary>
-    private async Task FollowAsync(CancellationToken stop, CancellationToken cancellation)
-    {
-        try
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                await CatchUpAsync(cancellation);
-                await Task.Delay(Interval, context.Cluster.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        finally
-        {
-            _holds.ForEach(one => one.Hold.Dispose());
-        }
-    }
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {

@@ -24,6 +24,7 @@ internal static class FaultReach
         {
             Hits = hits,
             Nodes = nodes,
+            SparesTasks = injection.SparesTasks,
             Error = happened.Error
                 ?? injection.Lapse?.Invoke()
                 ?? SparedClocks(context)

@@ -73,6 +73,9 @@ public sealed record Injection(string What, Func<CancellationToken, Task>? Undo)
     /// <inheritdoc cref="Histories.FaultEvent.ReplacedServers"/>
     internal IReadOnlyList<string> ReplacedServers { get; init; } = [];
 
+    /// <inheritdoc cref="Histories.FaultEvent.SparesTasks"/>
+    internal bool SparesTasks { get; init; }
+
     /// <summary>The rollback of an update. It is a fault of its own, because the application must recover before it.</summary>
     internal IFault? Sequel { get; init; }
 

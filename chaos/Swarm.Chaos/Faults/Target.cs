@@ -30,6 +30,8 @@ public static class Target
 
     public static readonly IReadOnlyList<string> OneManager = [Manager, Leader, Follower];
 
+    internal static readonly IReadOnlyList<string> OneNode = [.. OneManager, Worker, Node];
+
     /// <summary>Splits a list of nodes, services or tasks.</summary>
     internal static string[] Names(string? list) => list?.Split(',', StringSplitOptions.TrimEntries) ?? [];
 }

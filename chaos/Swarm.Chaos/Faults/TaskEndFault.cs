@@ -11,9 +11,9 @@ internal sealed class TaskEndFault(string kind, string request, string result) :
 
     public override bool Lasts => false;
 
-    internal override HoldStage? Stage(FaultSpec spec) => spec.For.High > TimeSpan.Zero ? HoldStage.Start : null;
+    internal override HoldStage? Stage(FaultSpec spec) => spec.For.High > TimeSpan.Zero || spec.Outlasts.Count > 0 ? HoldStage.Start : null;
 
-    protected override string Describe(FaultSpec spec) => Stage(spec) is null ? result : $"{result} and kept down";
+    protected override string Describe(FaultSpec spec) => spec.For.High > TimeSpan.Zero ? $"{result} and kept down" : result;
 
     protected override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,

@@ -42,7 +42,7 @@ public abstract class TaskFault : IFault
             return Injection.Skip(errors[0]!);
         }
 
-        var lasts = Lasts || context.Spec.For.High > TimeSpan.Zero;
+        var lasts = Lasts || Stage(context.Spec) is not null;
         return new Injection($"{string.Join(", ", done)} {Describe(context.Spec)}", lasts ? cover.EndAsync : null)
         {
             Tasks = done,

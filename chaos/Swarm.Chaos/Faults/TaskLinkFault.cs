@@ -6,17 +6,28 @@ using Swarm.Lab.Network;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Degrades the packets that the container sends, to one service or to everyone.</summary>
-internal abstract class TaskLinkFault : TaskFault
+internal sealed class TaskLinkFault(string kind, FaultOptions option, Func<FaultSpec, LinkQuality> quality) : TaskFault
 {
-    internal sealed override bool AddsUp => true;
+    public static IReadOnlyList<TaskLinkFault> All { get; } =
+    [
+        new("slow", FaultOptions.Delay, spec =>
+            new() { Delay = (spec.By.Low + spec.By.High) / 2, Jitter = (spec.By.High - spec.By.Low) / 2 }
+        ),
+        new("loss", FaultOptions.Ratio, spec => new() { Loss = spec.Ratio }),
+        new("rate", FaultOptions.Rate, spec => new() { Rate = spec.Amount }),
+    ];
+
+    public override string Kind => kind;
+    public override FaultOptions Options => option | FaultOptions.To;
+    internal override bool AddsUp => true;
 
     public override void RequireSupport() => ContainerLink.RequireSupport();
 
-    internal abstract LinkQuality Quality(FaultSpec spec);
+    internal LinkQuality Quality(FaultSpec spec) => quality(spec);
 
-    protected sealed override string Describe(FaultSpec spec) => $"sent with {Quality(spec)}{(spec.To is null ? "" : " to " + spec.To)}";
+    protected override string Describe(FaultSpec spec) => $"sent with {Quality(spec)}{(spec.To is null ? "" : " to " + spec.To)}";
 
-    protected sealed override async Task<Func<CancellationToken, Task>> ChangeAsync(
+    protected override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,
         FaultSpec spec,
         CancellationToken cancellation
@@ -39,32 +50,4 @@ internal abstract class TaskLinkFault : TaskFault
             return Task.CompletedTask;
         };
     }
-}
-
-internal sealed class TaskSlowFault : TaskLinkFault
-{
-    public override string Kind => "slow";
-
-    public override FaultOptions Options => FaultOptions.Delay | FaultOptions.To;
-
-    internal override LinkQuality Quality(FaultSpec spec) =>
-        new() { Delay = (spec.By.Low + spec.By.High) / 2, Jitter = (spec.By.High - spec.By.Low) / 2 };
-}
-
-internal sealed class TaskLossFault : TaskLinkFault
-{
-    public override string Kind => "loss";
-
-    public override FaultOptions Options => FaultOptions.Ratio | FaultOptions.To;
-
-    internal override LinkQuality Quality(FaultSpec spec) => new() { Loss = spec.Ratio };
-}
-
-internal sealed class TaskRateFault : TaskLinkFault
-{
-    public override string Kind => "rate";
-
-    public override FaultOptions Options => FaultOptions.Rate | FaultOptions.To;
-
-    internal override LinkQuality Quality(FaultSpec spec) => new() { Rate = spec.Amount };
 }

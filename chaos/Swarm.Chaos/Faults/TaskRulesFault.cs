@@ -4,13 +4,44 @@ using Swarm.Lab.Containers;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Adds firewall rules to the container's own network.</summary>
-internal abstract class TaskRulesFault : TaskFault
+internal sealed class TaskRulesFault(
+    string kind,
+    FaultOptions options,
+    Func<FaultSpec, string> describe,
+    Func<FaultSpec, List<string>, string> rules
+) : TaskFault
 {
-    internal sealed override bool AddsUp => true;
+    /// <summary>Requests arrive, but their connections are reset instead of some responses. The caller cannot know more.</summary>
+    public const string LostAnswer = "lost-answer";
 
-    protected abstract string Rules(FaultSpec spec, ContainerAccess container);
+    /// <summary>If all responses were lost, no session with a database would get as far as its commit.</summary>
+    public const double UsualLoss = 0.3;
 
-    protected sealed override async Task<Func<CancellationToken, Task>> ChangeAsync(
+    public static IReadOnlyList<TaskRulesFault> All { get; } =
+    [
+        new("cut", FaultOptions.To, spec => $"cut off from {spec.To}", (_, peers) => ContainerFirewall.Cut(peers)),
+        new("dns", FaultOptions.Name, spec => $"cannot resolve {spec.Name}", (spec, _) => ContainerFirewall.HideName(spec.Name!)),
+        new(
+            "refuse",
+            FaultOptions.Port,
+            spec => $"refused connections to port {spec.Amount}",
+            (spec, _) => ContainerFirewall.Refuse((int)spec.Amount)
+        ),
+        new(
+            LostAnswer,
+            FaultOptions.Ratio | FaultOptions.To,
+            spec => $"lost {spec.Ratio * 100:0.##} % of the answers{(spec.To is null ? "" : " to " + spec.To)}",
+            (spec, peers) => ContainerFirewall.LoseAnswers(spec.Ratio, peers)
+        ),
+    ];
+
+    public override string Kind => kind;
+    public override FaultOptions Options => options;
+    internal override bool AddsUp => true;
+
+    protected override string Describe(FaultSpec spec) => describe(spec);
+
+    protected override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,
         FaultSpec spec,
         CancellationToken cancellation
@@ -19,7 +50,7 @@ internal abstract class TaskRulesFault : TaskFault
         var firewall = ContainerFirewall.Open(await container.ProcessAsync(cancellation), $"chaos_{Guid.NewGuid():N}");
         try
         {
-            await firewall.SetAsync(Rules(spec, container), cancellation);
+            await firewall.SetAsync(rules(spec, [.. Target.Names(spec.To).SelectMany(container.AddressesOf)]), cancellation);
         }
         catch
         {
@@ -42,58 +73,4 @@ internal abstract class TaskRulesFault : TaskFault
             }
         };
     }
-}
-
-/// <summary>Drops everything between the container and the tasks of another service.</summary>
-internal sealed class TaskCutFault : TaskRulesFault
-{
-    public override string Kind => "cut";
-
-    public override FaultOptions Options => FaultOptions.To;
-
-    protected override string Describe(FaultSpec spec) => $"cut off from {spec.To}";
-
-    protected override string Rules(FaultSpec spec, ContainerAccess container) =>
-        ContainerFirewall.Cut([.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
-}
-
-/// <summary>Lets requests arrive, and resets their connections instead of some answers. The caller cannot know what happened.</summary>
-internal sealed class TaskLostAnswerFault : TaskRulesFault
-{
-    /// <summary>If all answers were lost, no session with a database would get as far as its commit.</summary>
-    public const double DefaultRatio = 0.3;
-
-    public override string Kind => "lost-answer";
-
-    public override FaultOptions Options => FaultOptions.Ratio | FaultOptions.To;
-
-    protected override string Describe(FaultSpec spec) =>
-        $"lost {spec.Ratio * 100:0.##} % of the answers{(spec.To is null ? "" : " to " + spec.To)}";
-
-    protected override string Rules(FaultSpec spec, ContainerAccess container) =>
-        ContainerFirewall.LoseAnswers(spec.Ratio, [.. Target.Names(spec.To).SelectMany(container.AddressesOf)]);
-}
-
-/// <summary>Makes the container's lookups of one name time out.</summary>
-internal sealed class TaskDnsFault : TaskRulesFault
-{
-    public override string Kind => "dns";
-
-    public override FaultOptions Options => FaultOptions.Name;
-
-    protected override string Describe(FaultSpec spec) => $"cannot resolve {spec.Name}";
-
-    protected override string Rules(FaultSpec spec, ContainerAccess container) => ContainerFirewall.HideName(spec.Name!);
-}
-
-/// <summary>Makes a port of the container refuse connections, and resets open ones.</summary>
-internal sealed class TaskRefuseFault : TaskRulesFault
-{
-    public override string Kind => "refuse";
-
-    public override FaultOptions Options => FaultOptions.Port;
-
-    protected override string Describe(FaultSpec spec) => $"refused connections to port {spec.Amount}";
-
-    protected override string Rules(FaultSpec spec, ContainerAccess container) => ContainerFirewall.Refuse((int)spec.Amount);
 }

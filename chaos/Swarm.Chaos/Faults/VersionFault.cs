@@ -38,6 +38,7 @@ internal sealed class VersionFault : IFault
             Failure = await rollout.WaitAsync(changed.ConvertAll(service => service.ID), RolloutKind.Version, cancellation),
             Problem = isSame ? "it has the same containers as the first version" : null,
             Tasks = replaced.Count > 0 ? replaced : context.TasksBefore,
+            SparesTasks = replaced.Count == 0,
             OutOfTouch = [],
             ReplacedServers = [.. servers.Intersect(replaced.Select(task => task.Service))],
             Sequel = rollback,
@@ -85,6 +86,7 @@ internal sealed class VersionFault : IFault
                 Failure = failure,
                 ReplacedServers = [.. servers.Intersect(replaced.Select(task => task.Service))],
                 Tasks = replaced.Count > 0 ? replaced : context.TasksBefore,
+                SparesTasks = replaced.Count == 0,
                 OutOfTouch = [],
             };
         }

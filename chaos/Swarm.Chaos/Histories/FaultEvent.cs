@@ -53,8 +53,11 @@ public sealed record FaultEvent(
     /// <summary>The time that the lab took to undo it, as by starting a node. It depends on this machine.</summary>
     internal TimeSpan Undoing { get; init; }
 
-    /// <summary>Indicates that it waited in vain for another member to take writes.</summary>
-    internal bool LacksFailover { get; init; }
+    /// <summary>What it has waited for in vain, such as a failover, with the reason.</summary>
+    internal IReadOnlyList<string> Gaps { get; init; } = [];
+
+    /// <summary>Indicates a version that has replaced no task. Its jobs may affect all, so they count as tested.</summary>
+    internal bool SparesTasks { get; init; }
 
     /// <summary>The nodes that it hit.</summary>
     internal IReadOnlyList<string> Nodes { get; init; } = [];

@@ -15,7 +15,11 @@ namespace Swarm.Chaos.Live;
 /// <param name="AtOnce">The number of containers that may be broken at the same time.</param>
 /// <param name="Path">The scenario's file.</param>
 /// <param name="Say">Receives progress messages.</param>
-public sealed record LiveOptions(IReadOnlyList<EngineClient> Engines, int AtOnce, string Path, Action<string> Say);
+public sealed record LiveOptions(IReadOnlyList<EngineClient> Engines, int AtOnce, string Path, Action<string> Say)
+{
+    /// <summary>The command with all its flags, or <c>null</c>.</summary>
+    internal RepeatCommand? Repeat { get; init; }
+}
 
 /// <summary>
 /// Runs a scenario on containers in use. Only those with a label are touched, and all are put right at the end, also after an
@@ -111,11 +115,12 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command = RepeatCommand.Of(
-                options.Path,
-                seed,
-                options.Engines.SelectMany(engine => new[] { "--host", $"{engine.Endpoint}" }).Prepend("--yes-break-it")
-            ),
+            Command = options.Repeat?.For(seed, scenario.Only)
+                ?? RepeatCommand.Of(
+                    options.Path,
+                    seed,
+                    options.Engines.SelectMany(engine => new[] { "--host", $"{engine.Endpoint}" }).Prepend("--yes-break-it")
+                ),
             StartedAt = history.StartedAt,
             FaultsFrom = TimeSpan.Zero,
             FaultsTo = faultsTo,

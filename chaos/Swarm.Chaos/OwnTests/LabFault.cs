@@ -3,6 +3,7 @@ using Swarm.Chaos.Access;
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Stacks;
 using Swarm.Compose.Conversion;
+using Swarm.Lab.Nodes;
 using LabApi = Swarm.Lab.Lab;
 using Task = System.Threading.Tasks.Task;
 
@@ -74,7 +75,8 @@ public sealed class LabFault : IAsyncDisposable
         var fault = FaultCatalog.Of(spec);
         (fault as TaskFault)?.RequireSupport();
         var stack = Watch(services);
-        await Task.WhenAll(stack.LookAsync(never), stack.ReadAddressesAsync(never));
+        stack.ReadAddresses(services);
+        await stack.LookAsync(never);
         await using var watching = new BackgroundWork(stack.RunAsync, never);
 
         var incomplete = stack.Incomplete.Select(service => service.Key).ToList();
@@ -84,7 +86,10 @@ public sealed class LabFault : IAsyncDisposable
             Began = what => _began.TrySetResult(what),
         };
         Lasts = fault.Lasts;
+        var start = cluster.Time.GetUtcNow();
         var injection = await fault.InjectAsync(context, never);
+        var hit = FaultReach.Hits(context, injection).Select(one => one.Service).ToList();
+        var note = AskedFaults.Begin(cluster.Lab, spec.Kind, hit, context.Claimed, start);
         string? lapse = null;
         try
         {
@@ -93,15 +98,18 @@ public sealed class LabFault : IAsyncDisposable
                 throw new RunException($"{spec.Kind} did not happen: {injection.Problem ?? injection.What}");
             }
 
-            lapse = await LastAsync(injection.What, watchesNodes: fault is { Lasts: true } and not FlapFault, context.Claimed);
+            lapse = await LastAsync(injection.What, watchesNodes: fault is { Lasts: true, Kind: not NetworkFault.Flap }, context.Claimed);
         }
         finally
         {
             await (injection.Undo?.Invoke(never) ?? Task.CompletedTask);
+            AskedFaults.End(note, cluster.Time.GetUtcNow());
         }
 
-        var hit = FaultReach.Hits(context, injection).Select(one => stack.IdOf(one.Service)).Except(incomplete);
-        await WaitCompleteAsync(hit);
+        var now = await cluster.AskAsync((client, token) => client.ServicesAsync(token), StartLimit, never);
+        lapse ??= Escaped(spec, injection, stack, hit.Concat(Target.Names(spec.To)), now);
+        await WaitCompleteAsync(Watch(now.IntersectBy(hit.Select(stack.IdOf).Except(incomplete), service => service.ID)));
+        AskedFaults.End(note, cluster.Time.GetUtcNow());
         if ((lapse ?? injection.Lapse?.Invoke()) is { } reason)
         {
             throw new RunException($"{spec.Kind} has lapsed: {reason}");
@@ -113,23 +121,25 @@ public sealed class LabFault : IAsyncDisposable
     /// <summary>Waits for the end. Returns why a fault of nodes or of their network has lapsed, or <c>null</c>.</summary>
     private async Task<string?> LastAsync(string what, bool watchesNodes, IReadOnlyList<string> claimed)
     {
-        var (start, first, hasChanged) = (_cluster.Time.GetTimestamp(), StateOf(claimed), false);
+        // A node that runs may fail because of the fault, or by another one.
+        var away = claimed.Intersect(_cluster.Nodes).Where(node => _cluster.Lab.Condition(node) != NodeCondition.Running).ToList();
+        var (start, first, hasChanged) = (_cluster.Time.GetTimestamp(), StateOf(claimed, away), false);
         _began.TrySetResult(what);
         while (!_end.Task.IsCompleted && _cluster.Time.GetElapsedTime(start) < (_request.Length ?? TimeSpan.MaxValue))
         {
             await Task.WhenAny(_end.Task, Task.Delay(PollInterval, _cluster.Time));
-            hasChanged |= watchesNodes && StateOf(claimed) != first;
+            hasChanged |= watchesNodes && StateOf(claimed, away) != first;
         }
 
         return hasChanged ? $"another command has changed the lab after {what}" : null;
     }
 
-    private string StateOf(IReadOnlyList<string> claimed)
+    private string StateOf(IReadOnlyList<string> claimed, List<string> away)
     {
         var lab = _cluster.Lab;
         if (!claimed.Contains(Claims.Network))
         {
-            return string.Join(' ', claimed.Intersect(_cluster.Nodes).Select(node => (lab.Condition(node), lab.Disk(node))));
+            return $"{string.Join(' ', away.Select(lab.Condition))} {string.Join(' ', claimed.Intersect(_cluster.Nodes).Select(lab.Disk))}";
         }
 
         var record = lab.Record;
@@ -141,7 +151,7 @@ public sealed class LabFault : IAsyncDisposable
     {
         var subject = fault switch
         {
-            CutFault or LossFault or DelayFault or FlapFault => "the network between the nodes",
+            NetworkFault => "the network between the nodes",
             TaskFault { AddsUp: false, Lasts: true } => $"the {spec.Kind} of {TaskTarget.Parse(spec.Target)!.Service}",
             _ => null,
         };
@@ -167,11 +177,30 @@ public sealed class LabFault : IAsyncDisposable
             )
         );
 
-    /// <summary>The services are read again, because a test may have scaled or removed them.</summary>
-    private async Task WaitCompleteAsync(IEnumerable<string> ids)
+    /// <summary>Returns what has replaced a target that the fault cannot follow, or <c>null</c>.</summary>
+    private static string? Escaped(
+        FaultSpec spec,
+        Injection injection,
+        StackWatch stack,
+        IEnumerable<string> names,
+        IReadOnlyList<Service> now
+    )
     {
-        var services = await _cluster.AskAsync((client, token) => client.ServicesAsync(token), StartLimit, CancellationToken.None);
-        var (stack, start) = (Watch(services.IntersectBy(ids, service => service.ID)), _cluster.Time.GetTimestamp());
+        if (
+            spec.Undo is not null
+            && injection.Tasks.ExceptBy(stack.Tasks.Select(task => task.Id), task => task.Id).FirstOrDefault() is { } gone
+        )
+        {
+            return $"{gone} was replaced";
+        }
+
+        var again = now.FirstOrDefault(service => names.Contains(service.Spec!.Name) && !stack.Expected.ContainsKey(service.ID));
+        return again is null ? null : $"{again.Spec!.Name} was removed and created again";
+    }
+
+    private async Task WaitCompleteAsync(StackWatch stack)
+    {
+        var start = _cluster.Time.GetTimestamp();
         while (await stack.MissingAsync([], CancellationToken.None) is [var problem, ..])
         {
             if (_cluster.Time.GetElapsedTime(start) > StartLimit)

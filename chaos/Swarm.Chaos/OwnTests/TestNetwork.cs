@@ -26,7 +26,7 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
     private string? _rules;
     private string _resolver = "";
 
-    /// <summary>Returns the number of packets so far that have begun a connection to the stack.</summary>
+    /// <summary>Returns how often the stack has accepted a connection, or responded to a datagram.</summary>
     public long CountConnections() => RuleCounters.Sum(network.Namespace, Counter);
 
     public async Task OpenAsync(Action<string> say, CancellationToken cancellation)
@@ -36,19 +36,22 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
             _routes = socket.Routes();
         }
 
+        Directory.CreateDirectory(AskedFaults.Folder(shell.Cluster.Lab));
         network.Namespace.Run(() => File.WriteAllText("/proc/sys/net/ipv4/conf/all/route_localnet", "1"));
         var counter = $$"""
             table {{Counter}} {
-                chain post {
-                    type filter hook postrouting priority 0;
-                    oifname != { lo, {{MachineAccess.LinkName}} } meta l4proto { tcp, udp } ct state new counter
+                chain in {
+                    type filter hook prerouting priority 0;
+                    iifname { lo, {{MachineAccess.LinkName}} } accept
+                    tcp flags & (syn | ack) == (syn | ack) counter
+                    meta l4proto udp ct direction reply counter
                 }
             }
 
             """;
         await NftOneShot.ApplyAsync(network.Namespace, counter, cancellation);
         await LeadPortsAsync(cancellation);
-        _following = new BackgroundWork(FollowAsync, cancellation);
+        _following = BackgroundWork.Repeat(_ => LeadPortsAsync(CancellationToken.None), Interval, shell.Cluster.Time, cancellation);
         if (await _machine.ConnectAsync(AddressPlan.Network(shell.Cluster.Lab.Record), cancellation))
         {
             // The container's name server fails for other names than the stack's, so resolvers ask the next one.
@@ -64,7 +67,7 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
     /// <summary>Runs a command. If it is killed, its output so far is returned, too.</summary>
     public async Task<(int Status, string Output)> RunAsync(CommandSpec command, CancellationToken kill)
     {
-        _machine.Mirror([.. shell.Stack.Services.SelectMany(service => service.PublishedPorts)]);
+        _machine.Mirror([.. shell.Stack.Services.SelectMany(service => service.Ports, (_, port) => (int)port.PublishedPort!)]);
 
         // A pipe would stay open as long as any process that the command leaves behind.
         var file = Path.Combine(shell.Folder, ".output");
@@ -88,15 +91,6 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
         using var container = network;
         await using var machine = _machine;
         await (_following?.DisposeAsync() ?? default);
-    }
-
-    private async Task FollowAsync(CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            await LeadPortsAsync(CancellationToken.None);
-            await Task.Delay(Interval, shell.Cluster.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 
     /// <summary>A change spares the connections that are open.</summary>

@@ -27,6 +27,9 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
     private readonly ConcurrentQueue<(DateTimeOffset Began, DateTimeOffset Ended, string? Error)> _runs = new();
     private long? _firstTry;
     private int _failedTries;
+
+    /// <summary>The number of runs that have passed without a connection to the stack.</summary>
+    private int _idle;
     private Failure? _lastDuring;
 
     /// <summary>The time of one run before the faults.</summary>
@@ -81,7 +84,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
     public async Task<Finding> DuringAsync(string fault, Task stop, CancellationToken cancellation)
     {
         var (runs, failures, first) = (0, 0, (List<string>?)null);
-        var before = connections();
+        var before = _idle;
         do
         {
             runs++;
@@ -111,7 +114,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
     )
     {
         var (property, start) = ($"tests after {fault}", time.GetUtcNow());
-        var (graceEnd, before) = (recovered + spec.Grace, connections());
+        var (graceEnd, before) = (recovered + spec.Grace, _idle);
         var (passes, last) = (0, _lastDuring?.Began >= graceEnd ? _lastDuring : null);
         var output = last is null ? null : Quote(last, $"after {fault}");
         while (passes < (last is null ? 1 : Repeats) || time.GetUtcNow() - (last?.Ended ?? start) < steady)
@@ -155,12 +158,12 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
             QuotesOutput = true,
         };
 
-    private Finding Passed(string property, string summary, long connectionsBefore)
+    private Finding Passed(string property, string summary, int idleBefore)
     {
         const string reason = "Tests that are cached, or that skip themselves, show nothing about the fault.";
-        return connections() > connectionsBefore
+        return _idle == idleBefore
             ? Finding.Held(property, summary)
-            : Finding.Unknown(property, $"{summary}, but opened no connection to the stack", reason);
+            : Finding.Unknown(property, $"{summary}, but {_idle - idleBefore} opened no connection to the stack", reason);
     }
 
     /// <summary>Saves the output of a failure, and returns its end. There is room for two more lines in a finding.</summary>
@@ -182,10 +185,11 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
     {
         using var limit = new CancellationTokenSource(Limit, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
-        var began = time.GetUtcNow();
+        var (began, known) = (time.GetUtcNow(), connections());
         var (status, output) = await run(spec.Command, both.Token);
         cancellation.ThrowIfCancellationRequested();
         var reason = limit.IsCancellationRequested ? $"no end within {Limit.TotalSeconds:0} s" : $"exit status {status}";
+        _idle += status == 0 && connections() == known ? 1 : 0;
         _runs.Enqueue((began, time.GetUtcNow(), status == 0 ? null : reason));
         return status == 0 ? null : new Failure(reason, output, began, time.GetUtcNow());
     }

@@ -77,7 +77,7 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
 
     public void Dispose() => (question as IDisposable)?.Dispose();
 
-    /// <summary>Requests that a later one has overtaken do not count, or those that an outage has lost would hold up the recovery.</summary>
+    /// <summary>Requests that a later one has overtaken do not count, because an outage may have lost them.</summary>
     private bool MustWait()
     {
         var isPatient = _clock.Now - _latest < Patience + _latency;

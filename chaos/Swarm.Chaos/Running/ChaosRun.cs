@@ -165,7 +165,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         var lab = new LabOptions
         {
             Name = options.NewLabName(),
-            EndsWithProcess = !options.Keep,
+            Sweeper = options.Keep ? null : options.Sweeper ?? options.Binary,
             Managers = scenario.Cluster.Managers,
             Workers = scenario.Cluster.Workers + (ClientNode is null ? 0 : 1),
             Binary = options.Binary,

@@ -110,7 +110,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             }
 
             Say($"{planned.Spec.Kind}: {injection.Failure ?? injection.What}");
-            string? failover = null;
+            var (gaps, began) = (new List<string>(), cluster.Time.GetUtcNow());
             TimeSpan? due = null;
             if (injection.Undo is { } undo)
             {
@@ -118,15 +118,22 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
                 {
                     // An application gets the whole fault, however long it took to begin.
                     await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
+                    if (planned.Spec.Outlasts.Count > 0)
+                    {
+                        var slow = await HealthWatch.WaitAsync(stack!, planned.Spec.Outlasts, began, cancellation);
+                        gaps.AddRange(slow.Select(service => $"the health check of {service} in fault {planned.Number} (it is too slow)"));
+                    }
+
                     if (planned.Spec.Failover is not null)
                     {
-                        failover = await stack!.Writers.WaitFailoverAsync(
+                        var failover = await stack!.Writers.WaitFailoverAsync(
                             planned.Spec,
                             FaultReach.Hits(context, injection),
                             context.TasksBefore,
                             cancellation
                         );
                         injection = injection with { What = $"{injection.What}, and {failover ?? "no failover was seen"}" };
+                        gaps.AddRange(failover is null ? [$"a failover in fault {planned.Number} (none was seen)"] : []);
                     }
                 }
                 finally
@@ -141,11 +148,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             }
 
             var happened = FaultReach.Add(Event(planned, injection, started, injection.Problem), context, injection);
-            return happened with
-            {
-                Undoing = (history.Now - due) ?? TimeSpan.Zero,
-                LacksFailover = planned.Spec.Failover is not null && failover is null,
-            };
+            return happened with { Undoing = (history.Now - due) ?? TimeSpan.Zero, Gaps = gaps };
         }
         catch (Exception e) when (e is LabException or IOException or TimeoutException || ClusterAccess.IsNoAnswer(e))
         {

@@ -19,24 +19,14 @@ internal sealed class LeaderWatch(ClusterAccess cluster, HistoryRecorder history
     public TimeSpan? LastSeen(LeaderClaim claim) => _last.TryGetValue((claim.Term, claim.LeaderId), out var at) ? at : null;
 
     /// <summary>Polls until cancelled.</summary>
-    public async Task RunAsync(CancellationToken stop)
-    {
-        try
-        {
-            while (true)
-            {
-                foreach (var (node, state) in (await cluster.ReplicasAsync(digest: false, stop)).Where(r => r.State.IsLeader))
-                {
-                    _last[(state.Term, state.NodeID)] = history.Now;
-                    _first.TryAdd((state.Term, state.NodeID), new LeaderClaim(state.Term, state.NodeID, node, history.Now, Ready: true));
-                }
+    public Task RunAsync(CancellationToken stop) => BackgroundWork.RepeatAsync(LookAsync, Interval, cluster.Time, stop);
 
-                await Task.Delay(Interval, cluster.Time, stop);
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+    private async Task LookAsync(CancellationToken stop)
+    {
+        foreach (var (node, state) in (await cluster.ReplicasAsync(digest: false, stop)).Where(r => r.State.IsLeader))
         {
-            // Stopped as requested.
+            _last[(state.Term, state.NodeID)] = history.Now;
+            _first.TryAdd((state.Term, state.NodeID), new LeaderClaim(state.Term, state.NodeID, node, history.Now, Ready: true));
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class MachineWatch(HistoryRecorder history, Func<IEnumerable<Tas
     private const double Slowdown = 2.5;
 
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan WorkInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan WorkInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Between two readings of the clock that are further apart, the thread had no CPU.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(0.2);
@@ -29,19 +29,12 @@ internal sealed class MachineWatch(HistoryRecorder history, Func<IEnumerable<Tas
 
     private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _ofRun = new();
     private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _ofPrograms = new();
-    private readonly ConcurrentQueue<(TimeSpan From, TimeSpan To)> _busy = new();
+    private readonly ConcurrentQueue<bool> _busy = new();
 
     /// <summary>The longest delay of this process so far.</summary>
     public TimeSpan Late { get; private set; }
 
-    public Stalls Stalls
-    {
-        get
-        {
-            var busy = new Stalls([.. _busy]);
-            return new([.. _ofRun, .. _ofPrograms.Where(stall => busy.Explain(stall.From, stall.To))]);
-        }
-    }
+    public Stalls Stalls => new([.. _ofRun, .. _ofPrograms]);
 
     /// <summary>Computes for a moment, and returns whether other programs took most of the CPU meanwhile.</summary>
     public static bool IsBusy(TimeProvider time)
@@ -64,28 +57,22 @@ internal sealed class MachineWatch(HistoryRecorder history, Func<IEnumerable<Tas
         return Task.WhenAll(
             EachAsync(Interval, MeasureRun, stop),
             EachAsync(Sample, MeasurePrograms, stop),
-            EachAsync(WorkInterval, MeasureMachine, stop)
+            EachAsync(WorkInterval, (_, _) => _busy.Enqueue(IsBusy(time)), stop)
         );
 
         void MeasurePrograms(TimeSpan from, TimeSpan to)
         {
             var waits = Waits();
             var added = waits.ToLookup(thread => thread.Key.Program, thread => thread.Value - known.GetValueOrDefault(thread.Key));
+            var isBusy = _busy.Count(busy => busy) * 2 > _busy.Count;
             known = waits;
-            if (added.Any(threads => new TimeSpan(threads.Sum(wait => wait.Ticks)) > (to - from) * Starved))
+            _busy.Clear();
+            if (isBusy && added.Any(threads => new TimeSpan(threads.Sum(wait => wait.Ticks)) > (to - from) * Starved))
             {
                 // The kernel counts a wait when it ends, so it may have begun before this sample.
                 var longest = added.Max(threads => threads.Max());
                 _ofPrograms.Enqueue((longest > to - from ? to - longest : from, to));
             }
-        }
-    }
-
-    private void MeasureMachine(TimeSpan from, TimeSpan to)
-    {
-        if (IsBusy(time))
-        {
-            _busy.Enqueue((from, to));
         }
     }
 

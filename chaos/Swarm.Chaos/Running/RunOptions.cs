@@ -8,12 +8,16 @@ namespace Swarm.Chaos.Running;
 /// <summary>The options of a chaos run.</summary>
 public sealed record RunOptions
 {
-    internal const string DefaultLab = "chaos";
+    private const string DefaultLab = "chaos";
 
     public required LabHost Host { get; init; }
 
-    /// <summary>The name of the lab that the run creates and removes. The default gets a random end, unless the lab is kept.</summary>
-    public string Lab { get; init; } = DefaultLab;
+    /// <summary>The name of the lab that the run creates and removes. Unless it is set or the lab is kept, it gets a random end.</summary>
+    public string Lab
+    {
+        get => OwnLab ?? DefaultLab;
+        init => OwnLab = value;
+    }
 
     /// <summary>The swarm executable that the nodes run.</summary>
     public required string Binary { get; init; }
@@ -50,9 +54,14 @@ public sealed record RunOptions
     /// <summary>Receives what a run has seen when it is cancelled.</summary>
     internal Action<RunReport>? Interrupted { get; init; }
 
+    internal string? OwnLab { get; init; }
+
+    /// <summary>The program that removes the lab if this process is killed. <c>null</c> for <see cref="Binary"/>.</summary>
+    internal string? Sweeper { get; init; }
+
     internal string NewLabName()
     {
         var isFree = Keep && !Swarm.Lab.Lab.Names(Host).Contains(Lab);
-        return Lab != DefaultLab || isFree ? Lab : $"{Lab}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+        return OwnLab is not null || isFree ? Lab : $"{Lab}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
     }
 }

@@ -1,5 +1,6 @@
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
+using Swarm.Chaos.OwnTests;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Stores;
 
@@ -175,7 +176,8 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
 
     private IEnumerable<Finding> Findings(StackEvidence seen, Dictionary<StoreWorkload, Judgement> data, TimeSpan since)
     {
-        var evidence = new Evidence { Stack = seen, Faults = injector.Events };
+        var asked = AskedFaults.Read(stack.Shell.Cluster.Lab, seen.Services, Zero);
+        var evidence = new Evidence { Stack = seen, Faults = [.. injector.Events, .. asked] };
         Finding?[] findings =
         [
             .. data.Values.Select(judged => WithOnset(judged, evidence.Faults)),

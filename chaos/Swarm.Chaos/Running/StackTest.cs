@@ -168,11 +168,14 @@ internal sealed class StackTest : IDisposable
             throw new RunException($"the tests have broken another check, without any fault: {after.First().First()}");
         }
 
+        // A store that was still starting must have its data before the tests run.
+        if (_stores.Exists(store => before.Contains(store) && !after.Contains(store)))
+        {
+            return [.. before.SelectMany(lines => lines)];
+        }
+
         // The tests show that the stack works, so a guess that fails asks the wrong question, or the tests delete its data.
-        var broken = _stores
-            .Where(store => before.Contains(store) || after.Contains(store))
-            .SelectMany(store => store.Spec.Members)
-            .ToList();
+        var broken = _stores.Where(store => after.Contains(store)).SelectMany(store => store.Spec.Members).ToList();
         foreach (var store in _stores.FindAll(store => store.Spec.Members.Intersect(broken).Any()))
         {
             _stores.Remove(store);
@@ -189,7 +192,7 @@ internal sealed class StackTest : IDisposable
 
         void Drop(IDisposable check, string name, string reason)
         {
-            _options.Say($"leaving out {after[check].Concat(before[check]).FirstOrDefault(name)}");
+            _options.Say($"leaving out {after[check].FirstOrDefault(name)}");
             _leftOut.Add($"{name} ({reason})");
             check.Dispose();
         }

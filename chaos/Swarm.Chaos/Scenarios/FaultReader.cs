@@ -62,6 +62,7 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
             Which = stack is not null && map.HasMap("which") && map.Map("which") is var which ? which.Ended(stack.Command(which)) : null,
             HitsWriter = stack is not null && !map.HasMap("which") && map.Says("which", "writer"),
             Failover = stack is not null && fault.Lasts ? map.ReadOrNull("failover", Units.Positive, Units.APositive) : null,
+            Outlasts = stack is not null && (fault.Lasts || fault is TaskEndFault) ? stack.Services(map, "outlast") : [],
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort)
@@ -133,13 +134,13 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
 
     private static double Ratio(YamlMap map, IFault fault)
     {
-        if (fault is TaskLostAnswerFault)
+        if (fault.Kind == TaskRulesFault.LostAnswer)
         {
             return map.Read<double>(
                 "ratio",
                 text => Units.Share(text) is > 0 and var share ? share : null,
                 "a share above 0, such as 30%",
-                TaskLostAnswerFault.DefaultRatio
+                TaskRulesFault.UsualLoss
             );
         }
 

@@ -9,8 +9,6 @@ namespace Swarm.Chaos.Searching;
 /// <param name="Command">Its entry point and its default arguments.</param>
 public sealed record ImageFacts(IReadOnlyList<string> Ports, IReadOnlyList<string> Command)
 {
-    internal Api.Wire.HealthConfig? Healthcheck { get; init; }
-
     /// <summary>Returns the facts of each image of a stack that an engine of this machine has. Nothing is pulled.</summary>
     /// <param name="say">Is told about an engine that exists but does not answer.</param>
     public static async Task<IReadOnlyDictionary<string, ImageFacts>> FindAsync(
@@ -28,17 +26,10 @@ public sealed record ImageFacts(IReadOnlyList<string> Ports, IReadOnlyList<strin
             {
                 var details = await engine.JsonAsync(HttpMethod.Get, $"/images/{Uri.EscapeDataString(image)}/json", cancellation);
                 var config = Field(details, "Config");
-                var check = Field(config, "Healthcheck");
-                found[image] = new ImageFacts([.. Texts(config, "ExposedPorts")], [.. Texts(config, "Entrypoint"), .. Texts(config, "Cmd")])
-                {
-                    Healthcheck = new()
-                    {
-                        Test = [.. Texts(check, "Test")],
-                        Interval = Number(check, "Interval"),
-                        Timeout = Number(check, "Timeout"),
-                        Retries = (int)Number(check, "Retries"),
-                    },
-                };
+                found[image] = new ImageFacts(
+                    [.. Texts(config, "ExposedPorts")],
+                    [.. Texts(config, "Entrypoint"), .. Texts(config, "Cmd")]
+                );
             }
         }
 
@@ -47,9 +38,6 @@ public sealed record ImageFacts(IReadOnlyList<string> Ports, IReadOnlyList<strin
 
     private static JsonElement Field(JsonElement parent, string name) =>
         parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out var value) ? value : default;
-
-    private static long Number(JsonElement parent, string name) =>
-        Field(parent, name) is { ValueKind: JsonValueKind.Number } number ? number.GetInt64() : 0;
 
     private static IEnumerable<string> Texts(JsonElement config, string name) =>
         Field(config, name) switch

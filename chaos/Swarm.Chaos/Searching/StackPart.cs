@@ -93,7 +93,6 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
             settings
         )
         {
-            Checks = (container.Healthcheck, facts?.Healthcheck),
             IsNamed = stack.Services.Any(other => MemberGroups.Names(stack, other, service)),
         };
     }
@@ -134,12 +133,6 @@ internal sealed record PartMember(Described Service, KnownProgram? Program, int 
 
     /// <summary>Whether the settings of another service name it.</summary>
     public bool IsNamed { get; init; }
-
-    /// <summary>Its health check in the compose file, and in its image.</summary>
-    public (Api.Wire.HealthConfig? Own, Api.Wire.HealthConfig? OfImage) Checks { get; init; }
-
-    /// <inheritdoc cref="ServiceDescription.Patience"/>
-    public TimeSpan Patience(bool hangs) => ServiceDescription.Patience(Checks.Own, Checks.OfImage, hangs);
 
     /// <summary>Whether other services seem to send it requests.</summary>
     public bool IsCalled => Port > 0 || IsNamed || HealthCheck.Contains("http://", StringComparison.Ordinal);

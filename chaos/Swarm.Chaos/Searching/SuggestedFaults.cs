@@ -18,7 +18,6 @@ internal sealed partial class SuggestedFaults
         Lossy = 2,
         PowerOff = 1,
         NodeOff = 5,
-        CheckMargin = 3,
         Replacement = 20;
 
     /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
@@ -31,10 +30,12 @@ internal sealed partial class SuggestedFaults
     private readonly List<string> _first = [];
     private readonly List<(string Kind, string Text)> _rest = [];
     private readonly List<string> _leftOut = [];
+    private readonly IReadOnlyList<StackPart> _parts;
 
     /// <param name="canCutPower">Whether the run has root, which power cuts and pauses of containers need.</param>
     public SuggestedFaults(IReadOnlyList<StackPart> parts, bool canCutPower)
     {
+        _parts = parts;
         var sentinel = parts.FirstOrDefault(part => part.Program == KnownProgram.Sentinel);
         Steady = sentinel is null ? null : SentinelDiscovery;
         foreach (var store in parts.Where(part => part.HasData).Take(MaxParts))
@@ -56,14 +57,7 @@ internal sealed partial class SuggestedFaults
                 AddDependency(part, canCutPower);
             }
 
-            AddLongOutage(
-                part,
-                [
-                    .. parts
-                        .Where(other => other != part && other != sentinel && other.Program?.IsStore != true)
-                        .SelectMany(other => other.Members),
-                ]
-            );
+            AddLongOutage(part);
             part.Members.ToList().ForEach(member => Add("update", $"service {member.Name}"));
         }
 
@@ -129,7 +123,7 @@ internal sealed partial class SuggestedFaults
             _first.AddRange("# If all members can lose power together:", "# " + Line("power-cut", $"nodes of {store.Names}", PowerOff));
         }
 
-        Add("kill", $"task of {store.Names}", more: Aim(store));
+        Add("kill", $"task of {store.Names}", more: store.IsSingle ? Outlast(store) : Writer);
 
         // If they are separate services after all, the faults above reach only one of them.
         foreach (var member in store.MayBeUnrelated ? store.Members : [])
@@ -140,9 +134,10 @@ internal sealed partial class SuggestedFaults
 
     private void AddStateless(StackPart part, bool isMain, bool hasCallers)
     {
-        if (isMain)
+        var outlast = part.IsSingle ? Outlast(part) : "";
+        if (isMain || outlast.Length > 0)
         {
-            Add("kill", $"task of {part.Names}");
+            Add("kill", $"task of {part.Names}", more: outlast);
         }
 
         // A node without power closes no connection, so the callers keep theirs.
@@ -199,20 +194,43 @@ internal sealed partial class SuggestedFaults
         }
     }
 
-    /// <summary>Keeps a dependency away for longer than the health checks of its callers may fail.</summary>
-    private void AddLongOutage(StackPart part, IReadOnlyList<PartMember> others)
+    /// <summary>Returns the services that may call a part. Their images may have health checks, too.</summary>
+    private List<PartMember> CallersOf(StackPart part) =>
+        [
+            .. from other in _parts
+            where other != part && other.Program != KnownProgram.Sentinel && other.Program?.IsStore != true
+            where part.HasData || part.Members[0].IsCalled
+            from member in other.Members
+            select member,
+        ];
+
+    private string Outlast(StackPart part) =>
+        CallersOf(part) is [_, ..] callers ? $", outlast: \"{string.Join(", ", callers.Select(caller => caller.Name))}\"" : "";
+
+    /// <summary>The kill of a single task is already such an outage.</summary>
+    private void AddLongOutage(StackPart part)
     {
-        var callers = others.Where(other => other.Patience(hangs: false) > TimeSpan.Zero).ToList();
-        if (callers.Count == 0 || !(part.HasData || part.Members[0].IsCalled))
+        var callers = CallersOf(part);
+        var isLikely = part.Members[0].IsNamed || part.Program?.IsStore == true || callers.Exists(caller => caller.Service.HasHealthCheck);
+        if (part.IsSingle || callers.Count == 0 || !isLikely)
         {
             return;
         }
 
         // Members that are all killed may rightly lose what they have in memory.
-        var isCut = part is { HasData: true, IsSingle: false };
-        var length = (int)Math.Ceiling(callers.Max(caller => caller.Patience(hangs: isCut)).TotalSeconds) + CheckMargin;
-        var peers = isCut ? $", to: \"{string.Join(", ", callers.Select(caller => caller.Name))}\"" : "";
-        Add(isCut ? "cut" : "kill", $"service {part.Names}", length, peers);
+        if (part.HasData)
+        {
+            Add(
+                "cut",
+                $"service {part.Names}",
+                Lossy,
+                $", to: \"{string.Join(", ", callers.Select(caller => caller.Name))}\"{Outlast(part)}"
+            );
+        }
+        else
+        {
+            Add("kill", $"service {part.Names}", more: Outlast(part));
+        }
     }
 
     private void Add(string kind, string target, int length = 0, string more = "") => _rest.Add((kind, Line(kind, target, length, more)));

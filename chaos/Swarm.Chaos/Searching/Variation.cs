@@ -95,7 +95,7 @@ public static class Variation
             yield return Line("kill", $"node of {name}", Short);
             yield return Line("lost-answer", whole, Short) with
             {
-                Ratio = TaskLostAnswerFault.DefaultRatio,
+                Ratio = TaskRulesFault.UsualLoss,
             };
             yield return Line("cpu", whole, Short) with
             {

@@ -9,10 +9,7 @@ internal static class ServiceDescription
     /// <summary>Docker's defaults, which also apply to our services.</summary>
     private static readonly TimeSpan DefaultRestartDelay = TimeSpan.FromSeconds(5),
         DefaultCheckInterval = TimeSpan.FromSeconds(30),
-        DefaultCheckTimeout = TimeSpan.FromSeconds(30),
         DefaultStartInterval = TimeSpan.FromSeconds(5);
-
-    private const int DefaultRetries = 3;
 
     public static StackService Of(Swarm.Compose.Conversion.StackService service)
     {
@@ -50,21 +47,6 @@ internal static class ServiceDescription
             Ports = [.. (service.Spec.EndpointSpec?.Ports ?? []).Where(port => port.PublishedPort > 0)],
             PublishedPorts = [.. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => (int)(port.PublishedPort ?? 0))],
         };
-    }
-
-    /// <summary>Returns how long a health check must fail until its container is stopped. The compose file overrides the image.</summary>
-    /// <param name="hangs">Whether each check lasts until its timeout.</param>
-    public static TimeSpan Patience(HealthConfig? own, HealthConfig? ofImage, bool hangs)
-    {
-        if ((own?.Test is [_, ..] ? own.Test : ofImage?.Test) is null or [] or ["NONE", ..])
-        {
-            return TimeSpan.Zero;
-        }
-
-        var interval = Duration(own?.Interval) ?? Duration(ofImage?.Interval) ?? DefaultCheckInterval;
-        var timeout = Duration(own?.Timeout) ?? Duration(ofImage?.Timeout) ?? DefaultCheckTimeout;
-        var retries = new[] { own?.Retries, ofImage?.Retries }.FirstOrDefault(count => count > 0) ?? DefaultRetries;
-        return (hangs ? interval + timeout : interval) * retries;
     }
 
     private static bool IsDisposable(IReadOnlyDictionary<string, string?>? labels) =>

@@ -19,7 +19,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     /// <summary>The labels that the nodes get first.</summary>
     internal IReadOnlyList<PlacedNode> Nodes { get; init; } = [];
 
-    /// <summary>The number of client containers. Tests have their own, so that their connections can be told from those of the probes.</summary>
+    /// <summary>The number of client containers. Tests have their own, so that their connections can be counted.</summary>
     internal int Clients { get; init; } = 1;
 
     /// <summary>The network of each client container, once the stack is deployed.</summary>

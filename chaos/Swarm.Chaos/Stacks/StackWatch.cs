@@ -35,9 +35,10 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     public IReadOnlyDictionary<string, IReadOnlyList<string>> VirtualAddresses { get; private set; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    public async Task ReadAddressesAsync(CancellationToken cancellation) =>
-        VirtualAddresses = (await Manager.ServicesAsync(cancellation))
-            .Where(s => _services.ContainsKey(s.ID))
+    public async Task ReadAddressesAsync(CancellationToken cancellation) => ReadAddresses(await Manager.ServicesAsync(cancellation));
+
+    internal void ReadAddresses(IEnumerable<Service> all) =>
+        VirtualAddresses = all.Where(s => _services.ContainsKey(s.ID))
             .ToDictionary(
                 s => _services[s.ID].Name,
                 s => (IReadOnlyList<string>)[.. (s.Endpoint?.VirtualIPs ?? []).Select(a => (a.Addr ?? "").Split('/')[0])]
@@ -72,21 +73,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     public string NodeOf(TaskInspect task) => _nodes.GetValueOrDefault(task.NodeID ?? "") ?? "";
 
     /// <summary>Polls until cancelled.</summary>
-    public async Task RunAsync(CancellationToken stop)
-    {
-        try
-        {
-            while (true)
-            {
-                await LookAsync(stop);
-                await Task.Delay(Interval, cluster.Time, stop);
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Stopped as requested.
-        }
-    }
+    public Task RunAsync(CancellationToken stop) => BackgroundWork.RepeatAsync(LookAsync, Interval, cluster.Time, stop);
 
     /// <summary>Updates the view. Returns false if no manager responds.</summary>
     public async Task<bool> LookAsync(CancellationToken cancellation)

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
@@ -99,18 +98,12 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
         {
             try
             {
-                var path = $"/containers/{task.Status!.ContainerStatus!.ContainerID}/json";
-                var container = await cluster.Client(stack.NodeOf(task)).JsonAsync(HttpMethod.Get, path, cancellation);
-                if (
-                    container.GetProperty("State").TryGetProperty("Health", out var health)
-                    && health is { ValueKind: JsonValueKind.Object }
-                    && health.TryGetProperty("Log", out var log)
-                    && log is { ValueKind: JsonValueKind.Array }
-                    && log.EnumerateArray().LastOrDefault(check => check.GetProperty("ExitCode").GetInt32() != 0)
-                        is { ValueKind: JsonValueKind.Object } failed
-                )
+                var container = await cluster
+                    .Client(stack.NodeOf(task))
+                    .ContainerAsync(task.Status!.ContainerStatus!.ContainerID!, cancellation);
+                if (container.State.Health?.Log.LastOrDefault(check => check.ExitCode != 0) is { } failed)
                 {
-                    return failed.GetProperty("Output").GetString();
+                    return failed.Output;
                 }
             }
             catch (Exception e) when (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested)

@@ -48,6 +48,19 @@ internal sealed class TaskContainer
                 && !local.Contains("7F:", StringComparison.Ordinal)
             );
 
+    /// <summary>Returns its present health, or <c>null</c> if its node does not respond or has removed it.</summary>
+    public async Task<HealthState?> HealthAsync(ClusterAccess cluster, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await InspectAsync(cluster, Task, cancellation)).Details.State.Health;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
     /// <exception cref="IOException">The node does not answer, or no longer has the container.</exception>
     public static async Task<TaskContainer> InspectAsync(ClusterAccess cluster, StackTask task, CancellationToken cancellation)
     {

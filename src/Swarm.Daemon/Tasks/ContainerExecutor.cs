@@ -107,13 +107,13 @@ internal sealed class ContainerExecutor(
         }
     }
 
+    Task ITaskExecutor.WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) =>
+        WaitForHoldsAsync(task, HoldStage.Start, task.Id, isOver: () => false, cancellation);
+
     public async Task<ContainerStatus> StartAsync(SwarmTask task, CancellationToken cancellation)
     {
         var container = Find(task.Id)
             ?? throw new TaskFailedException($"container of task {task.Id} not found: it was removed after it had been prepared");
-        string[] keys = [task.ServiceId, TaskHold.KeyOf(task.ServiceId, task.Slot, description.Hostname)];
-        var waiter = (description.Hostname, container.Id);
-        await TaskHold.WaitAsync(keys, HoldStage.Start, waiter, isOver: () => container.State.IsRunning, time, cancellation);
         try
         {
             foreach (var name in task.ExclusiveVolumes)
@@ -129,7 +129,7 @@ internal sealed class ContainerExecutor(
             taskImages.NoteUse(container.Record.ImageId);
             projects.Start(task, container.Record);
             await engine.Lifecycle.StartAsync(container, cancellation);
-            await TaskHold.WaitAsync(keys, HoldStage.Report, waiter, isOver: () => !container.State.IsRunning, time, cancellation);
+            await WaitForHoldsAsync(task, HoldStage.Report, container.Id, isOver: () => !container.State.IsRunning, cancellation);
             return StatusOf(container);
         }
         catch (EngineException e)
@@ -286,6 +286,12 @@ internal sealed class ContainerExecutor(
     }
 
     private Container? Find(string taskId) => engine.Containers.FirstOrDefault(c => TaskContainer.TaskIdOf(c.Record) == taskId);
+
+    private Task WaitForHoldsAsync(SwarmTask task, HoldStage stage, string id, Func<bool> isOver, CancellationToken cancellation)
+    {
+        string[] keys = [task.ServiceId, TaskHold.KeyOf(task.ServiceId, task.Slot, description.Hostname)];
+        return TaskHold.WaitAsync(keys, stage, (description.Hostname, id), isOver, time, cancellation);
+    }
 
     private ContainerStatus StatusOf(Container container) =>
         new()

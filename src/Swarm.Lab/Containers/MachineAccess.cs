@@ -11,13 +11,13 @@ namespace Swarm.Lab.Containers;
 
 /// <summary>
 /// Lets programs in the network of a container reach what this machine reaches, until it is disposed. The default route leads to
-/// slirp4netns(1). Each TCP port of this machine's loopback gets a relay at the same address, so the other ports stay free for the programs.
+/// slirp4netns(1). Each TCP port of this machine's loopback gets a relay at the same address, so the other ports stay free for them.
 /// </summary>
 internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
 {
     public const string LinkName = "to.machine";
 
-    private readonly Dictionary<IPEndPoint, (Socket Listener, Task Serving)> _relays = [];
+    private readonly Dictionary<(IPEndPoint Port, bool IsInside), (Socket Listener, Task Serving)> _relays = [];
     private readonly CancellationTokenSource _end = new();
     private Process? _gateway;
 
@@ -73,26 +73,30 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
     }
 
     /// <summary>Gives a relay to each port that listens now, and takes it from the others. Not thread-safe.</summary>
-    /// <param name="taken">Ports that lead elsewhere.</param>
-    public void Mirror(IReadOnlyCollection<int> taken)
+    /// <param name="offered">
+    /// Ports of the container's loopback. Those that are free on this machine get a relay the other way, for servers that the programs
+    /// command, such as a browser.
+    /// </param>
+    public void Mirror(IReadOnlyCollection<int> offered)
     {
         var wanted = IPGlobalProperties
             .GetIPGlobalProperties()
             .GetActiveTcpListeners()
-            .Where(port => !taken.Contains(port.Port))
-            .SelectMany(port => LoopbacksOf(port.Address), (port, address) => new IPEndPoint(address, port.Port))
+            .Where(port => !offered.Contains(port.Port))
+            .SelectMany(port => LoopbacksOf(port.Address), (port, address) => (Port: new IPEndPoint(address, port.Port), IsInside: true))
+            .Concat(offered.Select(port => (Port: new IPEndPoint(IPAddress.Loopback, port), IsInside: false)))
             .ToHashSet();
-        foreach (var port in _relays.Keys.Except(wanted).ToList())
+        foreach (var relay in _relays.Keys.Except(wanted).ToList())
         {
-            _relays[port].Listener.Dispose();
-            _relays.Remove(port);
+            _relays[relay].Listener.Dispose();
+            _relays.Remove(relay);
         }
 
-        foreach (var port in wanted.Except(_relays.Keys).ToList())
+        foreach (var (port, isInside) in wanted.Except(_relays.Keys).ToList())
         {
-            if (Listen(port) is { } listener)
+            if (Listen(port, isInside) is { } listener)
             {
-                _relays[port] = (listener, ServeAsync(listener, port));
+                _relays[(port, isInside)] = (listener, ServeAsync(listener, token => ConnectAsync(port, !isInside, token)));
             }
         }
     }
@@ -120,9 +124,16 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
             _ => IPAddress.IsLoopback(address) ? [address] : [],
         };
 
-    private static async Task<Socket> ConnectAsync(IPEndPoint port, CancellationToken cancellation)
+    private Socket NewSocket(IPEndPoint port, bool isInside)
     {
-        var socket = new Socket(port.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        return isInside ? space.Run(New) : New();
+
+        Socket New() => new(port.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+    }
+
+    private async Task<Socket> ConnectAsync(IPEndPoint port, bool isInside, CancellationToken cancellation)
+    {
+        var socket = NewSocket(port, isInside);
         try
         {
             await socket.ConnectAsync(port, cancellation);
@@ -135,31 +146,32 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns null if a program has the port for itself, or the container has no such address.</summary>
-    private Socket? Listen(IPEndPoint port)
+    /// <summary>Returns null if another program has the port, it needs root, or the container has no such address.</summary>
+    private Socket? Listen(IPEndPoint port, bool isInside)
     {
-        var listener = space.Run(() => new Socket(port.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
+        var listener = NewSocket(port, isInside);
         try
         {
             listener.Bind(port);
             listener.Listen();
             return listener;
         }
-        catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AddressNotAvailable)
+        catch (SocketException e)
+            when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied or SocketError.AddressNotAvailable)
         {
             listener.Dispose();
             return null;
         }
     }
 
-    private async Task ServeAsync(Socket listener, IPEndPoint port)
+    private async Task ServeAsync(Socket listener, Func<CancellationToken, Task<Socket>> connect)
     {
         var end = _end.Token;
         try
         {
             while (true)
             {
-                _ = StreamRelay.RunAsync(await listener.AcceptAsync(end), token => ConnectAsync(port, token), end);
+                _ = StreamRelay.RunAsync(await listener.AcceptAsync(end), connect, end);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)

@@ -37,8 +37,11 @@ public sealed class TargetTests
         using var folder = new StackFolder("services: { db: { image: db, volumes: ['/db:/var/lib/db', './own:/data'] } }");
         var services = folder.Stack.Services.Select(ServiceDescription.Of).ToList();
         ServiceHit[] hits = [new("db", 1, 1)];
-        Assert.Equal("it spared the bind mount /var/lib/db of db: use a volume", FaultReach.Spared(new PowerCutFault(), hits, services));
-        Assert.Null(FaultReach.Spared(new KillFault(), hits, services));
+        Assert.Equal(
+            "it spared the bind mount /var/lib/db of db: use a volume",
+            FaultReach.Spared(FaultCatalog.Find("power-cut", null)!, hits, services)
+        );
+        Assert.Null(FaultReach.Spared(FaultCatalog.Find("kill", null)!, hits, services));
     }
 
     private static StackTask Running(string service, ulong slot, string node, string address) =>

@@ -27,23 +27,15 @@ public sealed class SuggestionTests
     }
 
     [Theory]
-    [InlineData("healthcheck: { test: x, interval: 2s }", "b: { image: redis }", "kill, target: \"service b\", for: 9s")]
-    [InlineData("healthcheck: { interval: 4s }", "b: { image: postgres }", "kill, target: \"service b\", for: 11s")]
-    [InlineData("", "b1: { image: etcd }, b2: { image: etcd }", "cut, target: \"service b1, b2\", to: \"web\", for: 9s")]
-    public void One_fault_of_a_dependency_outlasts_the_health_check_of_its_caller(string own, string dependency, string fault)
+    [InlineData("b: { image: redis }", "kill task of b")]
+    [InlineData("b: { image: postgres }", "kill task of b")]
+    [InlineData("b: { image: api, expose: [80], deploy: { replicas: 2 } }", "kill service b")]
+    [InlineData("b1: { image: etcd }, b2: { image: etcd }", "cut service b1, b2")]
+    public void One_fault_of_a_dependency_outlasts_the_health_check_of_its_caller(string dependency, string fault)
     {
-        using var folder = new StackFolder($"services: {{ {dependency}, web: {{ image: web, {own} }} }}");
-        var check = new Api.Wire.HealthConfig
-        {
-            Test = ["CMD", "x"],
-            Interval = 2_000_000_000,
-            Timeout = 1_000_000_000,
-        };
-        var text = folder.Suggest(
-            new() { ["web"] = new ImageFacts([], []) { Healthcheck = check with { Retries = own.Contains("test") ? 0 : 2 } } }
-        );
-        Assert.Contains(fault, text, StringComparison.Ordinal);
-        Assert.NotEmpty(folder.Read(text).Faults);
+        using var folder = new StackFolder($"services: {{ {dependency}, web: {{ image: web, healthcheck: {{ test: x }} }} }}");
+        var longest = Assert.Single(folder.Read(folder.Suggest()).Faults, one => one.Outlasts is ["web"]);
+        Assert.Equal(fault, $"{longest.Kind} {longest.Target}");
     }
 
     [Fact]

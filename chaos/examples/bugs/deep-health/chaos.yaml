@@ -7,4 +7,4 @@ converge: 10s
 probes:
   - { http: "http://web/page" }
 cycles:
-  - { kind: kill, target: service cache, for: 6s }
+  - { kind: kill, target: service cache, outlast: web }

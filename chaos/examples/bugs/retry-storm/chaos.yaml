@@ -5,6 +5,6 @@ images: ../../../../artifacts/images/python.tar
 cluster: { managers: 1 }
 converge: 10s
 probes:
-  - { http: "http://web/page" }
+  - { http: "http://web/page", every: 200ms }
 cycles:
   - { kind: pause, target: service prices }

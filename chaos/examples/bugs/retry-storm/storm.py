@@ -9,19 +9,19 @@ import time
 import web
 
 ATTEMPTS = 1 if web.FIXED else 10
-VISITS_PER_SECOND = 15
+VISITS_PER_SECOND = 10
 
 
 def price() -> str:
-    time.sleep(0.015)
+    time.sleep(0.025)
     return "7"
 
 
 def page() -> str:
     for _ in range(ATTEMPTS - 1):
         with contextlib.suppress(OSError):
-            return web.call("http://prices/price", timeout=0.5)
-    return web.call("http://prices/price", timeout=0.5)
+            return web.call("http://prices/price", timeout=0.7)
+    return web.call("http://prices/price", timeout=0.7)
 
 
 def visit() -> None:
@@ -38,8 +38,11 @@ def visitors() -> None:
 
 if sys.argv[1:] == ["prices"]:
     server = web.server(price)
+    if web.FIXED:
+        server.socket.listen(8)  # a long queue has only requests that nobody waits for
     while True:
         request, address = server.get_request()
+        request.settimeout(0.3)
         with contextlib.suppress(OSError):
             socketserver.BaseServer.process_request(server, request, address)  # one at a time
         request.close()

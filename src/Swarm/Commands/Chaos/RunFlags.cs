@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Swarm.Chaos.Reports;
-using Swarm.Chaos.Running;
 
 namespace Swarm.Commands.Chaos;
 
@@ -111,7 +110,7 @@ internal sealed class RunFlags(Cli cli)
             cli,
             new RunSettings(
                 parsed.GetRequiredValue(_folder),
-                parsed.GetValue(_lab) ?? RunOptions.DefaultLab,
+                parsed.GetValue(_lab),
                 parsed.GetValue(_keep),
                 parsed.GetValue(_binary),
                 parsed.GetValue(_format),

@@ -20,7 +20,7 @@ namespace Swarm.Commands.Chaos;
 /// <param name="Hosts">Their engines.</param>
 internal sealed record RunSettings(
     string Reports,
-    string Lab,
+    string? Lab,
     bool Keep,
     string? Binary,
     ReportFormat Format,
@@ -200,7 +200,8 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
             new RunOptions
             {
                 Host = LabHost.Default(cli.Time),
-                Lab = settings.Lab,
+                OwnLab = settings.Lab,
+                Sweeper = Environment.ProcessPath,
                 Binary = settings.Binary
                     ?? Environment.ProcessPath
                     ?? throw new RunException("cannot determine the path of this program: /proc is not mounted"),
@@ -231,7 +232,7 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         List<EngineClient> engines = [.. settings.Hosts.Select(cli.Connect)];
         try
         {
-            var options = new LiveOptions(engines, settings.AtOnce, path, say);
+            var options = new LiveOptions(engines, settings.AtOnce, path, say) { Repeat = settings.Repeat };
             return await new LiveRun(scenario, seed, options, cli.Time).RunAsync(cancellation);
         }
         finally
@@ -281,7 +282,9 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed);
         try
         {
-            var report = await RepeatAsync(() => RunOnceAsync(scenario, path, seed, folder.Location, Print, cancellation), folder);
+            var report = await new RepeatedRun(settings.Repeats, folder, Print).RunAsync(() =>
+                RunOnceAsync(scenario, path, seed, folder.Location, Print, cancellation)
+            );
             report.Write(settings.Format, cli.Out);
             await Progress.WriteLineAsync($"report: {folder.Page}");
             return (
@@ -300,46 +303,6 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
 
             return (Verdict.Unknown, $"{scenario.Name, -24} seed {seed, -5} could not run: {e.Message}");
         }
-    }
-
-    /// <summary>Runs the scenario as often as asked, each time in a new lab. Returns the worst report, which says how often it broke.</summary>
-    private async Task<RunReport> RepeatAsync(Func<Task<RunReport>> run, ReportFolder folder)
-    {
-        if (settings.Repeats == 1)
-        {
-            return await run();
-        }
-
-        var reports = new List<RunReport>();
-        while (reports.Count < settings.Repeats)
-        {
-            try
-            {
-                var report = await run();
-                if (reports.TrueForAll(earlier => earlier.Verdict < report.Verdict))
-                {
-                    folder.Save();
-                }
-
-                reports.Add(report);
-                Print($"run {reports.Count} of {settings.Repeats}: {TextReport.Word(report.Verdict)}");
-            }
-            catch (RunException e) when (reports.Exists(report => report.Verdict == Verdict.Violated))
-            {
-                Print($"run {reports.Count + 1} could not be carried out: {e.Message}"); // the violation stands
-                break;
-            }
-        }
-
-        var worst = reports.MaxBy(report => report.Verdict)!;
-        var counts = reports.CountBy(report => report.Verdict).ToDictionary();
-        var summary =
-            $"it broke in {counts.GetValueOrDefault(Verdict.Violated)} of {reports.Count} runs"
-            + (counts.TryGetValue(Verdict.Unknown, out var unknown) ? $", and the verdict of {unknown} is unknown" : "");
-        worst = worst with { Findings = [.. worst.Findings, new Finding("the repeats", worst.Verdict, summary, [])] };
-        folder.RestoreSaved();
-        ReportFiles.Write(folder.Location, worst);
-        return worst;
     }
 
     private void Print(string line)
