@@ -15,14 +15,17 @@ public sealed class OwnTestsChaosTests : PytestExample
     public async Task Tests_count_during_a_fault_only_on_request_and_the_printed_command_repeats_it()
     {
         var plan = await RunAsync(0, "swarm chaos suggest compose.yaml > plan.yaml; swarm chaos plan plan.yaml | grep 'pause service ads'");
-        var command = $"swarm chaos test compose.yaml --offline --lab {Lab} --only {plan.Split('.')[0]} --repeats 1";
+        var command = $"swarm chaos test compose.yaml --offline --lab {Lab} --only {plan.Split('.')[0]}";
         Assert.Matches("held +fault .* pause service ads .* after: passed", await RunAsync(0, $"{command} -- pytest-3 -q -k offer"));
 
         var output = await RunAsync(1, $"{command} --during -- pytest-3 -q -k offer");
         Assert.Contains("FAILED test_page.py::test_page_has_an_offer", output, StringComparison.Ordinal);
         Assert.Matches("tests during fault .*\\s*<failure", await RunAsync(0, "cat chaos-reports/*/junit.xml"));
         var repeat = output.Split('\n').First(line => line.StartsWith("  repeat", StringComparison.Ordinal))["  repeat".Length..];
-        Assert.Contains("it broke in 2 of 2 runs", await RunAsync(1, repeat.Replace(" -- ", " --repeats 2 -- ", StringComparison.Ordinal)));
+        Assert.Contains(
+            "it broke in 2 of 2 runs",
+            await RunAsync(1, repeat.Replace("--repeats 5", "--repeats 2", StringComparison.Ordinal))
+        );
         Assert.Contains("FAILED test_page.py", await RunAsync(0, "cat chaos-reports/*/logs/tests.log"), StringComparison.Ordinal);
     }
 
@@ -71,7 +74,7 @@ public sealed class OwnTestsChaosTests : PytestExample
             mkdir cgi-bin
             printf '#!/bin/sh\necho; curl -fsm 5 http://127.0.0.1:%s/cgi-bin/page' $WEB_PORT >cgi-bin/back
             chmod +x cgi-bin/back
-            run() { swarm chaos test compose.yaml private.yaml --offline --only 3 --repeats 1 -- sh reach; }
+            run() { swarm chaos test compose.yaml private.yaml --offline --only 3 -- sh reach; }
             run >one & run >two; wait $!
             grep -q offer browsed
             tail -qn 1 one two | sort
@@ -101,9 +104,39 @@ public sealed class OwnTestsChaosTests : PytestExample
         Assert.Contains(">tests</text>", await RunAsync(0, "cat chaos-reports/*/report.html"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", 1, "VIOLATED +containers end only .*\n.*worker.1 .* its health check failed after fault 1")]
+    [InlineData("--may-exit worker", 0, "seed 1: held")]
+    public async Task Worker_that_is_stopped_as_unhealthy_counts_although_it_takes_its_grace_period(string flags, int status, string text)
+    {
+        await WriteAsync(
+            "worker.yaml",
+            """
+            services:
+              worker:
+                image: busybox
+                command: sleep 600
+                stop_grace_period: 4s
+                healthcheck: { test: "wget -qO- http://ads/", interval: 500ms, start_period: 20s, start_interval: 500ms }
+                deploy: { restart_policy: { delay: 300ms } }
+            """
+        );
+        await WriteAsync(
+            "chaos.yaml",
+            """
+            name: deep
+            stack: [compose.yaml, worker.yaml]
+            cluster: { managers: 1 }
+            probes: [{ http: "http://ads/" }]
+            cycles: [{ kind: kill, target: task of ads, outlast: worker }]
+            """
+        );
+        Assert.Matches(text, await RunAsync(status, $"swarm chaos run chaos.yaml --offline {flags}"));
+    }
+
     [Fact]
     public async Task Faults_that_the_tests_ask_for_are_not_held_against_the_application() =>
-        Assert.Contains("seed 1: held", await RunAsync(0, "swarm chaos test compose.yaml --offline --only 1 --repeats 1 -- pytest-3 -q"));
+        Assert.Contains("seed 1: held", await RunAsync(0, "swarm chaos test compose.yaml --offline --only 1 -- pytest-3 -q"));
 
     [Fact]
     public Task Lab_ends_with_a_run_that_is_killed() =>

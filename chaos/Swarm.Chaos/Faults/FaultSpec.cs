@@ -60,8 +60,8 @@ public sealed record FaultSpec
     /// <summary>How long the fault may go on after <see cref="For"/>, until another member takes writes.</summary>
     internal TimeSpan? Failover { get; init; }
 
-    /// <summary>The services whose health checks must have had all their retries before the fault ends.</summary>
-    internal IReadOnlyList<string> Outlasts { get; init; } = [];
+    /// <summary>The services whose health checks must have had all their retries before the fault ends, separated by commas.</summary>
+    internal string? Outlasts { get; init; }
 
     /// <summary>Whether <c>which</c> narrows the target when the fault happens.</summary>
     internal bool IsAimed => HitsWriter || Which is not null;

@@ -11,7 +11,8 @@ internal sealed class TaskEndFault(string kind, string request, string result) :
 
     public override bool Lasts => false;
 
-    internal override HoldStage? Stage(FaultSpec spec) => spec.For.High > TimeSpan.Zero || spec.Outlasts.Count > 0 ? HoldStage.Start : null;
+    internal override HoldStage? Stage(FaultSpec spec) =>
+        spec.For.High > TimeSpan.Zero || spec.Outlasts is not null ? HoldStage.Start : null;
 
     protected override string Describe(FaultSpec spec) => spec.For.High > TimeSpan.Zero ? $"{result} and kept down" : result;
 

@@ -4,6 +4,7 @@ using Swarm.Chaos.Faults;
 using Swarm.Chaos.Stacks;
 using Swarm.Compose.Conversion;
 using Swarm.Lab.Nodes;
+using Swarm.Lab.Processes;
 using LabApi = Swarm.Lab.Lab;
 using Task = System.Threading.Tasks.Task;
 
@@ -73,7 +74,8 @@ public sealed class LabFault : IAsyncDisposable
         var services = await cluster.AskAsync((client, token) => client.ServicesAsync(token), RequestLimit, never);
         var spec = _request.Read(cluster, services);
         var fault = FaultCatalog.Of(spec);
-        (fault as TaskFault)?.RequireSupport();
+        var note = new AskedFaults(cluster.Lab);
+        RequireSupport(fault, note.AreExpected);
         var stack = Watch(services);
         stack.ReadAddresses(services);
         await stack.LookAsync(never);
@@ -88,8 +90,14 @@ public sealed class LabFault : IAsyncDisposable
         Lasts = fault.Lasts;
         var start = cluster.Time.GetUtcNow();
         var injection = await fault.InjectAsync(context, never);
-        var hit = FaultReach.Hits(context, injection).Select(one => one.Service).ToList();
-        var note = AskedFaults.Begin(cluster.Lab, spec.Kind, hit, context.Claimed, start);
+        var hits = FaultReach.Hits(context, injection);
+        var hit = hits.Select(one => one.Service).ToList();
+        note.Begin(
+            spec.Kind,
+            hits.SelectMany(one => one.IsWhole && injection.Tasks.Count > 0 ? [one.Service] : one.Names),
+            context.Claimed,
+            start
+        );
         string? lapse = null;
         try
         {
@@ -103,19 +111,35 @@ public sealed class LabFault : IAsyncDisposable
         finally
         {
             await (injection.Undo?.Invoke(never) ?? Task.CompletedTask);
-            AskedFaults.End(note, cluster.Time.GetUtcNow());
+            note.End();
         }
 
         var now = await cluster.AskAsync((client, token) => client.ServicesAsync(token), StartLimit, never);
         lapse ??= Escaped(spec, injection, stack, hit.Concat(Target.Names(spec.To)), now);
         await WaitCompleteAsync(Watch(now.IntersectBy(hit.Select(stack.IdOf).Except(incomplete), service => service.ID)));
-        AskedFaults.End(note, cluster.Time.GetUtcNow());
+        note.End();
         if ((lapse ?? injection.Lapse?.Invoke()) is { } reason)
         {
             throw new RunException($"{spec.Kind} has lapsed: {reason}");
         }
 
         Unfelt = injection.Unfelt?.Invoke();
+    }
+
+    /// <param name="isOfRun">Whether a run applies its own faults to the lab.</param>
+    private void RequireSupport(IFault fault, bool isOfRun)
+    {
+        (fault as TaskFault)?.RequireSupport();
+        if (isOfRun && fault is NetworkFault && _cluster.Lab.Record.Cuts.Length > 0)
+        {
+            throw new RunException($"{fault.Kind} did not happen: the run holds the network between the nodes");
+        }
+
+        // A node that is started from a run's tests would have mounts that no other process sees. The command leaves their namespaces.
+        if (fault is NodeFault && Environment.GetEnvironmentVariable(LabNamespaces.Variable) is not null)
+        {
+            throw new RunException($"the tests of a chaos run must ask for '{fault.Kind}' of a node with the command 'swarm chaos fault'");
+        }
     }
 
     /// <summary>Waits for the end. Returns why a fault of nodes or of their network has lapsed, or <c>null</c>.</summary>

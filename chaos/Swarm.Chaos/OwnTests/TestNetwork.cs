@@ -36,9 +36,22 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
             _routes = socket.Routes();
         }
 
-        Directory.CreateDirectory(AskedFaults.Folder(shell.Cluster.Lab));
+        new AskedFaults(shell.Cluster.Lab).Expect();
         network.Namespace.Run(() => File.WriteAllText("/proc/sys/net/ipv4/conf/all/route_localnet", "1"));
-        var counter = $$"""
+        string[] search =
+        [
+            .. File.ReadLines(LocalCommand.ResolverFile)
+                .Select(line => line.Split())
+                .LastOrDefault(words => words is ["search" or "domain", ..], [""])
+                .Skip(1)
+                .Where(domain => domain.Length > 0),
+        ];
+
+        // A service without a task has no address, and must not be taken for a host of that name in this machine's domain.
+        var hidden = shell
+            .Stack.Services.SelectMany(service => service.Aliases)
+            .SelectMany(_ => search, (name, domain) => $"{name}.{domain.TrimEnd('.')}");
+        var rules = $$"""
             table {{Counter}} {
                 chain in {
                     type filter hook prerouting priority 0;
@@ -46,17 +59,29 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
                     tcp flags & (syn | ack) == (syn | ack) counter
                     meta l4proto udp ct direction reply counter
                 }
+                chain out {
+                    type filter hook output priority 0;
+                    {{string.Join(
+                '\n',
+                hidden.Select(name => $"oifname {MachineAccess.LinkName} {ContainerFirewall.Question(name)} drop")
+            )}}
+                }
             }
 
             """;
-        await NftOneShot.ApplyAsync(network.Namespace, counter, cancellation);
+        await NftOneShot.ApplyAsync(network.Namespace, rules, cancellation);
         await LeadPortsAsync(cancellation);
         _following = BackgroundWork.Repeat(_ => LeadPortsAsync(CancellationToken.None), Interval, shell.Cluster.Time, cancellation);
+        var published = shell.Stack.Services.SelectMany(service => service.Ports, (_, port) => (int)port.PublishedPort!);
+        foreach (var port in _machine.Mirror([.. published]))
+        {
+            say($"port {port} of this machine is not free, so only the tests themselves find the stack there");
+        }
+
         if (await _machine.ConnectAsync(AddressPlan.Network(shell.Cluster.Lab.Record), cancellation))
         {
             // The container's name server fails for other names than the stack's, so resolvers ask the next one.
-            var search = File.ReadLines(LocalCommand.ResolverFile).Where(line => line.Split(' ', '\t') is ["search" or "domain", ..]);
-            _resolver = string.Join('\n', [$"nameserver {InternetGateway.NameServer}", .. search, ""]);
+            _resolver = $"nameserver {InternetGateway.NameServer}\n" + (search.Length == 0 ? "" : $"search {string.Join(' ', search)}\n");
         }
         else
         {
@@ -67,8 +92,6 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
     /// <summary>Runs a command. If it is killed, its output so far is returned, too.</summary>
     public async Task<(int Status, string Output)> RunAsync(CommandSpec command, CancellationToken kill)
     {
-        _machine.Mirror([.. shell.Stack.Services.SelectMany(service => service.Ports, (_, port) => (int)port.PublishedPort!)]);
-
         // A pipe would stay open as long as any process that the command leaves behind.
         var file = Path.Combine(shell.Folder, ".output");
         string[] redirected = ["/bin/sh", "-c", """exec >"$1" 2>&1; shift; exec "$@" """, "sh", file, .. command.Arguments];

@@ -16,7 +16,7 @@ internal sealed class ProbeRun(ProbeSpec spec, IQuestion question, TimeProvider 
     private readonly HistoryRecorder _clock = new(time);
     private readonly ConcurrentQueue<Request> _requests = new();
     private readonly ConcurrentDictionary<TimeSpan, bool> _open = new();
-    private TimeSpan _overtaken;
+    private TimeSpan _overtaken = TimeSpan.MinValue;
     private TimeSpan _latest;
     private TimeSpan _latency;
 

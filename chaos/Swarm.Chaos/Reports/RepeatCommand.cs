@@ -8,6 +8,12 @@ namespace Swarm.Chaos.Reports;
 /// <param name="After">The words after the seed.</param>
 internal sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList<string> After)
 {
+    /// <summary>A fault that breaks an application every second time holds this often in a row in 3 of 100 tries.</summary>
+    private const int RepeatsOfOneFault = 5;
+
+    /// <summary>The number of runs that the user has chosen, or <c>null</c>.</summary>
+    public int? Repeats { get; init; }
+
     public static string Of(string path, long seed, IEnumerable<string> flags) => OfRun(path, flags).For(seed, null);
 
     public static RepeatCommand OfRun(string path, IEnumerable<string> flags) =>
@@ -17,7 +23,8 @@ internal sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList
     public string For(long seed, int? only)
     {
         string[] choice = only is null ? [] : ["--only", $"{only}"];
-        string[] words = [.. Before, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. choice, .. After];
+        string[] repeats = only is null && Repeats is null ? [] : ["--repeats", $"{Repeats ?? RepeatsOfOneFault}"];
+        string[] words = [.. Before, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. choice, .. repeats, .. After];
         return "swarm chaos " + string.Join(' ', words.Select(Quoted));
     }
 

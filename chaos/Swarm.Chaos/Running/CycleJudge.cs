@@ -116,7 +116,7 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
             return null;
         }
 
-        cycle.Closed.SetResult();
+        cycle.Closed.TrySetResult();
         var during = await cycle.Tests;
         var recovered = history.Now;
         if (scenario.Stack!.Tests!.CountsDuring)

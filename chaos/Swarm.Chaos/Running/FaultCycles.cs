@@ -1,5 +1,6 @@
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Histories;
+using Swarm.Chaos.OwnTests;
 using Swarm.Chaos.Recovering;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Timeline;
@@ -124,6 +125,13 @@ internal sealed class FaultCycles(
     {
         // A version that cannot be rolled out will not recover either.
         var limit = Array.Exists(await _open.EndedAsync(), fault => fault.Failure is not null) ? TimeSpan.Zero : scenario.Converge;
+        if (_open.Tests is { } tests && new AskedFaults(stack.Shell.Cluster.Lab).Files.Length > 0)
+        {
+            // Their own faults would interrupt every period that could prove the recovery.
+            _open.Closed.TrySetResult();
+            await tests;
+        }
+
         var proof = await recovery.ProveAsync(limit, cancellation);
         await JudgeAsync(proof, proof.From is null ? TimeSpan.Zero : scenario.Converge, cancellation);
     }

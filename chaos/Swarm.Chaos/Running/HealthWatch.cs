@@ -29,13 +29,18 @@ internal static class HealthWatch
         while (open.Count > 0 && cluster.Time.GetUtcNow() - since < Limit)
         {
             await Task.Delay(PollInterval, cluster.Time, cancellation);
-            foreach (var (container, checks) in open.Where(one => one.Key.IsAlive))
+            foreach (var (container, checks) in open.ToList())
             {
-                var health = (await container.HealthAsync(cluster, cancellation))?.Log ?? [];
-                checks.UnionWith(health.Select(check => check.Start).Where(start => start > since));
-            }
+                var health = await container.HealthAsync(cluster, cancellation);
+                checks.UnionWith((health?.Log ?? []).Select(check => check.Start).Where(start => start > since));
 
-            open = open.Where(one => one.Key.IsAlive && one.Value.Count < Retries(one.Key)).ToDictionary();
+                // A check that fails is followed until it passes, or has had its retries.
+                var isDone = checks.Count >= Retries(container) && health?.FailingStreak == 0;
+                if (isDone || !container.IsAlive || health?.FailingStreak >= Retries(container))
+                {
+                    open.Remove(container);
+                }
+            }
         }
 
         return [.. slow.Concat(open.Keys).Select(container => container.Task.Service).Distinct()];

@@ -118,9 +118,9 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
                 {
                     // An application gets the whole fault, however long it took to begin.
                     await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
-                    if (planned.Spec.Outlasts.Count > 0)
+                    if (planned.Spec.Outlasts is not null)
                     {
-                        var slow = await HealthWatch.WaitAsync(stack!, planned.Spec.Outlasts, began, cancellation);
+                        var slow = await HealthWatch.WaitAsync(stack!, Target.Names(planned.Spec.Outlasts), began, cancellation);
                         gaps.AddRange(slow.Select(service => $"the health check of {service} in fault {planned.Number} (it is too slow)"));
                     }
 

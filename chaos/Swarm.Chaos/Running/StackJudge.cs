@@ -176,7 +176,7 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
 
     private IEnumerable<Finding> Findings(StackEvidence seen, Dictionary<StoreWorkload, Judgement> data, TimeSpan since)
     {
-        var asked = AskedFaults.Read(stack.Shell.Cluster.Lab, seen.Services, Zero);
+        var asked = new AskedFaults(stack.Shell.Cluster.Lab).Read(seen.Services, Zero);
         var evidence = new Evidence { Stack = seen, Faults = [.. injector.Events, .. asked] };
         Finding?[] findings =
         [

@@ -124,7 +124,7 @@ internal sealed class StackTest : IDisposable
                 return problems;
             }
 
-            if (problems.Count == 0 || _time.GetElapsedTime(start) > _spec.Start)
+            if (problems.Count == 0 || _time.GetElapsedTime(start) - (Tests?.Duration * 2 ?? TimeSpan.Zero) > _spec.Start)
             {
                 return problems;
             }

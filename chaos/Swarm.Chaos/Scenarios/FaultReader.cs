@@ -57,12 +57,12 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
                 fault.HasAmount ? map.Read("by", ReadSpan, Units.ASpan)
                 : Takes(FaultOptions.Delay) ? map.Read("delay", ReadSpan, Units.ASpan)
                 : default,
-            To = Takes(FaultOptions.To) && stack!.Services(map, "to") is [_, ..] peers ? string.Join(", ", peers) : null,
+            To = Takes(FaultOptions.To) ? Services(map, "to") : null,
             File = Takes(FaultOptions.File) ? map.TextOrNull("file") : null,
             Which = stack is not null && map.HasMap("which") && map.Map("which") is var which ? which.Ended(stack.Command(which)) : null,
             HitsWriter = stack is not null && !map.HasMap("which") && map.Says("which", "writer"),
             Failover = stack is not null && fault.Lasts ? map.ReadOrNull("failover", Units.Positive, Units.APositive) : null,
-            Outlasts = stack is not null && (fault.Lasts || fault is TaskEndFault) ? stack.Services(map, "outlast") : [],
+            Outlasts = stack is not null && (fault.Lasts || fault is TaskEndFault) ? Services(map, "outlast") : null,
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort)
@@ -116,6 +116,8 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
 
         bool Takes(FaultOptions option) => fault.Options.HasFlag(option);
     }
+
+    private string? Services(YamlMap map, string key) => stack!.Services(map, key) is [_, ..] names ? string.Join(", ", names) : null;
 
     private Span Length(YamlMap map, IFault fault)
     {

@@ -67,7 +67,7 @@ public static class FaultWriter
         Add("limit", options.HasFlag(FaultOptions.Limit) ? Number(fault.Amount) + "B" : null);
         Add("rate", options.HasFlag(FaultOptions.Rate) ? Number(fault.Amount / 1000.0) + "kbit" : null);
         Add("failover", fault.Failover is { } failover ? Time(failover) : null);
-        Add("outlast", fault.Outlasts.Count > 0 ? string.Join(", ", fault.Outlasts) : null);
+        Add("outlast", fault.Outlasts);
         Add("which", fault.HitsWriter ? "writer" : null);
         Add("file", fault.File);
         AddCommand(map, "command", fault.Command);

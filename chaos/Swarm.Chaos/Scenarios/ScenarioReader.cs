@@ -167,7 +167,7 @@ public static class ScenarioReader
         var reader = new FaultReader(DefaultCluster, duration, calls);
         var faults = map.Maps("faults")
             .Select(fault =>
-                reader.Read(fault) is { IsAimed: false, Failover: null, Outlasts: [] } spec
+                reader.Read(fault) is { IsAimed: false, Failover: null, Outlasts: null } spec
                 && RunningSpec.Kinds.Contains(spec.Kind)
                 && (spec.Kind == "pause" || spec.For.High == TimeSpan.Zero)
                 && TaskTarget.Parse(spec.Target) is not null

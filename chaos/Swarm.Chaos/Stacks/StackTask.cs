@@ -23,6 +23,9 @@ public sealed record StackTask(
 
     internal int ExitStatus { get; init; }
 
+    /// <summary>Whether its health check has failed. It then still runs until its grace period is over.</summary>
+    internal bool IsUnhealthy => Error?.Contains("unhealthy", StringComparison.Ordinal) == true;
+
     public bool IsRunning => State == "running" && Container.Length > 0;
 
     /// <summary>The name that a replacement inherits, such as "db.1". A service with a task on each node has "proxy on w2".</summary>

@@ -50,7 +50,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     internal static IEnumerable<string> Missing(StackService service, IReadOnlyList<StackTask> tasks)
     {
         var own = tasks.Where(t => t.Service == service.Name).ToList();
-        var running = own.Count(t => t.IsRunning);
+        var running = own.Count(t => t.IsRunning && !t.IsUnhealthy);
         var wanted = service.Replicas ?? Math.Max(1, own.Count);
         return running == wanted && own.Count == wanted
             ? []
@@ -58,7 +58,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             [
                 $"{service.Name} has {running} of {wanted} tasks"
                     + string.Concat(
-                        own.Where(t => !t.IsRunning)
+                        own.Where(t => !t.IsRunning || t.IsUnhealthy)
                             .Take(1)
                             .Select(t => $"; {t} is {t.State}{(string.IsNullOrEmpty(t.Error) ? "" : ": " + t.Error)}")
                     ),

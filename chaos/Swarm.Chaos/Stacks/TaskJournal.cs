@@ -59,8 +59,7 @@ internal sealed class TaskJournal(ClusterAccess cluster, StackWatch stack)
     {
         foreach (var task in past.Where(task => task.State is "failed" or "complete" or "shutdown" && _entries.ContainsKey(task.Container)))
         {
-            var wasUnhealthy = task.Error?.Contains("unhealthy", StringComparison.Ordinal) == true;
-            _entries[task.Container].End = new TaskEnd(task.ExitStatus, WasStopped: task.State == "shutdown", wasUnhealthy);
+            _entries[task.Container].End = new TaskEnd(task.ExitStatus, WasStopped: task.State == "shutdown", task.IsUnhealthy);
         }
     }
 

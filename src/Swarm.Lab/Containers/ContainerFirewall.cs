@@ -103,11 +103,14 @@ public sealed class ContainerFirewall : IDisposable
     }
 
     /// <summary>Drops the container's questions for a name, also with a search domain behind it.</summary>
-    public static string HideName(string name)
+    public static string HideName(string name) => LoseOutgoing("ip daddr 127.0.0.11 " + Question(name));
+
+    /// <summary>Matches the DNS requests over UDP whose name begins with the given one.</summary>
+    internal static string Question(string name)
     {
         // In a question, each part of a name follows its length (RFC 1035, 3.1).
         var wire = name.Split('.').SelectMany(part => Encoding.ASCII.GetBytes(part).Prepend((byte)part.Length)).ToArray();
-        var rule = new StringBuilder("ip daddr 127.0.0.11 udp dport 53");
+        var rule = new StringBuilder("udp dport 53");
         for (var at = 0; at < wire.Length; at += MaxPiece)
         {
             var piece = wire.AsSpan(at, Math.Min(MaxPiece, wire.Length - at));
@@ -117,7 +120,7 @@ public sealed class ContainerFirewall : IDisposable
             );
         }
 
-        return LoseOutgoing(rule.ToString());
+        return rule.ToString();
     }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
 {
     public const string LinkName = "to.machine";
 
-    private readonly Dictionary<(IPEndPoint Port, bool IsInside), (Socket Listener, Task Serving)> _relays = [];
+    private readonly List<Task> _relays = [];
     private readonly CancellationTokenSource _end = new();
     private Process? _gateway;
 
@@ -72,44 +72,32 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Gives a relay to each port that listens now, and takes it from the others. Not thread-safe.</summary>
+    /// <summary>
+    /// Gives a relay to each port that listens now. A port that begins to listen later gets none, because the programs may need it.
+    /// </summary>
     /// <param name="offered">
-    /// Ports of the container's loopback. Those that are free on this machine get a relay the other way, for servers that the programs
-    /// command, such as a browser.
+    /// Ports of the container's loopback. They get a relay the other way, for servers that the programs command, such as a browser.
     /// </param>
-    public void Mirror(IReadOnlyCollection<int> offered)
+    /// <returns>Those of them that are not free on this machine.</returns>
+    public List<int> Mirror(IReadOnlyCollection<int> offered)
     {
-        var wanted = IPGlobalProperties
-            .GetIPGlobalProperties()
-            .GetActiveTcpListeners()
-            .Where(port => !offered.Contains(port.Port))
-            .SelectMany(port => LoopbacksOf(port.Address), (port, address) => (Port: new IPEndPoint(address, port.Port), IsInside: true))
-            .Concat(offered.Select(port => (Port: new IPEndPoint(IPAddress.Loopback, port), IsInside: false)))
-            .ToHashSet();
-        foreach (var relay in _relays.Keys.Except(wanted).ToList())
+        var listening = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Where(port => !offered.Contains(port.Port));
+        foreach (
+            var port in listening
+                .SelectMany(port => LoopbacksOf(port.Address), (port, address) => new IPEndPoint(address, port.Port))
+                .Distinct()
+        )
         {
-            _relays[relay].Listener.Dispose();
-            _relays.Remove(relay);
+            TryRelay(port, isInside: true);
         }
 
-        foreach (var (port, isInside) in wanted.Except(_relays.Keys).ToList())
-        {
-            if (Listen(port, isInside) is { } listener)
-            {
-                _relays[(port, isInside)] = (listener, ServeAsync(listener, token => ConnectAsync(port, !isInside, token)));
-            }
-        }
+        return [.. offered.Distinct().Where(port => !TryRelay(new IPEndPoint(IPAddress.Loopback, port), isInside: false))];
     }
 
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
-        foreach (var (listener, serving) in _relays.Values)
-        {
-            listener.Dispose();
-            await serving;
-        }
-
+        await Task.WhenAll(_relays);
         _end.Dispose();
         _gateway?.StandardInput.Close();
         _gateway?.Dispose();
@@ -146,21 +134,22 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns null if another program has the port, it needs root, or the container has no such address.</summary>
-    private Socket? Listen(IPEndPoint port, bool isInside)
+    /// <summary>Returns false if another program has the port, it needs root, or the container has no such address.</summary>
+    private bool TryRelay(IPEndPoint port, bool isInside)
     {
         var listener = NewSocket(port, isInside);
         try
         {
             listener.Bind(port);
             listener.Listen();
-            return listener;
+            _relays.Add(ServeAsync(listener, token => ConnectAsync(port, !isInside, token)));
+            return true;
         }
         catch (SocketException e)
             when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied or SocketError.AddressNotAvailable)
         {
             listener.Dispose();
-            return null;
+            return false;
         }
     }
 
@@ -174,7 +163,7 @@ internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
                 _ = StreamRelay.RunAsync(await listener.AcceptAsync(end), connect, end);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException or SocketException)
         {
             listener.Dispose(); // further clients are refused, and do not hang
         }

@@ -43,7 +43,7 @@ public sealed class StackReaderTests : IDisposable
         Assert.Equal("db", stack.Probes[1].Host);
         Assert.Equal(_folder.FullName, stack.Invariant!.Folder);
         Assert.IsType<TaskEndFault>(FaultCatalog.Of(scenario.Faults[0]));
-        Assert.IsType<KillFault>(FaultCatalog.Of(scenario.Faults[2]));
+        Assert.IsType<NodeFault>(FaultCatalog.Of(scenario.Faults[2]));
         Assert.Equal(TimeSpan.FromMilliseconds(200), scenario.Faults[1].By.High);
         Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, 1));
     }

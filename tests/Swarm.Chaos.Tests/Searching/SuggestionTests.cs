@@ -34,7 +34,7 @@ public sealed class SuggestionTests
     public void One_fault_of_a_dependency_outlasts_the_health_check_of_its_caller(string dependency, string fault)
     {
         using var folder = new StackFolder($"services: {{ {dependency}, web: {{ image: web, healthcheck: {{ test: x }} }} }}");
-        var longest = Assert.Single(folder.Read(folder.Suggest()).Faults, one => one.Outlasts is ["web"]);
+        var longest = Assert.Single(folder.Read(folder.Suggest()).Faults, one => one.Outlasts == "web");
         Assert.Equal(fault, $"{longest.Kind} {longest.Target}");
     }
 

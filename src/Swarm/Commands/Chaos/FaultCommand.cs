@@ -25,6 +25,9 @@ internal sealed class FaultCommand(Cli cli)
     private const string Event = "event",
         State = "state";
 
+    /// <summary>The time in which an input that is readable at the start shows whether it has ended.</summary>
+    private static readonly TimeSpan ReadTime = TimeSpan.FromMilliseconds(100);
+
     private readonly LabContext _labs = new(cli, LabHost.Default(cli.Time));
     private readonly Argument<string> _kind = new("KIND") { Description = "Kind of the fault, such as pause, slow, kill or isolate" };
     private readonly Argument<string> _target = new("TARGET")
@@ -95,7 +98,13 @@ internal sealed class FaultCommand(Cli cli)
         var request = Request(parsed, keys);
         var inputEnd = program.Length == 0 && request.Length is null ? InputEndAsync(cancellation) : null;
         string[] lab = parsed.GetValue(_labs.Name) is { } name ? [_labs.Name.Name, name] : [];
-        string[] fault = [request.Kind, request.Target, .. keys];
+        if (inputEnd is not null && Linux.FileDescriptors.WaitUntilReadable(0, milliseconds: 0))
+        {
+            await Task.WhenAny(inputEnd, Task.Delay(ReadTime, cli.Time, CancellationToken.None));
+        }
+
+        string[] once = inputEnd is { IsCompleted: true } ? ["for=0s"] : [];
+        string[] fault = [request.Kind, request.Target, .. keys, .. once];
         using var holder = Start(
             new ProcessStartInfo("setsid", ["--fork", Environment.ProcessPath!, "chaos", "fault", _holder.Name, .. lab, .. fault])
             {

@@ -6,9 +6,6 @@ namespace Swarm.Commands.Chaos;
 /// <summary>Options that all commands with chaos runs have.</summary>
 internal sealed class RunFlags(Cli cli)
 {
-    /// <summary>A fault that breaks an application every second time holds this often in a row in 3 of 100 tries.</summary>
-    private const int RepeatsOfOneFault = 5;
-
     private readonly Option<string?> _lab = new("--lab")
     {
         Description = "Name of the lab created for the run (default: a new one, or chaos with --keep)",
@@ -35,7 +32,7 @@ internal sealed class RunFlags(Cli cli)
     private readonly Option<int?> _only = new("--only") { Description = "Number of the only fault to apply", HelpName = "number" };
     private readonly Option<int?> _repeats = new("--repeats")
     {
-        Description = $"Number of runs, each in a new lab (default 1, or {RepeatsOfOneFault} with --only)",
+        Description = "Number of runs, each in a new lab. The report says how often it broke (default 1)",
         HelpName = "number",
     };
     private readonly Option<string[]> _mayExit = new("--may-exit")
@@ -126,11 +123,10 @@ internal sealed class RunFlags(Cli cli)
                 FailsFast = parsed.GetValue(_failFast),
                 MayExit = [.. (parsed.GetValue(_mayExit) ?? []).SelectMany(list => list.Split(','))],
                 Repeats = Repeats(parsed),
-                Repeat = repeat,
+                Repeat = repeat is null ? null : repeat with { Repeats = parsed.GetValue(_repeats) },
             }
         );
 
-    /// <summary>Containers in use are broken only as often as the user has said.</summary>
     private int Repeats(ParseResult parsed)
     {
         var (asked, keeps) = (parsed.GetValue(_repeats), parsed.GetValue(_keep));
@@ -139,6 +135,6 @@ internal sealed class RunFlags(Cli cli)
             throw new CommandException("--repeats must be at least 1, and exactly 1 with --keep", Cli.UsageError);
         }
 
-        return asked ?? (parsed.GetValue(_only) is null || keeps || parsed.GetValue(_live) ? 1 : RepeatsOfOneFault);
+        return asked ?? 1;
     }
 }
