@@ -152,6 +152,24 @@ public sealed class LabOutsideTests : IDisposable
         Assert.Equal("the lab is offline\npulling 127.0.0.1:5000/page\n1", output);
     }
 
+    [Fact]
+    public async Task Chaos_tests_of_an_ordinary_user_reach_this_machines_network_and_the_verdict_names_what_needs_root()
+    {
+        var output = await RunAsync(
+            "nobody",
+            """
+            server='image: busybox, command: httpd -f -h /etc, stop_signal: SIGKILL, deploy: {restart_policy: {delay: 300ms}}'
+            echo "services: {web: {$server, ports: ['8080:80']}, ads: {$server}}" > compose.yaml
+            reach='curl --fail-early -fsSm 5 http://127.0.0.1:8080/hosts http://127.0.0.1/ http://198.51.100.1/ http://example.test/'
+            swarm chaos test compose.yaml --offline --only 1 -- "$reach" > report || true
+            cat report >&2
+            grep -o 'a pause of web (it needs root)' report
+            grep -o 'after: passed' report | uniq
+            """
+        );
+        Assert.Equal("a pause of web (it needs root)\nafter: passed", output);
+    }
+
     private async Task<string> RunAsync(string user, string script)
     {
         var servers = Path.Combine(AppContext.BaseDirectory, "Outside", "servers.py");
