@@ -29,7 +29,7 @@ public sealed class LabOutsideTests : IDisposable
         mount -t tmpfs tmpfs net
         mknod -m 666 net/tun c 10 200
         mount --bind net /dev/net
-        chown "$4" home run
+        chown "$4" home run resolv.conf
         cd home
         setpriv --reuid="$4" --regid="$(id -g "$4")" --clear-groups \
             env -i HOME="$1/home" XDG_RUNTIME_DIR="$1/run" PATH="$1/bin:/usr/bin:/bin:/usr/sbin:/sbin" bash -ec "$5"
@@ -160,7 +160,9 @@ public sealed class LabOutsideTests : IDisposable
             """
             server='image: busybox, command: httpd -f -h /etc, stop_signal: SIGKILL, deploy: {restart_policy: {delay: 300ms}}'
             echo "services: {web: {$server, ports: ['8080:80']}, ads: {$server}}" > compose.yaml
-            reach='curl --fail-early -fsSm 5 http://127.0.0.1:8080/hosts http://127.0.0.1/ http://198.51.100.1/ http://example.test/'
+            echo 'search corp.test' >> /etc/resolv.conf
+            reach='curl --fail-early -fsSm 5 http://127.0.0.1:8080/hosts http://127.0.0.1/ http://198.51.100.1/ http://wiki.corp.test/'
+            reach="$reach && ! getent ahostsv4 web.corp.test."
             swarm chaos test compose.yaml --offline --only 1 -- "$reach" > report || true
             cat report >&2
             grep -o 'a pause of web (it needs root)' report
