@@ -33,24 +33,17 @@ internal static class ContainerEnds
             var latest = earlier.MaxBy(fault => fault.Start);
             var own = earlier.FindAll(fault => Hit(fault, run) && MayEnd(fault, run, latest!));
             var isDisturbed = earlier.Exists(fault => fault.Disturbs(run.To, run.To));
-            var text = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s: {Describe(end, latest)}";
+            var name = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s";
             var isAllowed = own.Count > 0 || (latest is not null && mayExit.Contains(run.Service));
             if (!isAllowed && !end.WasStopped && (end.Status != 0 || end.WasUnhealthy || isDisturbed))
             {
                 var lastLine = string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text));
-                damage.Add((run.Service, text + lastLine, !IsStarved(stack.Stalls, run, isDisturbed ? latest : null)));
+                var isStarved = IsStarved(stack.Stalls, run, isDisturbed ? latest : null);
+                damage.Add((run.Service, $"{name}: {Describe(end, latest)}{lastLine}", !isStarved));
             }
-            else if (own.Exists(fault => Stopping.Contains(fault.Kind) && fault.Start >= run.From))
+            else if (Remark(end, service, own.FindAll(fault => fault.Start >= run.From), latest) is { } remark)
             {
-                remarks.AddRange(
-                    end.Status == Killed && !service.StopsByKill
-                        ? [$"{run.Name} on {run.Node} ignored its signal to stop, and was killed after the grace period"]
-                        : []
-                );
-            }
-            else if (!own.Exists(fault => Killing.Contains(fault.Kind) && fault.Start >= run.From))
-            {
-                remarks.Add(text);
+                remarks.Add($"{name}: {remark}");
             }
         }
 
@@ -99,6 +92,24 @@ internal static class ContainerEnds
         }
 
         return stalls.During(run.End!.WasUnhealthy ? run.To - CheckTime : run.To, run.To) > TimeSpan.Zero;
+    }
+
+    /// <param name="own">The faults that hit this container.</param>
+    private static string? Remark(TaskEnd end, StackService service, List<FaultEvent> own, FaultEvent? latest)
+    {
+        if (own.Exists(fault => Killing.Contains(fault.Kind)))
+        {
+            return null;
+        }
+
+        if (own.Exists(fault => Stopping.Contains(fault.Kind)))
+        {
+            return end.Status == Killed && !service.StopsByKill
+                ? "it did not stop on its signal, and was killed after the grace period"
+                : null;
+        }
+
+        return Describe(end, latest);
     }
 
     private static string Describe(TaskEnd end, FaultEvent? latest)

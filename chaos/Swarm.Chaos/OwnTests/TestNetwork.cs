@@ -38,38 +38,8 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
 
         new AskedFaults(shell.Cluster.Lab).Expect();
         network.Namespace.Run(() => File.WriteAllText("/proc/sys/net/ipv4/conf/all/route_localnet", "1"));
-        string[] search =
-        [
-            .. File.ReadLines(LocalCommand.ResolverFile)
-                .Select(line => line.Split())
-                .LastOrDefault(words => words is ["search" or "domain", ..], [""])
-                .Skip(1)
-                .Where(domain => domain.Length > 0),
-        ];
-
-        // A service without a task has no address, and must not be taken for a host of that name in this machine's domain.
-        var hidden = shell
-            .Stack.Services.SelectMany(service => service.Aliases)
-            .SelectMany(_ => search, (name, domain) => $"{name}.{domain.TrimEnd('.')}");
-        var rules = $$"""
-            table {{Counter}} {
-                chain in {
-                    type filter hook prerouting priority 0;
-                    iifname { lo, {{MachineAccess.LinkName}} } accept
-                    tcp flags & (syn | ack) == (syn | ack) counter
-                    meta l4proto udp ct direction reply counter
-                }
-                chain out {
-                    type filter hook output priority 0;
-                    {{string.Join(
-                '\n',
-                hidden.Select(name => $"oifname {MachineAccess.LinkName} {ContainerFirewall.Question(name)} drop")
-            )}}
-                }
-            }
-
-            """;
-        await NftOneShot.ApplyAsync(network.Namespace, rules, cancellation);
+        var search = SearchDomains();
+        await NftOneShot.ApplyAsync(network.Namespace, FixedRules(search), cancellation);
         await LeadPortsAsync(cancellation);
         _following = BackgroundWork.Repeat(_ => LeadPortsAsync(CancellationToken.None), Interval, shell.Cluster.Time, cancellation);
         var published = shell.Stack.Services.SelectMany(service => service.Ports, (_, port) => (int)port.PublishedPort!);
@@ -114,6 +84,39 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
         using var container = network;
         await using var machine = _machine;
         await (_following?.DisposeAsync() ?? default);
+    }
+
+    /// <summary>The last such line counts (resolv.conf(5)).</summary>
+    private static string[] SearchDomains()
+    {
+        var lines = File.ReadLines(LocalCommand.ResolverFile)
+            .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
+        return lines.LastOrDefault(words => words is ["search" or "domain", ..])?[1..] ?? [];
+    }
+
+    /// <summary>A service without a task has no address, and must not be taken for a host of that name in this machine's domain.</summary>
+    private string FixedRules(string[] search)
+    {
+        var hidden =
+            from service in shell.Stack.Services
+            from name in service.Aliases
+            from domain in search
+            select $"oifname {MachineAccess.LinkName} {ContainerFirewall.Question($"{name}.{domain.TrimEnd('.')}")} drop";
+        return $$"""
+            table {{Counter}} {
+                chain in {
+                    type filter hook prerouting priority 0;
+                    iifname { lo, {{MachineAccess.LinkName}} } accept
+                    tcp flags & (syn | ack) == (syn | ack) counter
+                    meta l4proto udp ct direction reply counter
+                }
+                chain out {
+                    type filter hook output priority 0;
+                    {{string.Join('\n', hidden)}}
+                }
+            }
+
+            """;
     }
 
     /// <summary>A change spares the connections that are open.</summary>
