@@ -40,7 +40,7 @@ internal sealed class ProbeAnswered(int index) : IChecker
             return Finding.Unknown(spec.Name, $"{all.Failed} of {all.Asked} failed, and no recovery followed the last of them");
         }
 
-        // A limit on errors allows some. Without one, or for a default timeout, nobody has said what such a failure means.
+        // Failures outside all faults are acceptable only within an error limit and a timeout that the scenario sets.
         var unexplained = probe.Samples.Where(sample =>
             forced.IsUnexplained(sample) && (!spec.Enforces(ProbeLimit.Errors) || !samples.Contains(sample))
         );

@@ -51,7 +51,7 @@ internal sealed class FaultCover(FaultContext context, ChangeContainer change, I
 
         var errors = await Task.WhenAll(chosen.Select(task => ApplyAsync(task, cancellation)));
 
-        // A change that has begun is not stopped, or nobody could undo it.
+        // Stopping does not cancel a change in progress, because its undo would be lost.
         _following = stage is null
             ? null
             : BackgroundWork.Repeat(_ => CatchUpAsync(cancellation), Interval, context.Cluster.Time, cancellation);

@@ -12,7 +12,7 @@ internal static class HealthWatch
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(190);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Returns the services whose checks take longer than the limit. A container that has ended needs no more.</summary>
+    /// <summary>Returns the services whose checks take longer than the limit. Containers that have exited are skipped.</summary>
     public static async Task<IReadOnlyList<string>> WaitAsync(
         StackTest stack,
         IReadOnlyList<string> services,

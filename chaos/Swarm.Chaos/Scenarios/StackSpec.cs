@@ -40,7 +40,7 @@ public sealed record StackSpec
     /// <summary>What the scenario itself says that it does not test.</summary>
     internal IReadOnlyList<string> LeftOut { get; init; } = [];
 
-    /// <summary>Indicates that nobody has read the probes and workloads, so that those which do not fit the stack are dropped.</summary>
+    /// <summary>Indicates generated probes and workloads. Those that fail without a fault are dropped.</summary>
     internal bool IsGuessed { get; init; }
 
     /// <summary>The time that the application may take to become healthy before the first fault.</summary>
