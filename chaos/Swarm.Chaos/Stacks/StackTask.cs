@@ -24,7 +24,7 @@ public sealed record StackTask(
     internal int ExitStatus { get; init; }
 
     /// <summary>Whether its health check has failed. It then still runs until its grace period is over.</summary>
-    internal bool IsUnhealthy => Error?.Contains("unhealthy", StringComparison.Ordinal) == true;
+    internal bool IsUnhealthy { get; init; }
 
     public bool IsRunning => State == "running" && Container.Length > 0;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Histories;
+using Swarm.Compose.Deployment;
 using StackLabels = Swarm.Compose.Conversion.StackLabels;
 using Task = System.Threading.Tasks.Task;
 
@@ -191,6 +192,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             Hostname = HostnameOf(task),
             FixedHostname = StackLabels.HostnameOf(task.Spec?.ContainerSpec?.Labels, _services[task.ServiceID!].Name),
             ExitStatus = task.Status?.ContainerStatus?.ExitCode ?? 0,
+            IsUnhealthy = TaskObstacles.IsUnhealthy(task),
         };
 
     /// <summary>Members that are replicas of one service tell each other apart by a host name with their slot.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Compose.Deployment;
 using WireTask = Swarm.Api.Wire.TaskInspect;
 
 namespace Swarm.Cli.Services;
@@ -138,11 +139,7 @@ internal sealed class Convergence(Session session)
             await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line, progress.IsComplete, cancellation);
         }
 
-        if (
-            !waited.HasHint
-            && MayAwaitOthers(service, progress, awaited)
-            && tasks.Any(task => TaskErrors.ObstacleOf(task) == Model.TaskObstacle.Unhealthy)
-        )
+        if (!waited.HasHint && MayAwaitOthers(service, progress, awaited) && tasks.Any(TaskObstacles.IsUnhealthy))
         {
             waited.HasHint = true;
             session.Warn($"service {waited.Name} does not become healthy: {Model.DiscoveryLabel.Hint}");

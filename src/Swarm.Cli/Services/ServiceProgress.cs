@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Compose.Deployment;
 using TaskObstacle = Swarm.Model.TaskObstacle;
 using UpdateObstacle = Swarm.Model.UpdateObstacle;
 using WireTask = Swarm.Api.Wire.TaskInspect;
@@ -75,16 +76,16 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
         var problem = ofUpdate ?? (problems.Contains(null) ? null : problems.FirstOrDefault());
         var isFinal =
             !open.Exists(slot => slot.Exists(IsMeantToRun))
-            || open.Exists(slot => slot.Exists(task => TaskErrors.ObstacleOf(task) == TaskObstacle.Offline));
+            || open.Exists(slot => slot.Exists(task => TaskObstacles.Of(task) == TaskObstacle.Offline));
         return new ServiceProgress(done, wanted, unit, problem, isFinal)
         {
             FirstStart = open.Select(slot => slot[0])
-                .FirstOrDefault(task => TaskErrors.ObstacleOf(task) == TaskObstacle.FirstStart)
+                .FirstOrDefault(task => TaskObstacles.Of(task) == TaskObstacle.FirstStart)
                 ?.Status!.Err,
             HasGivenUp = open.Exists(slot => !slot.Exists(IsMeantToRun)),
             IsBusy =
                 open.Exists(slot => slot[0].Status?.State == "preparing")
-                || open.Exists(slot => TaskErrors.ObstacleOf(slot[0]) is TaskObstacle.Dependency or TaskObstacle.VolumeMove)
+                || open.Exists(slot => TaskObstacles.Of(slot[0]) is TaskObstacle.Dependency or TaskObstacle.VolumeMove)
                 || wait is UpdateObstacle.Dependency or UpdateObstacle.VolumeMove,
         };
     }
@@ -94,7 +95,7 @@ internal sealed record ServiceProgress(ulong Done, ulong Wanted, string Unit, st
     {
         var newest = slot[0];
         var state = newest.Status?.State ?? "";
-        var obstacle = TaskErrors.ObstacleOf(newest);
+        var obstacle = TaskObstacles.Of(newest);
         if (IsUnplaceable(newest))
         {
             var mayEnd = obstacle == TaskObstacle.VolumeMove || (obstacle == TaskObstacle.Dependency && expectsDependency);

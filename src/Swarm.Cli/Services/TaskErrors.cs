@@ -1,5 +1,4 @@
 using Swarm.Api.Wire;
-using TaskObstacle = Swarm.Model.TaskObstacle;
 
 namespace Swarm.Cli.Services;
 
@@ -13,17 +12,4 @@ internal static class TaskErrors
             { Err: { Length: > 0 } error } => error,
             _ => null,
         };
-
-    /// <summary>Returns what keeps a task from serving, also if its engine is too old to name it.</summary>
-    internal static TaskObstacle ObstacleOf(TaskInspect task)
-    {
-        if (task.Status?.Obstacle is { } name)
-        {
-            return Enum.TryParse<TaskObstacle>(name, out var known) ? known : TaskObstacle.None;
-        }
-
-        return task.Status is { } status && Enum.TryParse<Model.TaskState>(status.State, ignoreCase: true, out var state)
-            ? Model.OlderTexts.ObstacleOf(state, status.Message ?? "", status.Err ?? "")
-            : TaskObstacle.None;
-    }
 }

@@ -1,0 +1,22 @@
+using Swarm.Api.Wire;
+using TaskObstacle = Swarm.Model.TaskObstacle;
+
+namespace Swarm.Compose.Deployment;
+
+internal static class TaskObstacles
+{
+    public static bool IsUnhealthy(TaskInspect task) => Of(task) == TaskObstacle.Unhealthy;
+
+    /// <summary>Returns what keeps a task from serving, also if its engine is too old to name it.</summary>
+    public static TaskObstacle Of(TaskInspect task)
+    {
+        if (task.Status?.Obstacle is { } name)
+        {
+            return Enum.TryParse<TaskObstacle>(name, out var known) ? known : TaskObstacle.None;
+        }
+
+        return task.Status is { } status && Enum.TryParse<Model.TaskState>(status.State, ignoreCase: true, out var state)
+            ? Model.OlderTexts.ObstacleOf(state, status.Message ?? "", status.Err ?? "")
+            : TaskObstacle.None;
+    }
+}
