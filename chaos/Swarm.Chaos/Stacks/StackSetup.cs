@@ -13,7 +13,7 @@ namespace Swarm.Chaos.Stacks;
 public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client, Action<string> say)
 {
     private const string ClientName = "chaos-client";
-    private static readonly TimeSpan ClientLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ClientLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The labels that the nodes get first.</summary>

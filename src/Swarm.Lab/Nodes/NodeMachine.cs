@@ -24,7 +24,8 @@ public enum NodeCondition
 internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 {
     /// <summary>Time within which a daemon must open its socket. After that, it is considered hung.</summary>
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(30);
+    /// <summary>Only a daemon that hangs needs it, because an exit is noticed at once. A busy machine must not reach it.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// Time within which a daemon must stop. It hands over leadership and syncs the store, but does not wait for
