@@ -59,7 +59,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var overlayFolder = Path.Combine(options.RunFolder, "overlay");
         var tables = new ClusterTables(overlayFolder);
         var pending = new PendingNetworks(options.Conditions);
-        _sealedPath = new SealedPath(host, overlayFolder, time, logging.CreateLogger<SealedPath>(), requestRepair);
+        _sealedPath = new SealedPath(host, overlayFolder, time, logging.CreateLogger<SealedPath>());
         _overlayLinks = new OverlayLinks(_route, _sealedPath, overlayFolder);
 
         Networks = new LiveNetworks();
@@ -94,17 +94,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var ports = new PortPublisher(Networks, Sandboxes, routes, _claims, _firewall, _flows);
         Containers = new ContainerSandboxes(Networks, Sandboxes, _endpoints, gateway, ports, _services, _names, _logger);
 
-        _overlays = new OverlayNetworks(
-            Networks,
-            Sandboxes,
-            _endpoints,
-            tables,
-            pending,
-            _overlayLinks,
-            _sealedPath,
-            requestRepair,
-            _logger
-        );
+        _overlays = new OverlayNetworks(Networks, Sandboxes, _endpoints, tables, pending, _overlayLinks, requestRepair, _logger);
         var perNode = new PerNodeNetworks(Networks, Local, tables, pending, _logger);
         Cluster = new ClusterNetworks(tables, pending, _overlays, perNode, Containers, gateway, _services, ingress, names);
         Pending = pending;

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Overlay;
-using Swarm.Networking.Overlay.Sealing;
 
 namespace Swarm.Networking.Bridge;
 
@@ -18,7 +17,6 @@ internal sealed partial class OverlayNetworks(
     ClusterTables tables,
     PendingNetworks pending,
     OverlayLinks links,
-    SealedPath sealedPath,
     Action requestRepair,
     ILogger logger
 ) : IDisposable
@@ -124,8 +122,7 @@ internal sealed partial class OverlayNetworks(
         _monitor = null;
     }
 
-    private bool IsBroken(NetworkTable table) =>
-        links.Find(table.Network.Id) is { } link && (!links.IsComplete(link) || (table.Keys is not null && sealedPath.IsBroken));
+    private bool IsBroken(NetworkTable table) => links.Find(table.Network.Id) is { } link && !links.IsComplete(link);
 
     private void Create(NetworkTable table)
     {

@@ -64,7 +64,7 @@ internal sealed record Advertisement(byte RouterId, byte Priority, TimeSpan Inte
         BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(4), (ushort)(Interval.TotalMilliseconds / 10));
         if (!Addresses[0].IsIPv6())
         {
-            BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(ChecksumOffset), Checksum(message));
+            BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(ChecksumOffset), InternetChecksum.Of(message));
         }
 
         return message;
@@ -72,8 +72,8 @@ internal sealed record Advertisement(byte RouterId, byte Priority, TimeSpan Inte
 
     /// <summary>RFC 9568 sums only the message. keepalived adds a pseudo-header, as it has read the older RFC 5798.</summary>
     private static bool HasChecksum(ReadOnlySpan<byte> message, IPAddress sender) =>
-        Checksum(message) == 0
-        || Checksum([
+        InternetChecksum.Of(message) == 0
+        || InternetChecksum.Of([
             .. sender.GetAddressBytes(),
             .. Group.GetAddressBytes(),
             0,
@@ -82,17 +82,4 @@ internal sealed record Advertisement(byte RouterId, byte Priority, TimeSpan Inte
             (byte)message.Length,
             .. message,
         ]) == 0;
-
-    /// <summary>The internet checksum (RFC 1071). It is 0 for bytes that contain their own.</summary>
-    private static ushort Checksum(ReadOnlySpan<byte> bytes)
-    {
-        var sum = 0;
-        for (var index = 0; index < bytes.Length; index++)
-        {
-            sum += index % 2 == 0 ? bytes[index] << 8 : bytes[index];
-            sum = (sum & 0xffff) + (sum >> 16);
-        }
-
-        return (ushort)~sum;
-    }
 }

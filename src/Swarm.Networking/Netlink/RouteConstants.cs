@@ -265,6 +265,7 @@ internal static class RouteConstants
         VlanId = 1; // IFLA_MACVLAN_MODE, IFLA_VLAN_ID
     public const ushort BridgePortMode = 4; // IFLA_BRPORT_MODE: 1 enables hairpin mode
     public const ushort BridgePortLearning = 8; // IFLA_BRPORT_LEARNING
+    internal const ushort BridgePortUnicastFlood = 9; // IFLA_BRPORT_UNICAST_FLOOD
     public const ushort VxlanId = 1,
         VxlanLocal = 4,
         VxlanLearning = 7,

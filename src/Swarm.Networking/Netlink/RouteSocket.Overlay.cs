@@ -38,15 +38,14 @@ public sealed partial class RouteSocket
     }
 
     /// <summary>Sets whether a bridge learns addresses from the frames of a port.</summary>
-    public void SetLearning(string name, bool on) =>
-        SetLink(name, $"set learning of bridge port {name}", request =>
-            request
-                .Nest(LinkInfo)
-                .Add(InfoSlaveKind, "bridge"u8)
-                .Nest(InfoSlaveData)
-                .Add(BridgePortLearning, [on ? (byte)1 : (byte)0])
-                .End()
-                .End()
+    public void SetLearning(string name, bool on) => SetPortFlag(name, "learning", BridgePortLearning, on);
+
+    /// <summary>Keeps a bridge from sending frames for unknown addresses to a port.</summary>
+    internal void StopFlooding(string name) => SetPortFlag(name, "flooding", BridgePortUnicastFlood, on: false);
+
+    private void SetPortFlag(string name, string what, ushort flag, bool on) =>
+        SetLink(name, $"set {what} of bridge port {name}", request =>
+            request.Nest(LinkInfo).Add(InfoSlaveKind, "bridge"u8).Nest(InfoSlaveData).Add(flag, [on ? (byte)1 : (byte)0]).End().End()
         );
 
     /// <summary>Writes entries. They replace others for the same address.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Ipam;
@@ -12,7 +11,8 @@ namespace Swarm.Networking.Overlay;
 /// <summary>
 /// Manages the bridges and VXLAN links of overlay networks. All are in one namespace of their own, apart from the
 /// host's addresses, routes and firewall, and from other daemons. Only the encapsulated packets pass the host.
-/// Forwarding entries come from the tables: nothing is flooded or learned.
+/// Forwarding entries come from the tables: nothing is flooded or learned. An encrypted network has a link of the
+/// <see cref="SealedPath"/> instead, which also takes the entries of a VXLAN link.
 /// </summary>
 internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath, string folder) : IDisposable
 {
@@ -25,15 +25,6 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     private NetworkNamespace? _namespace;
     private RouteSocket? _route;
 
-    /// <param name="Entries">The entries that the kernel has.</param>
-    private sealed record NetworkLinks(OverlayLink Link, Dictionary<EntryKey, LinkEntry> Entries);
-
-    /// <summary>Identifies an entry. A new entry with the same key replaces the old one.</summary>
-    private readonly record struct EntryKey(LinkEntryKind Kind, object Address)
-    {
-        public static EntryKey Of(LinkEntry entry) => new(entry.Kind, entry.Kind == LinkEntryKind.Neighbour ? entry.Address! : entry.Mac);
-    }
-
     /// <summary>Whether the namespace exists.</summary>
     public bool HasNamespace => _namespace is not null;
 
@@ -41,6 +32,8 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     public NetworkNamespace Namespace => _namespace ?? throw new InvalidOperationException("there is no overlay network");
 
     public RouteSocket Route => _route ?? throw new InvalidOperationException("there is no overlay network");
+
+    private IEnumerable<int> SealedIdentifiers => _networks.Values.Where(links => links.IsSealed).Select(links => links.Link.Tunnel.Vni);
 
     public OverlayLink? Find(string networkId) => _networks.GetValueOrDefault(networkId)?.Link;
 
@@ -56,11 +49,15 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         var tunnel = _underlay.TunnelOf(nodeId, table);
         try
         {
-            EnsureFamilies(table, tunnel);
+            Underlay.EnsureFamilies(table, tunnel);
             if (table.Keys is not null)
             {
+                if (!_networks.ContainsKey(table.Network.Id) && SealedIdentifiers.Contains(tunnel.Vni))
+                {
+                    throw new NetworkFault(NetworkFaultKind.Refused, $"a removed network still has its identifier {tunnel.Vni}");
+                }
+
                 sealedPath.Enter(_underlay.SealedEndpointOf(nodeId, table));
-                sealedPath.Put(new SealedNetwork(nodeId, table, SealedPath.PortOf(table)));
             }
 
             var links = EnsureLinks(table, tunnel);
@@ -98,10 +95,15 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
 
         var wanted = EntriesOf(nodeId, table, links.Link);
         var stale = links.Entries.Where(pair => !wanted.ContainsKey(pair.Key)).ToList();
-        Route.Remove([.. stale.Select(pair => pair.Value)]);
+        Route.Remove(links.OfKernel(stale.Select(pair => pair.Value)));
         foreach (var (key, _) in stale)
         {
             links.Entries.Remove(key);
+        }
+
+        if (stale.Count > 0)
+        {
+            UpdateSealedPath(nodeId, table, links);
         }
     }
 
@@ -118,6 +120,12 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         {
             Route.Put([entry]);
             links.Entries[key] = entry;
+        }
+
+        // The entries for other nodes end with the daemon's link, and their frames would then reach every container here.
+        if (links.IsSealed && Route.FindLink(portIndex) is { } port)
+        {
+            Route.StopFlooding(port.Name);
         }
 
         _localPorts[(networkId, mac)] = portIndex;
@@ -144,8 +152,9 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     /// <summary>Returns a line for each difference between the kernel's entries and the table.</summary>
     public IEnumerable<string> Faults(string nodeId, NetworkTable table)
     {
-        var link = _networks[table.Network.Id].Link;
-        var wanted = EntriesOf(nodeId, table, link).Values.ToHashSet();
+        var links = _networks[table.Network.Id];
+        var link = links.Link;
+        var wanted = links.OfKernel(EntriesOf(nodeId, table, link).Values).ToHashSet();
         var present = Route.Entries([link.TunnelIndex, .. LocalEntriesOf(table.Network.Id).Select(entry => entry.LinkIndex)]).ToHashSet();
         var missing = wanted.Except(present).Select(entry => $"{Text(entry)} is missing");
         var unexpected = present.Except(wanted).Where(entry => entry.Kind == LinkEntryKind.Tunnel);
@@ -165,7 +174,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         {
             Route.TryDeleteLink(links.Link.TunnelName);
             Route.TryDeleteLink(links.Link.Name);
-            sealedPath.Remove(links.Link.Tunnel.Vni);
+            sealedPath.Retain(SealedIdentifiers);
             ForgetLocalPorts(networkId);
         }
 
@@ -175,7 +184,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     /// <summary>Deletes links that belong to no network, as a crash leaves them.</summary>
     public void RemoveStrays()
     {
-        sealedPath.LeaveIfUnused();
+        sealedPath.Retain(SealedIdentifiers);
         if (_namespace is null)
         {
             return;
@@ -206,7 +215,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
     {
         _networks.Clear();
         _localPorts.Clear();
-        sealedPath.Leave();
+        sealedPath.Retain([]);
         Dispose();
         NetworkNamespace.Delete(_path);
     }
@@ -216,24 +225,6 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         _route?.Dispose();
         _namespace?.Dispose();
         (_route, _namespace) = (null, null);
-    }
-
-    private static void EnsureFamilies(NetworkTable table, VxlanLink tunnel)
-    {
-        const int minimumMtu6 = 1280; // RFC 8200, section 5
-        if (table.Network.EnableIPv6 && !Socket.OSSupportsIPv6)
-        {
-            throw new NetworkFault(NetworkFaultKind.Unsupported, "it has IPv6, which is switched off in this node's kernel");
-        }
-
-        if (table.Network.EnableIPv6 && tunnel.Mtu < minimumMtu6)
-        {
-            throw new NetworkFault(
-                NetworkFaultKind.Unsupported,
-                $"IPv6 needs an MTU of {minimumMtu6}, and this network has {tunnel.Mtu} here: "
-                    + "create it without --ipv6, or give the nodes' link a larger MTU"
-            );
-        }
     }
 
     private void Enter()
@@ -277,8 +268,8 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
             return present;
         }
 
-        var adopted = present is null ? FindLinks(networkId, tunnel) : null;
-        var links = adopted ?? new NetworkLinks(Create(table, tunnel), []);
+        var adopted = present is null && table.Keys is null ? FindLinks(networkId, tunnel) : null;
+        var links = adopted ?? new NetworkLinks(Create(table, tunnel), table.Keys is not null, []);
         if (present is not null && present.Link.Index != links.Link.Index)
         {
             ForgetLocalPorts(networkId); // they are on no bridge until they are added to the new one
@@ -295,10 +286,20 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         }
 
         var wanted = EntriesOf(nodeId, table, links.Link);
-        Route.Put([.. wanted.Where(pair => !pair.Value.Equals(links.Entries.GetValueOrDefault(pair.Key))).Select(pair => pair.Value)]);
+        Route.Put(links.OfKernel(wanted.Values.Where(entry => !entry.Equals(links.Entries.GetValueOrDefault(EntryKey.Of(entry))))));
         foreach (var (key, entry) in wanted)
         {
             links.Entries[key] = entry;
+        }
+
+        UpdateSealedPath(nodeId, table, links);
+    }
+
+    private void UpdateSealedPath(string nodeId, NetworkTable table, NetworkLinks links)
+    {
+        if (table.Keys is not null)
+        {
+            sealedPath.Put(new SealedNetwork(nodeId, table, SealedPath.PortOf(table), links.Entries.Values));
         }
     }
 
@@ -323,7 +324,7 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
             entries[EntryKey.Of(entry)] = entry;
         }
 
-        return new NetworkLinks(new OverlayLink(bridge.Name, bridge.Index, link.Name, link.Index, tunnel), entries);
+        return new NetworkLinks(new OverlayLink(bridge.Name, bridge.Index, link.Name, link.Index, tunnel), IsSealed: false, entries);
     }
 
     private static string BridgeNameOf(string networkId) => NodeLinks.BridgePrefix + networkId[..Math.Min(networkId.Length, 12)];
@@ -337,15 +338,14 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
             Route.AddBridge(name);
         }
 
-        (table.Keys is null ? hostRoute : sealedPath.Route).AddVxlan(tunnel, Namespace);
-        if (table.Network.EnableIPv6)
+        if (table.Keys is null)
         {
-            Namespace.Run(() =>
-            {
-                const string generateNone = "1";
-                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/addr_gen_mode", generateNone); // it answers for others and needs no address
-                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/disable_ipv6", "0");
-            });
+            AddVxlan(tunnel, table.Network.EnableIPv6);
+        }
+        else
+        {
+            sealedPath.AddLink(tunnel, Namespace);
+            Route.SetMtu(tunnel.Name, tunnel.Mtu);
         }
 
         Route.SetMaster(tunnel.Name, name);
@@ -355,6 +355,20 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         Route.SetUp(name);
         Route.SetAlias(tunnel.Name, tunnel.ToString()); // last: a link with an alias is complete
         return new OverlayLink(name, Route.FindLink(name)!.Index, tunnel.Name, Route.FindLink(tunnel.Name)!.Index, tunnel);
+    }
+
+    private void AddVxlan(VxlanLink tunnel, bool hasIPv6)
+    {
+        hostRoute.AddVxlan(tunnel, Namespace);
+        if (hasIPv6)
+        {
+            Namespace.Run(() =>
+            {
+                const string generateNone = "1";
+                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/addr_gen_mode", generateNone); // it answers for others and needs no address
+                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/disable_ipv6", "0");
+            });
+        }
     }
 
     /// <summary>Returns the entries that the table requires, with those of local containers.</summary>
@@ -382,7 +396,3 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         }
     }
 }
-
-/// <summary>The links of an overlay network on this node.</summary>
-/// <param name="Name">Name of the bridge.</param>
-internal sealed record OverlayLink(string Name, int Index, string TunnelName, int TunnelIndex, VxlanLink Tunnel);

@@ -63,6 +63,7 @@ internal static class ReturnPath
         var separates = SetCount.Of(Table, Nodes) is null || SetCount.Of(Table, Separate) is not null;
         Whole(endpoint.LinkName, gatewayAddresses, table, separates).Apply("set up the return path of published ports");
         inside.Put(back.Routes, back.Rules);
+        inside.Put(Neighbours(back.Routes, table));
     }
 
     /// <summary>Returns whether <see cref="Change"/> has something to do.</summary>
@@ -81,6 +82,7 @@ internal static class ReturnPath
         using var inside = new RouteSocket();
         var (stale, back) = (Routes(inside, endpoint.LinkName, before), Routes(inside, endpoint.LinkName, after));
         inside.Put(back.Routes, back.Rules);
+        inside.Put(Neighbours(back.Routes, after));
         new RuleBatch(FamilyInetTables, Table)
             .Delete(Nodes, old.Except(current, new ByBytes()).Select(element => element with { Value = null }))
             .Add(Nodes, current.Except(old, new ByBytes()))
@@ -169,6 +171,17 @@ internal static class ReturnPath
 
         return (routes, rules);
     }
+
+    /// <summary>
+    /// On an encrypted network only the daemon answers ARP, but a task must reply through its own node also while that is stopped. An
+    /// entry never becomes wrong, because an IPv4 address always has the same hardware address.
+    /// </summary>
+    private static List<LinkEntry> Neighbours(List<TableRoute> routes, NetworkTable table) =>
+        [
+            .. routes
+                .Where(route => table.Keys is not null && !route.Gateway!.IsIPv6())
+                .Select(route => new LinkEntry(LinkEntryKind.Neighbour, route.LinkIndex, MacAddresses.Of(route.Gateway!), route.Gateway)),
+        ];
 
     /// <summary>Compares elements by their bytes.</summary>
     private sealed class ByBytes : IEqualityComparer<SetElement>

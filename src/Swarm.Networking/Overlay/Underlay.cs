@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Swarm.Model;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Netlink;
@@ -25,7 +26,7 @@ internal sealed class Underlay(RouteSocket host)
         var defaultMtu = Math.Min(carried, ushort.MaxValue) - (isIPv6 ? Overhead6 : Overhead);
 
         // VXLAN cannot send from an address that the host does not have, such as the outer side of a NAT. The sealed
-        // path has it.
+        // path only names it.
         return new VxlanLink(
             "vx-" + table.Network.Id[..Math.Min(table.Network.Id.Length, 12)],
             table.Network.Vni,
@@ -33,6 +34,25 @@ internal sealed class Underlay(RouteSocket host)
             table.DataPathPort,
             ConfiguredMtuOf(table) ?? defaultMtu
         );
+    }
+
+    /// <exception cref="NetworkFault">The network has IPv6, which this node cannot carry.</exception>
+    public static void EnsureFamilies(NetworkTable table, VxlanLink tunnel)
+    {
+        const int minimumMtu6 = 1280; // RFC 8200, section 5
+        if (table.Network.EnableIPv6 && !Socket.OSSupportsIPv6)
+        {
+            throw new NetworkFault(NetworkFaultKind.Unsupported, "it has IPv6, which is switched off in this node's kernel");
+        }
+
+        if (table.Network.EnableIPv6 && tunnel.Mtu < minimumMtu6)
+        {
+            throw new NetworkFault(
+                NetworkFaultKind.Unsupported,
+                $"IPv6 needs an MTU of {minimumMtu6}, and this network has {tunnel.Mtu} here: "
+                    + "create it without --ipv6, or give the nodes' link a larger MTU"
+            );
+        }
     }
 
     private static int? ConfiguredMtuOf(NetworkTable table) =>

@@ -50,6 +50,32 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Published_port_reaches_a_local_task_while_the_daemon_is_stopped()
+    {
+        _net.Tables.AddService("web", new PortConfig { TargetPort = 80, PublishedPort = Port });
+        await _net.RunAsync("h1", "web-1", "web");
+        _net.Serve("h1", "web-1", 80);
+        await _net.RestartAsync("h1", () => Assert.StartsWith("web-1", Cluster.Ask(_net.Client, "192.0.2.1", Port)));
+    }
+
+    [Fact]
+    public async Task Frames_for_another_node_reach_no_link_while_the_daemon_is_stopped()
+    {
+        var (a, b) = await PairAsync();
+        await _net.RunAsync("h1", "neighbour");
+        using var neighbour = _net.Open("h1", "neighbour");
+        Assert.Contains(" 0% packet loss", Cluster.Shell(a, $"ping -c1 -W2 {b}"));
+        using WireTap beside = new(neighbour),
+            underlay = new(_net.Hosts["h1"]);
+        await _net.RestartAsync("h1", () =>
+        {
+            Assert.Contains("100% packet loss", Cluster.Shell(a, $"ping -c1 -W0.2 -p 5a {b}"));
+            Assert.DoesNotContain([.. beside.Take(), .. underlay.Take()], frame => frame.AsSpan().IndexOf("ZZZZZZZZ"u8) >= 0);
+        });
+        a.Dispose();
+    }
+
+    [Fact]
     public async Task Mtu_leaves_space_for_encryption()
     {
         var (a, b) = await PairAsync();
@@ -176,7 +202,7 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("nsenter --net={0}/overlay/sealed ip link del sealed")]
+    [InlineData("nsenter --net={0}/overlay/netns ip link del br-appnetwork12")]
     [InlineData("nsenter --net={0}/overlay/netns ip link del vx-appnetwork12")]
     public async Task Links_and_rules_removed_by_another_program_are_restored(string command)
     {
@@ -243,7 +269,6 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         a.Dispose();
         await _net.Daemon("h1").DetachAsync("a", default);
         await _net.Daemon("h1").ApplyAsync("h1", ImmutableDictionary<string, NetworkTable>.Empty, default);
-        Assert.False(File.Exists(Path.Combine(_net.RunFolder("h1"), "overlay", "sealed")));
         Assert.DoesNotContain("4790", Cluster.Shell(_net.Hosts["h1"], "ss -Hlun"));
     }
 

@@ -40,6 +40,32 @@ public sealed class SealingTests
         Assert.Null(Open(opener, here, datagram));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Direct_calls_of_OpenSSL_agree_with_the_class_of_dotnet(bool isSenderDirect)
+    {
+        var random = new Random(1);
+        var key = Noise(PacketCipher.KeyBytes);
+        using var sender = new PacketCipher(key, isSenderDirect);
+        using var receiver = new PacketCipher(key, !isSenderDirect);
+        for (var length = 1; length < 1600; length++)
+        {
+            var (nonce, associated, message) = (Noise(PacketCipher.NonceBytes), Noise(SealedFormat.HeaderBytes), Noise(length));
+            var (text, tag, plain) = (message.ToArray(), new byte[PacketCipher.TagBytes], new byte[length]);
+            sender.Encrypt(nonce, text, tag, associated);
+            var bent = random.GetItems([nonce, associated, text, tag], 1)[0];
+            var place = random.Next(bent.Length);
+            bent[place] ^= 1;
+            Assert.False(receiver.TryDecrypt(nonce, text, tag, plain, associated));
+            bent[place] ^= 1;
+            Assert.True(receiver.TryDecrypt(nonce, text, tag, plain, associated));
+            Assert.Equal(message, plain);
+        }
+
+        byte[] Noise(int length) => [.. Enumerable.Range(0, length).Select(_ => (byte)random.Next())];
+    }
+
     [Fact]
     public void Datagrams_of_every_current_key_are_accepted()
     {
@@ -50,6 +76,16 @@ public sealed class SealingTests
         Assert.NotNull(Open(opener, Networks("n2", Keys), Seal(sealer, Networks("n1", next), Packet(1, 2, Vni))));
         var last = next with { Current = 3, All = [.. next.All.Skip(1)] };
         Assert.Null(Open(opener, Networks("n2", last), Seal(sealer, Networks("n1", Keys), Packet(1, 2, Vni))));
+    }
+
+    [Fact]
+    public void Session_of_a_removed_network_does_not_open_the_one_that_has_its_identifier()
+    {
+        var other = Keys with { All = [TableMaker.Key(1), TableMaker.Key(2)] };
+        using var opener = Opener();
+        using var sealer = new Sealer(Vxlan, _time);
+        Assert.NotNull(Open(opener, Networks("n2", Keys), Seal(sealer, Networks("n1", Keys), Packet(1, 2, Vni))));
+        Assert.Null(Open(opener, Networks("n2", other), Seal(sealer, Networks("n1", Keys), Packet(1, 2, Vni))));
     }
 
     [Theory]
@@ -144,7 +180,7 @@ public sealed class SealingTests
             table = table with { Peers = table.Peers.Add($"n{number}", new NetworkPeer { SealedAddress = $"192.0.2.{number}" }) };
         }
 
-        return ImmutableDictionary<int, SealedNetwork>.Empty.Add(Vni, new SealedNetwork(nodeId, table, Sealed));
+        return ImmutableDictionary<int, SealedNetwork>.Empty.Add(Vni, new SealedNetwork(nodeId, table, Sealed, []));
     }
 
     /// <summary>Builds a packet with the IPv4, UDP and VXLAN headers.</summary>

@@ -25,7 +25,7 @@ internal sealed class Opener(UInt128 own, int port, TimeProvider time) : IDispos
     private readonly Dictionary<(int Vni, uint Key, UInt128 Session), Session> _sessions = [];
     private ImmutableDictionary<int, SealedNetwork> _last = ImmutableDictionary<int, SealedNetwork>.Empty;
 
-    private sealed record Session(SessionCipher Cipher, ReplayWindow Window, UInt128 Peer)
+    private sealed record Session(byte[] Secret, SessionCipher Cipher, ReplayWindow Window, UInt128 Peer)
     {
         public long LastReceived { get; set; }
     }
@@ -87,7 +87,7 @@ internal sealed class Opener(UInt128 own, int port, TimeProvider time) : IDispos
             return false;
         }
 
-        known ??= Begin(id, cipher, read.Source);
+        known ??= Begin(id, key, cipher, read.Source);
         if (known is null)
         {
             cipher.Dispose();
@@ -104,7 +104,7 @@ internal sealed class Opener(UInt128 own, int port, TimeProvider time) : IDispos
     }
 
     /// <summary>Adds a session, or returns `null` if it is a replay of an old one.</summary>
-    private Session? Begin((int Vni, uint Key, UInt128 Session) id, SessionCipher cipher, UInt128 peer)
+    private Session? Begin((int Vni, uint Key, UInt128 Session) id, NetworkKey key, SessionCipher cipher, UInt128 peer)
     {
         var others = _sessions
             .Where(pair => pair.Key.Vni == id.Vni && pair.Value.Peer == peer)
@@ -126,17 +126,17 @@ internal sealed class Opener(UInt128 own, int port, TimeProvider time) : IDispos
             _sessions.Remove(oldest);
         }
 
-        return _sessions[id] = new Session(cipher, new ReplayWindow(), peer);
+        return _sessions[id] = new Session(key.Secret, cipher, new ReplayWindow(), peer);
     }
 
-    /// <summary>Drops the sessions of keys and nodes that no longer exist.</summary>
+    /// <summary>Drops the sessions of keys and nodes that are gone. Another network may have the same identifier and key numbers.</summary>
     private void Forget(ImmutableDictionary<int, SealedNetwork> networks)
     {
         foreach (
             var (id, session) in _sessions
                 .Where(pair =>
                     networks.GetValueOrDefault(pair.Key.Vni) is not { } network
-                    || network.Key(pair.Key.Key) is null
+                    || network.Key(pair.Key.Key)?.Secret.AsSpan().SequenceEqual(pair.Value.Secret) != true
                     || network.Peer(pair.Value.Peer) is null
                 )
                 .ToList()

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using static Swarm.Networking.Overlay.Frames.Headers;
 
 namespace Swarm.Networking.Overlay.Sealing;
 
@@ -21,7 +22,7 @@ internal static class SealedFormat
 {
     public const byte Version = 1;
     public const int HeaderBytes = 32,
-        TagBytes = 16,
+        TagBytes = PacketCipher.TagBytes,
         SessionAt = 8,
         SessionBytes = 16,
         CounterAt = 24;
@@ -29,11 +30,16 @@ internal static class SealedFormat
     /// <summary>Bytes that sealing adds to an IP packet, without the outer IP and UDP headers.</summary>
     public const int Overhead = HeaderBytes + TagBytes;
 
-    private const int UdpBytes = 8,
+    /// <summary>The most bytes that a datagram adds to an Ethernet frame.</summary>
+    public const int MaxFrameOverhead = Overhead + IPv6Bytes + UdpBytes + VxlanBytes;
+
+    private const int UdpLengthAt = 4,
+        UdpChecksumAt = 6,
+        UdpBytes = 8,
         VxlanIdAt = UdpBytes + 4,
-        IPv4Bytes = 20,
-        IPv6Bytes = 40;
+        VxlanBytes = 8;
     private const byte Udp = 17;
+    private const uint VxlanHasId = 0x0800_0000;
 
     public static int Vni(ReadOnlySpan<byte> datagram) => (datagram[1] << 16) | (datagram[2] << 8) | datagram[3];
 
@@ -53,7 +59,41 @@ internal static class SealedFormat
     /// <summary>Returns the start of a session in milliseconds since 1970.</summary>
     public static ulong StartOf(UInt128 session) => (ulong)(session >> 64);
 
-    /// <summary>Parses a packet that VXLAN sent.</summary>
+    /// <summary>Returns where the Ethernet frame starts in a packet.</summary>
+    public static int FrameAt(bool isIPv6) => (isIPv6 ? IPv6Bytes : IPv4Bytes) + UdpBytes + VxlanBytes;
+
+    /// <summary>Writes the IP, UDP and VXLAN headers of a packet, whose frame is in place.</summary>
+    /// <param name="port">UDP port of VXLAN.</param>
+    public static void Encapsulate(Span<byte> packet, VxlanPacket route, bool isIPv6, int port)
+    {
+        if (isIPv6)
+        {
+            BinaryPrimitives.WriteUInt128BigEndian(packet[IPv6SourceAt..], route.Source);
+            BinaryPrimitives.WriteUInt128BigEndian(packet[IPv6DestinationAt..], route.Destination);
+        }
+        else
+        {
+            BinaryPrimitives.WriteUInt32BigEndian(packet[IPv4SourceAt..], (uint)route.Source);
+            BinaryPrimitives.WriteUInt32BigEndian(packet[IPv4DestinationAt..], (uint)route.Destination);
+        }
+
+        Complete(packet, isIPv6, Udp);
+        var udp = packet[IpHeaderBytes(packet)..];
+        BinaryPrimitives.WriteUInt32BigEndian(udp, ((uint)port << 16) | (uint)port);
+        SetWord(udp, UdpLengthAt, udp.Length);
+        SetWord(udp, UdpChecksumAt, 0);
+        BinaryPrimitives.WriteUInt32BigEndian(udp[UdpBytes..], VxlanHasId);
+        BinaryPrimitives.WriteUInt32BigEndian(udp[VxlanIdAt..], (uint)route.Vni << 8);
+
+        // A node of release 1.2 gives the packet to its kernel, which requires this checksum only with IPv6.
+        if (isIPv6)
+        {
+            SetWord(udp, UdpChecksumAt, InternetChecksum.Sum([], PseudoHeader(packet, Udp) + udp.Length));
+            FinishChecksum(udp, UdpChecksumAt);
+        }
+    }
+
+    /// <summary>Parses the headers of a packet.</summary>
     /// <param name="port">UDP port of VXLAN.</param>
     /// <returns>False if the packet is not VXLAN.</returns>
     public static bool TryRead(ReadOnlySpan<byte> packet, int port, out VxlanPacket read)

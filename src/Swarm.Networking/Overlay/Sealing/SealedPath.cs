@@ -6,35 +6,25 @@ using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Netlink;
-using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Networking.Overlay.Sealing;
 
 /// <summary>
-/// The underlay of encrypted networks. Their VXLAN links send through a namespace that has only a tun link, which leads
-/// to all other nodes. Packets from the tun link are encrypted and sent from the host; datagrams that the host receives
-/// are decrypted and written to the tun link. The host itself has no VXLAN link of these networks, so unencrypted
-/// packets are never accepted. Owned by one loop; two threads move the packets.
+/// Carries the frames of encrypted networks between nodes. Each has a TAP link in its bridge, in place of a VXLAN link. Its frames are
+/// wrapped as VXLAN, encrypted and sent from the host, and the reverse. The kernel has no other way to another node, so nothing
+/// leaves or arrives unencrypted, whatever the daemon does. Owned by one loop; two threads move the frames.
 /// </summary>
-/// <param name="onBroken">Called from any thread when the data path fails; must not block.</param>
-internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvider time, ILogger logger, Action onBroken) : IDisposable
+internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvider time, ILogger logger) : IDisposable
 {
-    private const string LinkName = "sealed";
     private const int IPv4AndUdp = 28,
         IPv6AndUdp = 48;
 
-    private readonly string _path = Path.Combine(folder, "sealed");
-    private NetworkNamespace? _namespace;
-    private RouteSocket? _route;
-    private TunForwarder? _forwarder;
+    /// <summary>The namespace through which VXLAN links of release 1.2 and earlier sent to the daemon.</summary>
+    private readonly string _olderNamespace = Path.Combine(folder, "sealed");
+    private Forwarder? _forwarder;
     private SealedEndpoint? _endpoint;
     private ImmutableDictionary<int, SealedNetwork> _networks = ImmutableDictionary<int, SealedNetwork>.Empty;
-
-    /// <summary>A socket in the namespace that VXLAN links must be created from.</summary>
-    public RouteSocket Route => _route ?? throw new InvalidOperationException("there is no encrypted network");
-
-    /// <summary>Whether the data path was started and has failed.</summary>
-    public bool IsBroken => _forwarder is { HasFailed: true };
+    private ImmutableDictionary<int, TunDevice> _links = ImmutableDictionary<int, TunDevice>.Empty;
 
     /// <summary>Returns the host's UDP port for sealed datagrams: the one after VXLAN's.</summary>
     public static int PortOf(NetworkTable table) => table.DataPathPort + 1;
@@ -42,13 +32,13 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
     /// <summary>Returns the MTU that is left for VXLAN packets.</summary>
     public static int MtuOf(int underlayMtu, bool ipv6) => underlayMtu - SealedFormat.Overhead - (ipv6 ? IPv6AndUdp : IPv4AndUdp);
 
-    /// <summary>Starts the data path, or restarts it if it failed or the node's address changed.</summary>
+    /// <summary>Starts the data path, or restarts it if the node's address changed.</summary>
     /// <exception cref="NetworkFault">
     /// The port is taken, or the kernel refuses. <see cref="NetworkFaultKind.Unsupported"/> if it has no tun device.
     /// </exception>
     public void Enter(SealedEndpoint wanted)
     {
-        if (_endpoint == wanted && _forwarder is { HasFailed: false })
+        if (_endpoint == wanted)
         {
             return;
         }
@@ -61,25 +51,9 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
         Stop();
         try
         {
-            _namespace ??= NetworkNamespace.IsNamespace(_path) ? NetworkNamespace.Open(_path) : NetworkNamespace.Create(_path);
-            _route ??= RouteSocket.In(_namespace);
-
-            // A process that was just forked holds a copy of the previous descriptor until it calls exec, which keeps
-            // the link alive.
-            _route.TryDeleteLink(LinkName);
-            var device = _namespace.Run(() => TunDevice.Open(LinkName));
-            try
-            {
-                Prepare(wanted);
-                _forwarder = new TunForwarder(device, Listen(wanted), wanted, time, logger, onBroken);
-                _forwarder.SetNetworks(_networks);
-            }
-            catch
-            {
-                device.Dispose();
-                throw;
-            }
-
+            _forwarder = new Forwarder(new BatchSocket(Listen(wanted)), wanted, time, logger);
+            _forwarder.SetNetworks(_networks);
+            _forwarder.SetLinks(_links);
             _endpoint = wanted;
         }
         catch (Exception error) when (error is IOException or SocketException)
@@ -95,68 +69,50 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
         }
     }
 
-    public void Put(SealedNetwork network) => Set(_networks.SetItem(network.Vni, network));
+    /// <summary>Creates the link of a network, and closes its previous one. A link ends with the daemon.</summary>
+    public void AddLink(VxlanLink tunnel, NetworkNamespace ns) =>
+        SetLinks(_links.SetItem(tunnel.Vni, ns.Run(() => TunDevice.OpenWithOffloads(tunnel.Name))));
 
-    /// <summary>Removes a network, and the data path with the last one.</summary>
-    public void Remove(int vni)
-    {
-        Set(_networks.Remove(vni));
-        LeaveIfUnused();
-    }
+    public void Put(SealedNetwork network) => SetNetworks(_networks.SetItem(network.Vni, network));
 
-    /// <summary>Removes the data path if there is no encrypted network. An earlier run may have left one.</summary>
-    public void LeaveIfUnused()
+    /// <summary>Removes all other networks, the data path with the last one, and what an older version has left.</summary>
+    public void Retain(IEnumerable<int> identifiers)
     {
-        if (_networks.IsEmpty)
+        var gone = _links.Keys.Union(_networks.Keys).Except(identifiers).ToList();
+        SetNetworks(_networks.RemoveRange(gone));
+        SetLinks(_links.RemoveRange(gone));
+        if (_links.IsEmpty)
         {
-            Leave();
+            Stop();
         }
-    }
 
-    /// <summary>Removes the data path and its namespace, also those of an earlier run.</summary>
-    public void Leave()
-    {
-        _networks = _networks.Clear();
-        Dispose();
-        NetworkNamespace.Delete(_path);
+        NetworkNamespace.Delete(_olderNamespace);
     }
 
     public void Dispose()
     {
         Stop();
-        _route?.Dispose();
-        _namespace?.Dispose();
-        (_route, _namespace) = (null, null);
+        SetLinks(_links.Clear());
     }
 
-    private void Set(ImmutableDictionary<int, SealedNetwork> now)
+    private void SetNetworks(ImmutableDictionary<int, SealedNetwork> now)
     {
         _networks = now;
         _forwarder?.SetNetworks(now);
+    }
+
+    private void SetLinks(ImmutableDictionary<int, TunDevice> now)
+    {
+        var gone = _links.Values.Except(now.Values).ToList();
+        _links = now;
+        _forwarder?.SetLinks(now);
+        gone.ForEach(link => link.Dispose());
     }
 
     private void Stop()
     {
         _forwarder?.Dispose();
         (_forwarder, _endpoint) = (null, null);
-    }
-
-    /// <summary>Gives the tun link this node's address and a route to all other nodes.</summary>
-    private void Prepare(SealedEndpoint wanted)
-    {
-        Route.SetMtu(LinkName, MtuOf(wanted.UnderlayMtu, wanted.Own.IsIPv6()));
-        if (wanted.Own.IsIPv6())
-        {
-            _namespace!.Run(() =>
-            {
-                Sysctl.Set($"net/ipv6/conf/{LinkName}/disable_ipv6", "0");
-                Sysctl.Set($"net/ipv6/conf/{LinkName}/accept_ra", "0");
-            });
-        }
-
-        Route.SetUp(LinkName);
-        Route.AddAddress(LinkName, wanted.Own, IpAddresses.Bits(wanted.Own.AddressFamily));
-        Route.AddRoute(new IPNetwork(wanted.Own.IsIPv6() ? IPAddress.IPv6Any : IPAddress.Any, 0), null, LinkName);
     }
 
     private Socket Listen(SealedEndpoint wanted) =>

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 
 namespace Swarm.Networking.Overlay.Sealing;
 
-/// <summary>Encrypts the packets that VXLAN sends, with the current key of their network. Not thread-safe.</summary>
+/// <summary>Encrypts VXLAN packets with the current key of their network. Not thread-safe.</summary>
 /// <param name="port">UDP port of VXLAN.</param>
 internal sealed class Sealer(int port, TimeProvider time) : IDisposable
 {

@@ -7,16 +7,13 @@ namespace Swarm.Networking.Overlay.Sealing;
 /// <summary>Encrypts and decrypts the datagrams of one session. Not thread-safe.</summary>
 internal sealed class SessionCipher : IDisposable
 {
-    private const int KeyBytes = 32,
-        NonceBytes = 12;
-
-    private readonly AesGcm _cipher;
+    private readonly PacketCipher _cipher;
 
     /// <param name="secret">The network's key.</param>
     public SessionCipher(ReadOnlySpan<byte> secret, int vni, long keyNumber, UInt128 session)
     {
         Span<byte> salt = stackalloc byte[SealedFormat.SessionBytes],
-            key = stackalloc byte[KeyBytes];
+            key = stackalloc byte[PacketCipher.KeyBytes];
         BinaryPrimitives.WriteUInt128BigEndian(salt, session);
         HKDF.DeriveKey(
             HashAlgorithmName.SHA256,
@@ -25,7 +22,7 @@ internal sealed class SessionCipher : IDisposable
             salt,
             Encoding.ASCII.GetBytes($"swarm overlay {SealedFormat.Version} {vni} {keyNumber}")
         );
-        _cipher = new AesGcm(key, SealedFormat.TagBytes);
+        _cipher = new PacketCipher(key, PacketCipher.CanBeDirect);
         CryptographicOperations.ZeroMemory(key);
     }
 
@@ -33,13 +30,11 @@ internal sealed class SessionCipher : IDisposable
     /// <param name="length">Bytes of the packet.</param>
     public void Seal(Span<byte> datagram, int length)
     {
-        Span<byte> nonce = stackalloc byte[NonceBytes];
+        Span<byte> nonce = stackalloc byte[PacketCipher.NonceBytes];
         Nonce(datagram, nonce);
-        var packet = datagram.Slice(SealedFormat.HeaderBytes, length);
         _cipher.Encrypt(
             nonce,
-            packet,
-            packet,
+            datagram.Slice(SealedFormat.HeaderBytes, length),
             datagram.Slice(SealedFormat.HeaderBytes + length, SealedFormat.TagBytes),
             datagram[..SealedFormat.HeaderBytes]
         );
@@ -48,23 +43,15 @@ internal sealed class SessionCipher : IDisposable
     /// <summary>Decrypts a datagram into <paramref name="packet"/>. Returns false if it is forged or damaged.</summary>
     public bool Open(Span<byte> datagram, Span<byte> packet)
     {
-        Span<byte> nonce = stackalloc byte[NonceBytes];
+        Span<byte> nonce = stackalloc byte[PacketCipher.NonceBytes];
         Nonce(datagram, nonce);
-        try
-        {
-            _cipher.Decrypt(
-                nonce,
-                datagram[SealedFormat.HeaderBytes..^SealedFormat.TagBytes],
-                datagram[^SealedFormat.TagBytes..],
-                packet,
-                datagram[..SealedFormat.HeaderBytes]
-            );
-            return true;
-        }
-        catch (AuthenticationTagMismatchException)
-        {
-            return false;
-        }
+        return _cipher.TryDecrypt(
+            nonce,
+            datagram[SealedFormat.HeaderBytes..^SealedFormat.TagBytes],
+            datagram[^SealedFormat.TagBytes..],
+            packet,
+            datagram[..SealedFormat.HeaderBytes]
+        );
     }
 
     public void Dispose() => _cipher.Dispose();
