@@ -63,9 +63,9 @@ public sealed class BackupFileTests : IDisposable
     [Fact]
     public async Task Text_between_random_data_is_compressed_and_all_is_read_back()
     {
-        const int size = 1 << 18;
+        const int size = 3 << 20;
         var text = Noise(size).Select(one => (byte)('a' + (one & 1))).ToArray();
-        byte[][] parts = [Noise(size), text, Noise(size), [], Noise(size), text];
+        byte[][] parts = [Noise(size, seed: 2), text, Noise(size, seed: 3), [], Noise(size, seed: 4), text];
         var (file, read) = (new MemoryStream(), new MemoryStream());
         await BackupFile.WriteAsync(
             file,
@@ -117,10 +117,10 @@ public sealed class BackupFileTests : IDisposable
         Assert.Equal([1], await File.ReadAllBytesAsync(Assert.Single(Directory.GetFiles(_folder))));
     }
 
-    private static byte[] Noise(int length)
+    private static byte[] Noise(int length, int seed = 1)
     {
         var bytes = new byte[length];
-        new Random(1).NextBytes(bytes);
+        new Random(seed).NextBytes(bytes);
         return bytes;
     }
 }

@@ -44,7 +44,10 @@ internal sealed class BackupCipher : IDisposable
         );
     }
 
-    private static ReadOnlySpan<byte> Magic => "swarm-backup/1\n"u8;
+    private static ReadOnlySpan<byte> Magic => "swarm-backup/2\n"u8;
+
+    /// <summary>It differs only in that its content is compressed with gzip.</summary>
+    private static ReadOnlySpan<byte> FirstMagic => "swarm-backup/1\n"u8;
 
     private static int HeaderSize => Magic.Length + sizeof(int) + SaltSize;
 
@@ -64,9 +67,13 @@ internal sealed class BackupCipher : IDisposable
     public static BackupCipher Open(Stream input, string passphrase)
     {
         var header = new byte[HeaderSize];
-        return input.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length && header.AsSpan().StartsWith(Magic)
-            ? new BackupCipher(header, passphrase)
-            : throw new IOException("the file is not a backup, or one of a newer version");
+        var isWhole = input.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length;
+        if (!isWhole || !(header.AsSpan().StartsWith(Magic) || header.AsSpan().StartsWith(FirstMagic)))
+        {
+            throw new IOException("the file is not a backup, or one of a newer version");
+        }
+
+        return new BackupCipher(header, passphrase);
     }
 
     /// <summary>Encrypts in place. The last <see cref="TagSize"/> bytes receive the tag. Only the last chunk is not full.</summary>
@@ -94,6 +101,9 @@ internal sealed class BackupCipher : IDisposable
             );
         }
     }
+
+    /// <summary>Expects the first chunk again, without deriving the key again. Only for decryption: a nonce must not be reused.</summary>
+    public void Rewind() => _chunks = 0;
 
     public void Dispose() => _aes.Dispose();
 

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Swarm.Api.Wire;
+using Swarm.Engine.Archives;
+using ZstdSharp;
+using ZstdSharp.Unsafe;
 
 namespace Swarm.Cli.Backups;
 
@@ -50,6 +52,13 @@ internal static class BackupFile
     /// <summary>Maximum size of the description in bytes.</summary>
     private const int MaxInfoSize = 32 << 20;
 
+    /// <summary>One below zstd's default, because this port of it is slower. Programs become 5 % larger for it.</summary>
+    private const int Level = 2;
+
+    /// <summary>Each thread needs about 10 MiB, and one export does not keep more of them busy.</summary>
+    private const int MaxThreads = 8;
+
+    /// <param name="writeContent">May dispose its stream, which frees the threads and buffers of the compression early.</param>
     public static async Task WriteAsync(
         Stream file,
         string passphrase,
@@ -59,13 +68,20 @@ internal static class BackupFile
     )
     {
         await using var encrypted = new CipherStream(file, BackupCipher.Begin(file, passphrase, iterations), isWriting: true);
-        await using (var plain = new SelectiveGzip(encrypted))
+
+        // The description is a frame of its own, so that the threads start only with the content.
+        await using (var plain = new CompressionStream(encrypted, Level))
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(info, BackupJson.Default.BackupInfo);
             var length = new byte[sizeof(int)];
             BinaryPrimitives.WriteInt32BigEndian(length, json.Length);
             await plain.WriteAsync(length);
             await plain.WriteAsync(json);
+        }
+
+        await using (var plain = new CompressionStream(encrypted, Level))
+        {
+            plain.SetParameter(ZSTD_cParameter.ZSTD_c_nbWorkers, Math.Min(Environment.ProcessorCount, MaxThreads));
             await writeContent(plain);
         }
 
@@ -77,14 +93,13 @@ internal static class BackupFile
     /// <exception cref="IOException">The passphrase is wrong, or the file is damaged or no backup.</exception>
     public static async Task<(BackupInfo Info, Stream Content)> OpenAsync(Stream file, string passphrase, CancellationToken cancellation)
     {
-        await using (var check = Decrypt(file, passphrase))
-        {
-            await check.CopyToAsync(Stream.Null, cancellation);
-        }
-
-        var plain = new GZipStream(Decrypt(file, passphrase), CompressionMode.Decompress);
+        file.Position = 0;
+        var decrypted = new CipherStream(file, BackupCipher.Open(file, passphrase), isWriting: false);
+        Stream plain = decrypted;
         try
         {
+            decrypted.Verify(cancellation);
+            plain = Decompression.Open(decrypted);
             var length = new byte[sizeof(int)];
             await plain.ReadExactlyAsync(length, cancellation);
             var json = new byte[Math.Clamp(BinaryPrimitives.ReadInt32BigEndian(length), 0, MaxInfoSize)];
@@ -96,11 +111,10 @@ internal static class BackupFile
             await plain.DisposeAsync();
             throw new IOException("the backup has no valid description", e);
         }
-    }
-
-    private static CipherStream Decrypt(Stream file, string passphrase)
-    {
-        file.Position = 0;
-        return new CipherStream(file, BackupCipher.Open(file, passphrase), isWriting: false);
+        catch
+        {
+            await plain.DisposeAsync();
+            throw;
+        }
     }
 }

@@ -24,6 +24,14 @@ internal sealed class BlobKey(string passphrase, string cluster)
 
     public string Passphrase => Convert.ToHexStringLower(_key.Value);
 
-    public string MarkOf(string digest) =>
-        Convert.ToHexStringLower(HMACSHA256.HashData(_key.Value, Encoding.UTF8.GetBytes(digest)).AsSpan(0, MarkSize));
+    /// <summary>Each format has its own mark, or an older client would add files to its sets that it cannot read.</summary>
+    public string MarkOf(string digest) => Hash($"2/{digest}");
+
+    /// <summary>Finds a blob's latest file in any format.</summary>
+    /// <param name="stored">The files of a location by their marks.</param>
+    public BackupName? Find(ILookup<string?, BackupName> stored, string digest) =>
+        stored[Hash(digest)].Concat(stored[MarkOf(digest)]).MaxBy(name => name.Time);
+
+    private string Hash(string text) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(_key.Value, Encoding.UTF8.GetBytes(text)).AsSpan(0, MarkSize));
 }

@@ -28,9 +28,7 @@ internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWrit
     {
         if (_position == _length && !_hasLast)
         {
-            var read = file.ReadAtLeast(_chunk, _chunk.Length, throwOnEndOfStream: false);
-            cipher.Decrypt(_chunk.AsSpan(0, read));
-            (_position, _length, _hasLast) = (0, read - BackupCipher.TagSize, read < _chunk.Length);
+            ReadChunk();
         }
 
         var count = Math.Min(buffer.Length, _length - _position);
@@ -56,6 +54,21 @@ internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWrit
         }
     }
 
+    /// <summary>Decrypts all chunks of a seekable file, and returns to the first. It must precede any read.</summary>
+    /// <inheritdoc cref="BackupCipher.Decrypt" path="/exception"/>
+    public void Verify(CancellationToken cancellation)
+    {
+        var start = file.Position;
+        while (!_hasLast)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ReadChunk();
+        }
+
+        (file.Position, _length, _hasLast) = (start, 0, false);
+        cipher.Rewind();
+    }
+
     /// <summary>Writes the last chunk. Disposal does not, so that a failed backup never looks complete.</summary>
     public void Finish() => WriteChunk();
 
@@ -69,6 +82,13 @@ internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWrit
     {
         cipher.Dispose();
         base.Dispose(disposing);
+    }
+
+    private void ReadChunk()
+    {
+        var read = file.ReadAtLeast(_chunk, _chunk.Length, throwOnEndOfStream: false);
+        cipher.Decrypt(_chunk.AsSpan(0, read));
+        (_position, _length, _hasLast) = (0, read - BackupCipher.TagSize, read < _chunk.Length);
     }
 
     private void WriteChunk()

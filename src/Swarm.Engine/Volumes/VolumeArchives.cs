@@ -67,16 +67,23 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
 
     private void Extract(Stream archive, string into, string data, string name)
     {
+        var reserve = new DiskReserve(data, DiskSpace.Of, $"volume {name}");
+        using var writeBack = new WriteBack(data);
         var options = new ExtractOptions
         {
             Sparse = true,
             Ids = ids,
             Limits = Limits,
-            Writing = new DiskReserve(data, DiskSpace.Of, $"volume {name}").Take,
+            Writing = bytes =>
+            {
+                reserve.Take(bytes);
+                writeBack.Add(bytes);
+            },
         };
         try
         {
             ArchiveExtractor.Extract(archive, into, options);
+            writeBack.Finish();
         }
         catch (InvalidDataException e)
         {

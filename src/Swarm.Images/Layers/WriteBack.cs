@@ -3,8 +3,8 @@ using Swarm.Engine.Archives;
 namespace Swarm.Engine.Layers;
 
 /// <summary>
-/// Syncs a file system in the background while a large layer is archived. The disk then works while the archive is
-/// hashed, and little is left for the syncs that make the layer durable. Not thread-safe.
+/// Syncs a file system in the background while a large layer or volume is written. The disk then works beside the processor,
+/// and little is left for the syncs that make the data durable. Not thread-safe.
 /// </summary>
 /// <param name="folder">A directory on the file system; <c>null</c> to sync nothing.</param>
 internal sealed class WriteBack(string? folder) : IDisposable
@@ -31,7 +31,7 @@ internal sealed class WriteBack(string? folder) : IDisposable
     /// <exception cref="IOException">The sync failed.</exception>
     public void Finish() => _syncing.GetAwaiter().GetResult();
 
-    /// <summary>Waits for the running sync of a layer that is given up.</summary>
+    /// <summary>Waits for the running sync of data that is given up.</summary>
     public void Dispose() => _syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
 
     private static void Sync(string folder)

@@ -22,15 +22,18 @@ internal sealed class ContentBackup(Cli cli, BackupLocation location, string pas
 
         var stored = (await StoredAsync(cancellation)).ToLookup(name => name.Blob);
         List<long> sizes = [];
-        foreach (
-            var digest in content.Blobs.Where(blob => !blob.IsLost || stored.Contains(_key.MarkOf(blob.Digest))).Select(blob => blob.Digest)
-        )
+        foreach (var blob in content.Blobs)
         {
-            var mark = _key.MarkOf(digest);
-            var name = stored[mark].LastOrDefault() ?? new BackupName(null, cli.Time.GetUtcNow(), cluster) { Blob = mark };
+            var (digest, found) = (blob.Digest, _key.Find(stored, blob.Digest));
+            if (blob.IsLost && found is null)
+            {
+                continue;
+            }
+
+            var name = found ?? new BackupName(null, cli.Time.GetUtcNow(), cluster) { Blob = _key.MarkOf(digest) };
             try
             {
-                if (!stored.Contains(mark))
+                if (found is null)
                 {
                     sizes.Add(await location.StoreAsync($"{name}", file => WriteAsync(client, digest, file, cancellation), cancellation));
                 }
@@ -62,12 +65,12 @@ internal sealed class ContentBackup(Cli cli, BackupLocation location, string pas
         }
 
         // A blob that was stored again also mends the earlier sets.
-        var stored = (await location.ListAsync(cancellation)).ToLookup(name => name.Blob, name => $"{name}");
+        var stored = (await location.ListAsync(cancellation)).ToLookup(name => name.Blob);
         HashSet<string> whole = [];
         foreach (var blob in listed.Blobs.Where(blob => files.ContainsKey(blob.Digest)))
         {
             using var backups = new OpenBackups(location, new(() => Task.FromResult(_key.Passphrase)));
-            var file = stored[_key.MarkOf(blob.Digest)].LastOrDefault(files[blob.Digest]);
+            var file = _key.Find(stored, blob.Digest)?.ToString() ?? files[blob.Digest];
             if (await TryOpenAsync(backups, blob.Digest, file, cancellation) is { } content && whole.Add(blob.Digest) && client is not null)
             {
                 await client.ImportContentAsync(blob, content, cancellation);

@@ -78,6 +78,7 @@ internal sealed class GroupBackup(EngineClient client, BackupLocation location, 
                     source.Name,
                     await ChangedFiles.SplitAsync(sources.Count > 1 ? StreamParts.Read(stream) : stream, output, cancellation)
                 );
+                await output.DisposeAsync();
             }
 
             await stream.CopyToAsync(Stream.Null, cancellation);
