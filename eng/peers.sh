@@ -10,6 +10,14 @@ fetch_docker() {
     for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "$1/usr/sbin/$name"; done
 }
 
+# Only Debian's unstable suite has a version that works in batches. It runs with the C library of Debian 12.
+# That suite's signed index expires after a week, and a mirror's may be older.
+fetch_wireguard() {
+    local mirror
+    mapfile -t mirror < <("$root/eng/debian-archive")
+    mmdebstrap --quiet --variant=extract --include=wireguard-go --aptopt='Acquire::Check-Valid-Until "false"' sid "$1" "${mirror[@]}"
+}
+
 fetch_programs() { micromamba create -q -y -p "$1" -c conda-forge --override-channels docker-{cli,buildx,compose} traefik caddy; }
 
 fetch() {

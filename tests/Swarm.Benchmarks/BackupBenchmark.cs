@@ -3,53 +3,53 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>Measures backups of random data in turns with `tar | zstd`, to the same disk. Needs zstd and GNU time.</summary>
-internal static class BackupBenchmark
+/// <summary>Measures backups and restores in turns with `tar` and `zstd -T0`, on the same disk. Needs zstd and GNU time.</summary>
+internal sealed class BackupBenchmark(LabApi lab, string binary, string folder, Results results)
 {
-    private const int FileMegabytes = 10;
+    private const string Peer = "tar and zstd";
     private const double KiBPerMiB = 1024;
 
     public static Task MeasureAsync(string binary, int runs, Results results) => Bench.InLabAsync("benchb", 1, 0, binary, async lab =>
         {
-            foreach (var megabytes in new[] { 400, 4000 })
-            {
-                var folder = Directory.CreateDirectory($"/var/tmp/swarm-bench-{Guid.NewGuid():N}");
-                try
-                {
-                    await MeasureSizeAsync(lab, binary, folder.FullName, megabytes, runs, results);
-                }
-                finally
-                {
-                    folder.Delete(recursive: true);
-                }
-            }
+            var folder = Bench.Folder(lab);
+            var benchmark = new BackupBenchmark(lab, binary, folder, results);
+            await RealData.PackagesAsync($"{folder}/packages");
+            await benchmark.MeasureAsync("packages", runs);
+            await RealData.DatabaseAsync(lab, binary, $"{folder}/database", scale: 50);
+            await benchmark.MeasureAsync("database", runs);
         });
 
-    private static async Task MeasureSizeAsync(LabApi lab, string binary, string folder, int megabytes, int runs, Results results)
+    private async Task MeasureAsync(string data, int runs)
     {
-        var volume = $"random{megabytes}";
-        await RunAsync($"mkdir data; head -c {megabytes}MB /dev/urandom | split -b {FileMegabytes}MB - data/; sync -f data");
-        await RunAsync($"\"$0\" volume create -o type=none -o o=bind -o device={folder}/data {volume} >/dev/null");
-        List<double> ours = [],
-            peer = [],
-            memory = [];
+        var bytes = new DirectoryInfo($"{folder}/{data}")
+            .EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint })
+            .Sum(file => file.Length);
+        var what = $"the {data} ({bytes / 1e6:N0} MB)";
         for (var run = 0; run < runs; run++)
         {
-            peer.Add(megabytes / await RunAsync("tar -c data | zstd -q >out; sync out"));
-            await RunAsync("rm out; sync -f .");
-            ours.Add(megabytes / await RunAsync($"command time -f %M -o peak \"$0\" backup out --volume {volume} >/dev/null"));
-            await RunAsync("rm out; sync -f .");
-            memory.Add(MiB(await File.ReadAllTextAsync($"{folder}/peak")));
+            await MeasureAsync(Peer, $"tar -cC {data} . | zstd -q -T0 >out; sync out", "zstd -dc out | tar -xC copy; sync -f .");
+            await MeasureAsync(
+                "Swarm",
+                $"command time -f %M -o peak \"$0\" backup out --volume {data}",
+                $"\"$0\" restore out --volume {data}; sync -f ."
+            );
+            var peak = double.Parse(await File.ReadAllTextAsync($"{folder}/peak"), CultureInfo.InvariantCulture);
+            results.Add($"peak memory (RSS) of the command that saves {what}", [peak / KiBPerMiB], "MiB");
         }
 
-        var what = $"backup of {megabytes} MB of random data";
-        results.Add(what, ours, "MB/s");
-        results.Add(what, peer, "MB/s", "tar and zstd");
-        results.Add($"peak memory (RSS) of the command, {megabytes} MB", memory, "MiB");
-        results.Add($"peak memory (RSS) of the daemon, {megabytes} MB", [Bench.PeakMemory(lab, "m1")], "MiB");
+        results.Add($"peak memory (RSS) of the daemon after {what}", [Bench.PeakMemory(lab, "m1")], "MiB");
 
-        Task<double> RunAsync(string script) => Bench.ShellAsync(lab, binary, folder, "export SWARM_BACKUP_PASSPHRASE=word; " + script);
+        async Task MeasureAsync(string subject, string save, string restore)
+        {
+            await RunAsync($"mkdir copy; \"$0\" volume create -o type=none -o o=bind -o device={folder}/{data} {data}");
+            results.Add($"backup of {what}", [await RunAsync(save)], "s", subject);
+            results.Add($"size of the backup of {what}", [new FileInfo($"{folder}/out").Length / 1e6], "MB", subject);
+            await RunAsync($"\"$0\" volume rm {data}");
+            results.Add($"restore of {what}", [await RunAsync(restore)], "s", subject);
+            await RunAsync($"rm -r out copy; \"$0\" volume rm -f {data}; sync -f .");
+        }
     }
 
-    private static double MiB(string kibibytes) => double.Parse(kibibytes, CultureInfo.InvariantCulture) / KiBPerMiB;
+    private Task<double> RunAsync(string script) =>
+        Bench.ShellAsync(lab, binary, folder, "exec >/dev/null; export SWARM_BACKUP_PASSPHRASE=word; " + script);
 }

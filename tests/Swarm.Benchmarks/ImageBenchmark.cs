@@ -3,15 +3,12 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.Benchmarks;
 
 /// <summary>
-/// Measures builds, pushes and pulls of 200 MB in 19,000 files, each engine with its own client. The registry is Debian's
+/// Measures builds, pushes and pulls of an image with Debian's packages, each engine with its own client. The registry is Debian's
 /// docker-registry on the node's loopback.
 /// </summary>
 internal sealed class ImageBenchmark(Contender contender, LabApi lab, string folder)
 {
     private const string Image = "127.0.0.1:5001/app";
-    private const int Directories = 95,
-        FilesOfEach = 200,
-        FileBytes = 10_500;
 
     public static Task MeasureAsync(Contender contender, int runs, Results results) =>
         contender.InLabAsync("bench-images", 1, 0, lab => new ImageBenchmark(contender, lab, Bench.Folder(lab)).RunAsync(runs, results));
@@ -29,10 +26,11 @@ internal sealed class ImageBenchmark(Contender contender, LabApi lab, string fol
         const string Build = $"\"$0\" build -q -t {Image} context";
         for (var run = 0; run < runs; run++)
         {
-            WriteFiles(new Random(run));
-            await MeasureAsync("build that copies 200 MB in 19,000 files, all new", Build);
+            await ShellAsync("rm -rf context/data");
+            await RealData.PackagesAsync($"{folder}/context/data");
+            await MeasureAsync("build that copies the packages, all new", Build);
             await MeasureAsync("the same, nothing changed", Build);
-            await MeasureAsync("the same, one file changed", Build, before: "echo >>context/data/0/0");
+            await MeasureAsync("the same, one file changed", Build, before: "echo $RANDOM >context/data/version");
             await MeasureAsync("push of that image", $"\"$0\" push -q {Image}");
             await MeasureAsync(
                 "its pull",
@@ -50,21 +48,6 @@ internal sealed class ImageBenchmark(Contender contender, LabApi lab, string fol
         {
             await ShellAsync(before + "; sync -f .");
             steps.Add((what, await ShellAsync(script)));
-        }
-    }
-
-    /// <summary>Half of each file is random, and the other half compresses.</summary>
-    private void WriteFiles(Random random)
-    {
-        var content = new byte[FileBytes];
-        for (var i = 0; i < Directories; i++)
-        {
-            var directory = Directory.CreateDirectory($"{folder}/context/data/{i}");
-            for (var file = 0; file < FilesOfEach; file++)
-            {
-                random.NextBytes(content.AsSpan(0, FileBytes / 2));
-                File.WriteAllBytes($"{directory.FullName}/{file}", content);
-            }
         }
     }
 

@@ -3,8 +3,8 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
 
-/// <summary>A server that is compared with ours. It runs in the network namespace of m1, and writes to peers.log.</summary>
-internal sealed class PeerProcess(LabApi lab, string folder, string command) : IDisposable
+/// <summary>A server that is compared with ours. It runs in the network namespace of a node, and writes to peers.log.</summary>
+internal sealed class PeerProcess(LabApi lab, string folder, string command, string node = "m1") : IDisposable
 {
     /// <summary>Makes cert.pem and key.pem for secure.test.</summary>
     public const string MakeCertificate =
@@ -12,7 +12,7 @@ internal sealed class PeerProcess(LabApi lab, string folder, string command) : I
         + "-addext subjectAltName=DNS:secure.test -out cert.pem -keyout key.pem 2>/dev/null";
 
     private readonly Process _process = Process.Start(
-        new ProcessStartInfo("sh", ["-c", $"exec {In(lab, "m1")} {command} >>peers.log 2>&1"])
+        new ProcessStartInfo("sh", ["-c", $"exec {In(lab, node)} {command} >>peers.log 2>&1"])
         {
             WorkingDirectory = folder,
             Environment = { ["HOME"] = folder },

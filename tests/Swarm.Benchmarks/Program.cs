@@ -2,6 +2,7 @@ using Swarm.Benchmarks;
 using Swarm.Benchmarks.Convergence;
 using Swarm.Benchmarks.Ingress;
 using Swarm.Benchmarks.Mishaps;
+using Swarm.Benchmarks.Traffic;
 
 // Prints the measurements of docs/performance.md. The script `run` provides the binary and the peers, and passes its arguments on.
 if (Environment.GetEnvironmentVariable("SWARM_BINARY") is not { } named || !File.Exists(named) || File.Exists(named + ".dll"))
@@ -39,6 +40,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),
     ["large"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureLargeAsync),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
+    ["network"] = OnEach(NetworkBenchmark.MeasureAsync),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(binary, runs, results),
     ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
     ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),

@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Net;
+using LabApi = Swarm.Lab.Lab;
+
+namespace Swarm.Benchmarks.Traffic;
+
+/// <summary>
+/// Measures the paths between containers. An encrypted overlay takes turns with wireguard-go, which connects the same two nodes without
+/// containers and bridges. Needs wireguard-go and wg.
+/// </summary>
+internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string folder)
+{
+    private const string Encrypted = "encrypted overlay";
+    private const int PublishedPort = 8080;
+
+    public static Task MeasureAsync(Contender contender, int runs, Results results) =>
+        contender.InLabAsync("bench-net", 1, 1, lab => new NetworkBenchmark(contender, lab, Bench.Folder(lab)).RunAsync(runs, results));
+
+    private async Task RunAsync(int runs, Results results)
+    {
+        await ShellAsync(
+            "m1",
+            $"""
+            "$0" network create -d overlay --attachable plain
+            "$0" network create -d overlay --attachable --opt encrypted safe
+            "$0" service create -q --name web -p {PublishedPort}:{NetworkPath.Port} --constraint node.hostname==w1 busybox sleep infinity
+            """
+        );
+        var (task, _) = await InspectAsync("w1", "$(\"$0\" ps -qf name=web)");
+        var published = new IPEndPoint(IPAddress.Parse($"{lab.Address("w1")}"), PublishedPort);
+        List<(string What, string Subject, NetworkPath Path)> paths =
+        [
+            ("bridge", contender.Name, await PairAsync("bridge", "m1")),
+            ("published port", contender.Name, new NetworkPath(DaemonOf("m1"), task, published)),
+            ("overlay", contender.Name, await PairAsync("plain", "w1")),
+        ];
+
+        // Docker encrypts with the kernel's ESP, which not every kernel has.
+        if (contender.IsSwarm || Directory.Exists("/sys/module/esp4"))
+        {
+            paths.Add((Encrypted, contender.Name, await PairAsync("safe", "w1")));
+        }
+
+        using var wireGuard = contender.Name == "Swarm" ? new WireGuard(lab, folder) : null;
+        if (wireGuard is not null)
+        {
+            paths.Add((Encrypted, "wireguard-go", new NetworkPath(DaemonOf("m1"), DaemonOf("w1"), await wireGuard.ConnectAsync())));
+        }
+
+        foreach (var (what, subject, path) in Enumerable.Range(0, runs).SelectMany(_ => paths))
+        {
+            await path.MeasureAsync(what, subject, results);
+        }
+
+        if (contender.IsSwarm)
+        {
+            results.Add("peak memory (RSS) of the receiving daemon", [Bench.PeakMemory(lab, "w1")], "MiB", contender.Name);
+        }
+    }
+
+    private int DaemonOf(string node) => lab.Record.Node(node).Daemon!.Pid;
+
+    /// <summary>Starts a client on m1, and a server on the given node.</summary>
+    private async Task<NetworkPath> PairAsync(string network, string node)
+    {
+        var start = $"$(\"$0\" run -d --network {network} busybox sleep infinity)";
+        var (client, _) = await InspectAsync("m1", start);
+        var (server, address) = await InspectAsync(node, start);
+        return new NetworkPath(client, server, new IPEndPoint(address, NetworkPath.Port));
+    }
+
+    private async Task<(int Pid, IPAddress Address)> InspectAsync(string node, string container)
+    {
+        const string format = "{{.State.Pid}}{{range .NetworkSettings.Networks}} {{.IPAddress}}{{end}}";
+        await ShellAsync(node, $"\"$0\" inspect -f '{format}' {container} >container");
+        var words = (await File.ReadAllTextAsync($"{folder}/container")).Trim().Split(' ');
+        return (int.Parse(words[0], CultureInfo.InvariantCulture), IPAddress.Parse(words[1]));
+    }
+
+    private Task<double> ShellAsync(string node, string script) =>
+        Bench.ShellAsync(lab, contender.Client, folder, $"exec >/dev/null; export DOCKER_HOST={lab.Paths(node).DockerHost}\n{script}");
+}
