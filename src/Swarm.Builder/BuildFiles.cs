@@ -86,6 +86,9 @@ public sealed class BuildFiles : IDisposable
         )
         {
             SharedInode = stat is { Kind: S_IFREG, Links: > 1 } ? (stat.OnDeviceMajor, stat.OnDeviceMinor, stat.Inode) : null,
+            Version = stat is { Kind: S_IFREG, Modified.Nanoseconds: 0, Changed.Nanoseconds: not 0 }
+                ? $"{stat.Inode} {stat.Changed.Seconds} {stat.Changed.Nanoseconds}"
+                : "",
         };
 
     private static IEnumerable<BuildFile> List(SafeFileHandle folder, string above, Func<BuildFile, bool> skips)
@@ -124,4 +127,10 @@ public sealed record BuildFile(string Path, UnixFileMode Mode, long Size, DateTi
 {
     /// <summary>Identifies a regular file that has several hard links; <c>null</c> for other files.</summary>
     public (uint Major, uint Minor, ulong Inode)? SharedInode { get; init; }
+
+    /// <summary>
+    /// Changes with the content of a file whose time is in whole seconds, as after unpacking an archive. It has the inode and the time of
+    /// its last change, which no tool can set. Empty for other files, and where the file system has no finer times.
+    /// </summary>
+    internal string Version { get; init; } = "";
 }

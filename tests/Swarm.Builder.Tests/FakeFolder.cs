@@ -19,9 +19,9 @@ internal sealed class FakeFolder
 
     /// <param name="path">A slash at its end makes it a directory.</param>
     /// <param name="text">"->TARGET" makes it a symbolic link.</param>
-    public FakeFolder With(string path, string text = "", TarTime? modified = null, int mode = 0b111_101_101)
+    public FakeFolder With(string path, string text = "", TarTime? modified = null, int mode = 0b111_101_101, string version = "")
     {
-        var file = new ListedFile(path.TrimEnd('/'), TarEntryType.File, mode, text.Length, modified ?? Time);
+        var file = new ListedFile(path.TrimEnd('/'), TarEntryType.File, mode, text.Length, modified ?? Time) { Version = version };
         _files.Add(
             (
                 path.EndsWith('/') ? file with { Type = TarEntryType.Directory }

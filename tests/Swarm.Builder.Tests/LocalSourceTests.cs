@@ -50,6 +50,30 @@ public sealed class LocalSourceTests : IDisposable
     }
 
     [Fact]
+    public async Task File_with_a_time_of_whole_seconds_is_sent_again_only_if_its_version_differs()
+    {
+        var path = Path.Combine(Directory.CreateDirectory(_folder["context"]).FullName, "a");
+        var first = Unpack("1");
+        Assert.Equal("a=1; sent a", await ContentsAsync(Listed("1", first)));
+        Assert.Equal("a=1; sent ", await ContentsAsync(Listed("1", first)));
+
+        // The kernel's clock for files advances in ticks.
+        var second = first;
+        Assert.True(SpinWait.SpinUntil(() => (second = Unpack("2")) != first, TimeSpan.FromSeconds(30)));
+        Assert.Equal("a=2; sent a", await ContentsAsync(Listed("2", second)));
+
+        string Unpack(string text)
+        {
+            File.WriteAllText(path, text);
+            File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch);
+            using var files = BuildFiles.OfFolder(_folder["context"]);
+            return files.Find("a")!.Version;
+        }
+
+        static FakeFolder Listed(string text, string version) => new FakeFolder().With("a", text, new TarTime(0), version: version);
+    }
+
+    [Fact]
     public async Task Kept_digests_give_the_cache_key_that_the_contents_give()
     {
         using var fixture = await BuildFixture.OpenAsync();

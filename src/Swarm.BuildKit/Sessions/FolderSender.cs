@@ -96,6 +96,7 @@ internal sealed class FolderSender
             Size = file.Size,
             Modified = (file.Modified - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick,
             LinkName = file.Link ?? "",
+            Version = file.Version,
         };
 
     private async Task ListFilesAsync(IEnumerable<BuildFile> files)

@@ -202,6 +202,9 @@ internal sealed class FolderTransfer
             type == TarEntryType.SymbolicLink ? stat.LinkName : "",
             (uint)stat.DeviceMajor,
             (uint)stat.DeviceMinor
-        );
+        )
+        {
+            Version = stat.Version,
+        };
     }
 }

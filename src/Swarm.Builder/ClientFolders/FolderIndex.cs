@@ -64,6 +64,12 @@ internal sealed record FolderIndex(string Copy, IReadOnlyList<IndexedFile> Files
                 writer.Write(inode);
                 writer.Write(digest);
             }
+
+            // They come last, because release 1.2 neither writes nor reads them.
+            foreach (var entry in Files)
+            {
+                writer.Write(entry.File.Version);
+            }
         }
 
         File.Move(temporary, path, overwrite: true);
@@ -95,6 +101,11 @@ internal sealed record FolderIndex(string Copy, IReadOnlyList<IndexedFile> Files
                 );
                 var inode = reader.ReadUInt64();
                 files.Add(new IndexedFile(file, inode, reader.ReadBytes(file.Type == TarEntryType.File ? SHA256.HashSizeInBytes : 0)));
+            }
+
+            if (reader.BaseStream.Position < content.Length)
+            {
+                files = files.ConvertAll(entry => entry with { File = entry.File with { Version = reader.ReadString() } });
             }
 
             return Guid.TryParseExact(copy, "N", out _) ? (new FolderIndex(copy, files, isComplete), origin) : null;
@@ -142,10 +153,11 @@ internal sealed record FolderIndex(string Copy, IReadOnlyList<IndexedFile> Files
 internal sealed record IndexedFile(ListedFile File, ulong Inode, byte[] Digest)
 {
     /// <summary>
-    /// Returns whether a listed file is this one. A time of whole seconds is not trusted, because archives and tools for
-    /// reproducible builds give the same one to different contents.
+    /// Returns whether a listed file is this one. A time of whole seconds is not trusted without a version, because archives and
+    /// tools for reproducible builds give the same one to different contents.
     /// </summary>
-    public bool Matches(ListedFile listed) => listed == File && (listed.Type != TarEntryType.File || listed.Modified.Nanoseconds != 0);
+    public bool Matches(ListedFile listed) =>
+        listed == File && (listed.Type != TarEntryType.File || listed.Modified.Nanoseconds != 0 || listed.Version.Length > 0);
 
     /// <summary>Returns whether a file on disk has the size, mode and time of this one.</summary>
     public bool Describes(in Stat stat) =>

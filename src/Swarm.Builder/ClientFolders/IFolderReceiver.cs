@@ -30,4 +30,8 @@ public sealed record ListedFile(
     string Link = "",
     uint DeviceMajor = 0,
     uint DeviceMinor = 0
-);
+)
+{
+    /// <summary>Changes with the content of a file whose time is in whole seconds. Docker's clients send none.</summary>
+    internal string Version { get; init; } = "";
+}
