@@ -38,6 +38,17 @@ public sealed class RetentionTests
         Assert.Distinct(keys.Select(key => key.MarkOf("sha256:1")));
     }
 
+    [Fact]
+    public void Blob_is_found_by_the_mark_of_either_format()
+    {
+        var key = new BlobKey("one", "a");
+        var older = BackupName.TryParse("blob-ad203c8fecca9b819f0a26c8013e1922_20260101T000000Z_a.backup")!;
+        var newer = BackupName.TryParse("blob-8a915fa8d9ecabcd1fd4c41d4e46854c_20260102T000000Z_a.backup")!;
+        Assert.Equal(newer.Blob, key.MarkOf("sha256:1"));
+        Assert.Equal(older, key.Find(new[] { older }.ToLookup(name => name.Blob), "sha256:1"));
+        Assert.Equal(newer, key.Find(new[] { newer, older }.ToLookup(name => name.Blob), "sha256:1"));
+    }
+
     private static BackupName NameOf(string file)
     {
         var subject = file[0] switch

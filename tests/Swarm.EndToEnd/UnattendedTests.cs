@@ -144,6 +144,16 @@ public sealed class UnattendedTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Backup_of_the_second_format_is_restored()
+    {
+        await WriteAsync("passphrase", "sample-passphrase");
+        var sample = Path.Combine(AppContext.BaseDirectory, "Released", "c5ef0c75.backup");
+        await OkAsync("restore", "--passphrase-file", $"{Folder}/passphrase", "--volume", "notes", sample);
+        var data = await OkAsync("volume", "inspect", "--format", "{{.Mountpoint}}", "notes");
+        Assert.Equal("order\n", await File.ReadAllTextAsync($"{data}/f"));
+    }
+
+    [Fact]
     public async Task First_backup_with_all_volumes_is_restored_with_its_holes()
     {
         await OkAsync("restore", "--all", Path.Combine(AppContext.BaseDirectory, "Released"));
