@@ -14,10 +14,7 @@ internal sealed class ArrivalBenchmark(LabApi lab, string binary, string folder)
     public async Task RunAsync(int runs, Results results)
     {
         await File.WriteAllTextAsync($"{folder}/compose.yaml", Project);
-        await ShellAsync(
-            "mkdir -p data/0; cd data/0; head -c 1GB /dev/urandom | split -b 50MB - table; "
-                + "for i in $(seq 100); do mkdir $i; head -c 10MB /dev/urandom | split -b 50000 - $i/; done; sync -f ."
-        );
+        await RealData.MixedAsync(lab, binary, $"{folder}/data/0");
         List<double> copies = [],
             arrivals = [];
         for (var run = 0; run < runs; run++)
@@ -27,13 +24,13 @@ internal sealed class ArrivalBenchmark(LabApi lab, string binary, string folder)
             arrivals.Add(await DeployAsync());
         }
 
-        const string Arrival = "deployment of 2 GB in 20 large and 20,000 small files, until it is on disk";
+        const string Arrival = "deployment of 1 GB, until it is on disk";
         results.Add(Arrival, arrivals, "s");
         results.Add(Arrival, copies, "s", "rsync");
-        AddMemory(results, "2 GB");
+        AddMemory(results, "1 GB");
         await ShellAsync("for i in $(seq 9); do cp -a data/0 data/$i; done; sync -f .");
-        results.Add("deployment of 20 GB", [await DeployAsync()], "s");
-        AddMemory(results, "20 GB");
+        results.Add("deployment of 10 GB", [await DeployAsync()], "s");
+        AddMemory(results, "10 GB");
     }
 
     private async Task<double> DeployAsync()

@@ -7,6 +7,13 @@ internal static class RealData
 {
     private static readonly string Images = Path.GetFullPath("artifacts/images");
 
+    /// <summary>Writes about 1 GB into a directory: the packages, and a database.</summary>
+    public static async Task MixedAsync(LabApi lab, string client, string folder)
+    {
+        await PackagesAsync($"{folder}/packages");
+        await DatabaseAsync(lab, client, $"{folder}/database", scale: 27);
+    }
+
     /// <summary>Unpacks Debian's packages of PostgreSQL, Python and etcd into a new directory.</summary>
     public static Task PackagesAsync(string folder) =>
         Bench.ShellAsync(

@@ -7,7 +7,7 @@ namespace Swarm.Benchmarks;
 /// <summary>Measures moves and standby passes in turns with rsync over ssh between the same nodes.</summary>
 internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string folder)
 {
-    /// <summary>It rewrites 1 % of the files as it stops, so that only the last pass of a move can copy them.</summary>
+    /// <summary>It rewrites 1 % of the bytes as it stops, so that only the last pass of a move can copy them.</summary>
     private const string Server = """
         stamp() { cut -d" " -f1 /proc/uptime >/data/$1; }
         trap "head -c 10000000 /dev/urandom | split -b 50000 - /data/1/; rm /data/started; stamp stopped; exit" TERM
@@ -34,7 +34,8 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
             $"\"$0\" service create -q --name db --mount src=data,dst=/data --constraint node.hostname==w1 busybox sh -c '{Server}'"
         );
         await ShellAsync("\"$0\" service update -d --constraint-rm node.hostname==w1 --constraint-add node.role==worker db");
-        await FillAsync(1, 100);
+        await RealData.MixedAsync(lab, binary, $"{Data}/0");
+        await ShellAsync($"mkdir {Data}/1; head -c 10MB /dev/urandom | split -b 50000 - {Data}/1/; sync -f .");
         List<double> copies = [],
             moves = [],
             restarts = [],
@@ -48,15 +49,15 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
             outages.Add(await OutageAsync());
         }
 
-        const string Move = "move of 1 GB in 20,000 files, until it is on disk";
+        const string Move = "move of 1 GB, until it is on disk";
         results.Add(Move, moves, "s");
         results.Add(Move, copies, "s", "rsync");
         results.Add("outage of the task in a restart", restarts, "s");
         results.Add("outage in that move, with 1 % changed", outages, "s");
         await MeasureUpdatesAsync(runs, results);
         results.Add("peak memory of both daemons (RSS), 1 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
-        await FillAsync(101, 1000);
-        results.Add("move of 10 GB in 200,000 files", [await MoveAsync()], "s");
+        await ShellAsync($"cd {Data}; for i in $(seq 2 10); do cp -a 0 $i; done; sync -f .");
+        results.Add("move of 10 GB", [await MoveAsync()], "s");
         await ShellAsync("\"$0\" service update -d --label-add swarm.volume.standby=20s --label-add swarm.volume.freeze=1m db");
         await StandbyBenchmark.NextPassAsync(lab);
         var (seconds, freeze) = await StandbyBenchmark.NextPassAsync(lab);
@@ -65,7 +66,7 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         results.Add("peak memory of both daemons (RSS), 10 GB", [Bench.PeakMemory(lab, "w1"), Bench.PeakMemory(lab, "w2")], "MiB");
     }
 
-    /// <summary>Measures the transfers that begin with an old copy, after 1 % of the files have changed.</summary>
+    /// <summary>Measures the transfers that begin with an old copy, after 1 % of the bytes have changed.</summary>
     private async Task MeasureUpdatesAsync(int runs, Results results)
     {
         await RsyncAsync();
@@ -101,11 +102,6 @@ internal sealed class VolumeMoveBenchmark(LabApi lab, string binary, string fold
         await ShellAsync("rm -r copy; \"$0\" service update -d --label-rm swarm.volume.standby db");
         await ShellAsync($"timeout 60 sh -c 'until \"$0\" volume discard data {_way.To} 2>&1; do sleep 0.2; done' \"$0\"");
     }
-
-    private Task<double> FillAsync(int first, int last) =>
-        ShellAsync(
-            $"cd {Data}; for i in $(seq {first} {last}); do mkdir $i; head -c 10MB /dev/urandom | split -b 50000 - $i/; done; sync -f ."
-        );
 
     private Task<double> RsyncAsync() => _rsync.CopyAsync(Data, _way.From, _way.To);
 

@@ -11,7 +11,6 @@ namespace Swarm.Benchmarks.Traffic;
 internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string folder)
 {
     private const string Encrypted = "encrypted overlay";
-    private const int PublishedPort = 8080;
 
     public static Task MeasureAsync(Contender contender, int runs, Results results) =>
         contender.InLabAsync("bench-net", 1, 1, lab => new NetworkBenchmark(contender, lab, Bench.Folder(lab)).RunAsync(runs, results));
@@ -20,22 +19,25 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
     {
         await ShellAsync(
             "m1",
-            $"""
+            """
             "$0" network create -d overlay --attachable plain
             "$0" network create -d overlay --attachable --opt encrypted safe
-            "$0" service create -q --name web -p {PublishedPort}:{NetworkPath.Port} --constraint node.hostname==w1 busybox sleep infinity
             """
         );
-        var (task, _) = await InspectAsync("w1", "$(\"$0\" ps -qf name=web)");
-        var published = new IPEndPoint(IPAddress.Parse($"{lab.Address("w1")}"), PublishedPort);
         List<(string What, string Subject, NetworkPath Path)> paths =
         [
             ("bridge", contender.Name, await PairAsync("bridge", "m1")),
-            ("published port", contender.Name, new NetworkPath(DaemonOf("m1"), task, published)),
+            ("published port of a container", contender.Name, await PublishAsync("w1", "run -d", "container", port: 8080)),
             ("overlay", contender.Name, await PairAsync("plain", "w1")),
         ];
 
-        // Docker encrypts with the kernel's ESP, which not every kernel has.
+        // Docker balances with the kernel's IPVS and encrypts with its ESP, which not every kernel has.
+        if (contender.IsSwarm || Directory.Exists("/sys/module/ip_vs"))
+        {
+            const string create = "service create -q --no-resolve-image --constraint node.hostname==w1";
+            paths.Add(("published port of a service", contender.Name, await PublishAsync("m1", create, "service", port: 8081)));
+        }
+
         if (contender.IsSwarm || Directory.Exists("/sys/module/esp4"))
         {
             paths.Add((Encrypted, contender.Name, await PairAsync("safe", "w1")));
@@ -67,6 +69,14 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
         var (client, _) = await InspectAsync("m1", start);
         var (server, address) = await InspectAsync(node, start);
         return new NetworkPath(client, server, new IPEndPoint(address, NetworkPath.Port));
+    }
+
+    /// <summary>Starts a server on w1 with a command on the given node. The client is m1 itself.</summary>
+    private async Task<NetworkPath> PublishAsync(string node, string command, string name, int port)
+    {
+        await ShellAsync(node, $"\"$0\" {command} --name {name} -p {port}:{NetworkPath.Port} busybox sleep infinity");
+        var (server, _) = await InspectAsync("w1", $"$(\"$0\" ps -qf name={name})");
+        return new NetworkPath(DaemonOf("m1"), server, IPEndPoint.Parse($"{lab.Address("w1")}:{port}"));
     }
 
     private async Task<(int Pid, IPAddress Address)> InspectAsync(string node, string container)
