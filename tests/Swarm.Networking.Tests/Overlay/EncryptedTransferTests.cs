@@ -32,7 +32,8 @@ public sealed class EncryptedTransferTests : IAsyncLifetime
     {
         await TransferAsync(ipv6);
         Assert.InRange(Packets("h1", Tap, "TX"), 1, Segments / 3);
-        Assert.InRange(Packets("h1", "up0", "TX"), 1, Segments / 3);
+        var sendCalls = Cluster.Shell(_net.Hosts["h1"], "grep '^Udp:' /proc/net/snmp | tail -1 | cut -d' ' -f5");
+        Assert.InRange(int.Parse(sendCalls, CultureInfo.InvariantCulture), 1, Segments / 3);
         Assert.InRange(Packets("h2", Tap, "RX"), 1, Segments / 3);
     }
 
