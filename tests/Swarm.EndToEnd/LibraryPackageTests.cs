@@ -67,7 +67,8 @@ public sealed class LibraryPackageTests : IAsyncLifetime
     private static async Task<string> RunAsync(string program, params string[] arguments)
     {
         var result = await Shell.RunAsync(program, arguments, ("SWARM_BINARY", LabFixture.Binary));
-        Assert.True(result.ExitCode == 0, result.ToString());
+        var firstFailure = result.Output.Split('\n').SkipWhile(line => !line.StartsWith("failed ", StringComparison.Ordinal)).Take(4);
+        Assert.True(result.ExitCode == 0, $"{string.Join('\n', firstFailure)}\n{result}");
         return result.Output;
     }
 

@@ -159,7 +159,13 @@ public sealed class WebPageTests(LabFixture lab) : IClassFixture<LabFixture>, IA
     /// <summary>The page replaces its elements, so one call must find the link and click it.</summary>
     private static async Task FollowAsync(IPage page, string selector)
     {
-        await page.WaitForSelectorAsync(selector);
+        var missing = await Record.ExceptionAsync(() => page.WaitForSelectorAsync(selector));
+        if (missing is not null)
+        {
+            var text = await page.EvaluateExpressionAsync<string>("document.body.innerText.replaceAll('\\n', ' ')");
+            Assert.Fail($"{missing.Message}\n{page.Url} shows: {text}");
+        }
+
         await Task.WhenAll(page.WaitForNavigationAsync(), page.EvaluateFunctionAsync("at => document.querySelector(at).click()", selector));
     }
 

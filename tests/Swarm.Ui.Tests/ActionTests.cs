@@ -117,6 +117,26 @@ public sealed class ActionTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Drain_succeeds_if_the_node_changes_otherwise_while_the_form_arrives()
+    {
+        await AddAsync(NodeState.Suspect);
+        var actions = new Pages.ClusterActions(_page.Services, new(_page.Store));
+        var drain = actions.Of(_page.Store.View, "a").Single(action => action.Label == "Drain");
+        var node = _page.Store.View.Nodes.Find("a")!;
+        var changed = node with
+        {
+            Status = new() { State = NodeState.Ready },
+            Spec = node.Spec with { Annotations = new() { Name = "new" } },
+        };
+        await _page.Store.CommitAsync(new StoreTransaction().Update(changed), CancellationToken.None);
+
+        await drain.Run(0, "page", CancellationToken.None);
+
+        var spec = _page.Store.View.Nodes.Find("a")!.Spec;
+        Assert.Equal(("new", NodeAvailability.Drain), (spec.Annotations.Name, spec.Availability));
+    }
+
     [Theory]
     [InlineData(NodeState.Ready, true)]
     [InlineData(NodeState.Down, false)]

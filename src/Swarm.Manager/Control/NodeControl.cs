@@ -33,14 +33,26 @@ public sealed class NodeControl(IObjectStore store)
                 }
 
                 Commits.EnsureVersion(node.Meta.Version, version);
-                var drainedAt = node.Spec.Availability == NodeAvailability.Drain ? node.DrainedAt : view.Now;
-                var updated = node with { Spec = spec, DrainedAt = spec.Availability == NodeAvailability.Drain ? drainedAt : null };
+                var updated = WithSpec(view, node, spec);
                 return (transaction.Update(updated), updated);
             },
             nameTaken: null,
             cancellation
         );
     }
+
+    /// <summary>Changes nothing else, and so needs no version, which each change of the node's status would outdate.</summary>
+    internal Task SetAvailabilityAsync(string id, NodeAvailability availability, CancellationToken cancellation) =>
+        store.CommitAsync(
+            view =>
+            {
+                var node = view.Node(id);
+                var updated = WithSpec(view, node, node.Spec with { Availability = availability });
+                return (new StoreTransaction().Update(updated), updated);
+            },
+            nameTaken: null,
+            cancellation
+        );
 
     /// <summary>
     /// Removes a node and revokes its certificate in one commit, so that the certificate does not stay valid if the
@@ -115,5 +127,11 @@ public sealed class NodeControl(IObjectStore store)
         }
 
         return remaining;
+    }
+
+    private static Node WithSpec(StoreView view, Node node, NodeSpec spec)
+    {
+        var drainedAt = node.Spec.Availability == NodeAvailability.Drain ? node.DrainedAt : view.Now;
+        return node with { Spec = spec, DrainedAt = spec.Availability == NodeAvailability.Drain ? drainedAt : null };
     }
 }

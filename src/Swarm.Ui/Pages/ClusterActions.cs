@@ -144,9 +144,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         ];
 
         PageAction Set(string label, NodeAvailability availability, Html effect) =>
-            new(label, target, effect, (_, _, end) =>
-                nodes.UpdateAsync(node.Id, node.Meta.Version, node.Spec with { Availability = availability }, end)
-            );
+            new(label, target, effect, (_, _, end) => nodes.SetAvailabilityAsync(node.Id, availability, end));
     }
 
     private Task UpdateAsync(Service service, ServiceSpec spec, string author, CancellationToken cancellation)
