@@ -2,13 +2,16 @@ using System.Net;
 using System.Text;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Networks;
+using Swarm.Networking.Nftables;
+using Swarm.Networking.Overlay;
 using Swarm.Networking.Ports;
+using static Swarm.Networking.Netlink.RouteConstants;
 
 namespace Swarm.Networking.Bridge;
 
 /// <summary>
-/// Writes the bridges' nftables table as text (nft(8)). Each change is one line, which is one transaction, and touches
-/// no other table.
+/// Writes the bridges' nftables table as text (nft(8)), and changes of its elements as netlink messages. Each is one
+/// transaction, and touches no other table.
 /// </summary>
 /// <param name="link">
 /// The default bridge. No two daemons of a namespace share it, so their tables have different names.
@@ -64,7 +67,12 @@ internal sealed class BridgeRules(string link, bool direct)
             Rule(text, "raw", $"iifname {{ {bridges} }} ip daddr 127.0.0.0/8 drop");
         }
 
-        return text.Append(Elements("add", ports)).ToString();
+        foreach (var set in ports.GroupBy(SetOf))
+        {
+            text.Append($"; add element {Table} {set.Key} {{ {string.Join(", ", set.Select(TextOf).Distinct())} }}");
+        }
+
+        return text.ToString();
     }
 
     /// <summary>
@@ -72,11 +80,21 @@ internal sealed class BridgeRules(string link, bool direct)
     /// </summary>
     public string Delete() => $"add table {Table}; delete table {Table}";
 
-    /// <returns>Empty if there are no ports.</returns>
-    public string Publish(IEnumerable<PortForward> ports) => Elements("add", ports).TrimStart(';', ' ');
+    public RuleBatch Change(IEnumerable<PortForward> withdrawn, IEnumerable<PortForward> published)
+    {
+        var batch = new RuleBatch(FamilyInetTables, Name);
+        foreach (var set in withdrawn.GroupBy(SetOf))
+        {
+            batch.Delete(set.Key, set.Select(forward => ElementOf(forward) with { Value = null }));
+        }
 
-    /// <inheritdoc cref="Publish"/>
-    public string Withdraw(IEnumerable<PortForward> ports) => Elements("delete", ports).TrimStart(';', ' ');
+        foreach (var set in published.GroupBy(SetOf))
+        {
+            batch.Add(set.Key, set.Select(ElementOf));
+        }
+
+        return batch;
+    }
 
     /// <summary>
     /// Masquerades connections to other machines, from containers to published ports on the same bridge, and from the
@@ -156,31 +174,44 @@ internal sealed class BridgeRules(string link, bool direct)
         }
     }
 
-    private string Elements(string verb, IEnumerable<PortForward> ports)
+    private static string SetOf(PortForward forward)
     {
-        var text = new StringBuilder();
-        foreach (var map in ports.ToLookup(target => (IsIPv6: target.Address.IsIPv6(), target.Port.IsEverywhere, target.IsRouted)))
+        var map = forward.Address.IsIPv6() ? "published6" : "published";
+        if (forward.IsRouted)
         {
-            var (ipv6, everywhere, isRouted) = map.Key;
-            if (isRouted)
-            {
-                var opened = map.Select(target => $"{target.Address} . {target.Port.Protocol} . {target.Port.ContainerPort}").Distinct();
-                text.Append($"; {verb} element {Table} {(ipv6 ? "published6" : "published")}_routed {{ {string.Join(", ", opened)} }}");
-                continue;
-            }
-
-            text.Append($"; {verb} element {Table} {(ipv6 ? "published6" : "published")}{(everywhere ? "" : "_at")} {{ ")
-                .AppendJoin(
-                    ", ",
-                    map.Select(target =>
-                        (everywhere ? "" : $"{target.Port.HostAddress} . ")
-                        + $"{target.Port.Protocol} . {target.Port.HostPort} : {target.Address} . {target.Port.ContainerPort}"
-                    )
-                )
-                .Append(" }");
+            return map + "_routed";
         }
 
-        return text.ToString();
+        return forward.Port.IsEverywhere ? map : map + "_at";
+    }
+
+    private static string TextOf(PortForward forward)
+    {
+        var (port, address, isRouted) = forward;
+        if (isRouted)
+        {
+            return $"{address} . {port.Protocol} . {port.ContainerPort}";
+        }
+
+        // An element has no place for the zone of a link-local address.
+        var host = port.IsEverywhere ? "" : $"{new IPAddress(port.HostAddress!.GetAddressBytes())} . ";
+        return $"{host}{port.Protocol} . {port.HostPort} : {address} . {port.ContainerPort}";
+    }
+
+    /// <summary>Returns the bytes that nft makes of <see cref="TextOf"/>: the parts in their order, each padded to 4 bytes.</summary>
+    private static SetElement ElementOf(PortForward forward)
+    {
+        var (port, address, isRouted) = forward;
+        if (isRouted)
+        {
+            return new SetElement([.. address.GetAddressBytes(), .. IngressRules.Key(port.Protocol, port.ContainerPort)]);
+        }
+
+        var host = port.IsEverywhere ? [] : port.HostAddress!.GetAddressBytes();
+        return new SetElement(
+            [.. host, .. IngressRules.Key(port.Protocol, port.HostPort)],
+            [.. address.GetAddressBytes(), .. IngressRules.PortWord(port.ContainerPort)]
+        );
     }
 
     private void Chain(StringBuilder text, string name, string type, string hook, string priority) =>

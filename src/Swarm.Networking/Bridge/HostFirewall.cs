@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Networking.Firewalls;
+using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 using Swarm.Networking.Overlay;
 using Swarm.Networking.Ports;
@@ -17,34 +18,38 @@ internal sealed partial class HostFirewall(
     LiveNetworks networks,
     SandboxStore sandboxes,
     PortRoutes routes,
-    NftCoprocess nft,
     OtherFirewalls others,
     ILogger logger
-)
+) : IDisposable
 {
     private readonly BridgeRules _rules = new(options.LinkName, options.RoutesDirectly);
+    private readonly RuleSockets _sockets = new();
+
+    /// <summary>Stays open between changes, because closing it can delay the next one (<see cref="NetlinkClosing"/>).</summary>
+    private NetlinkSocket? _socket;
 
     /// <summary>
     /// Rules in the table after the last reload. Published ports are elements of its maps and do not count.
     /// </summary>
     private int _ruleCount;
 
-    /// <summary>Changes published ports. Reloads the whole table if nft was killed or the table is gone.</summary>
+    /// <summary>Changes published ports. Reloads the whole table if the kernel refuses, as it does when the table is gone.</summary>
     public async Task ChangeAsync(IReadOnlyCollection<PortForward> withdrawn, IReadOnlyCollection<PortForward> published)
     {
-        string[] changes = [_rules.Withdraw(withdrawn), _rules.Publish(published)];
-        var transaction = string.Join("; ", changes.Where(change => change.Length > 0));
-        if (transaction.Length == 0 || !options.ManagesFirewall)
+        var change = _rules.Change(withdrawn, published);
+        if (change.IsEmpty || !options.ManagesFirewall)
         {
             return;
         }
 
         try
         {
-            await nft.ApplyAsync(transaction, CancellationToken.None);
+            _socket ??= host.Run(() => _sockets.Open(_rules.Name));
+            change.Apply(_socket, "change the published ports of containers");
         }
-        catch (Exception error) when (error is NftException or NftInterruptedException)
+        catch (IOException error)
         {
+            _socket = null; // it may hold further errors, so the next change replaces it
             LogReloading(logger, error.Message);
             await ReloadAsync(CancellationToken.None);
         }
@@ -88,8 +93,9 @@ internal sealed partial class HostFirewall(
     /// <summary>Deletes the table.</summary>
     public async Task RemoveAsync()
     {
-        await nft.DisposeAsync();
         await others.AllowAsync([]);
         await NftOneShot.ApplyAsync(host, _rules.Delete(), CancellationToken.None);
     }
+
+    public void Dispose() => _sockets.Dispose();
 }

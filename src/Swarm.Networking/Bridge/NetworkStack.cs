@@ -4,7 +4,6 @@ using Swarm.Networking.Dns;
 using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
-using Swarm.Networking.Nftables;
 using Swarm.Networking.Overlay;
 using Swarm.Networking.Overlay.Sealing;
 using Swarm.Networking.Ports;
@@ -21,7 +20,6 @@ internal sealed partial class NetworkStack : IAsyncDisposable
     private readonly BridgeOptions _options;
     private readonly ILogger _logger;
     private readonly RouteSocket _route;
-    private readonly NftCoprocess _nft;
     private readonly FlowSweeper _flows;
     private readonly EndpointSweeper _sweeper;
     private readonly PortClaims _claims;
@@ -51,7 +49,6 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         _options = options;
         _logger = logging.CreateLogger<BridgeNetworks>();
         _route = RouteSocket.In(host);
-        _nft = new NftCoprocess(host, time, logging.CreateLogger<NftCoprocess>());
         _flows = new FlowSweeper(host, logging.CreateLogger<FlowSweeper>());
         _sweeper = new EndpointSweeper(logging.CreateLogger<EndpointSweeper>());
         _claims = new PortClaims(host, time, _logger);
@@ -66,7 +63,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         Sandboxes = new SandboxStore(options.RunFolder);
         var routes = new PortRoutes(options, Networks);
         _otherFirewalls = new OtherFirewalls(host, options.LinkName, options.Conditions, time);
-        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _nft, _otherFirewalls, _logger);
+        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _otherFirewalls, _logger);
         _links = new HostLinks(options, host, _route);
 
         var serviceRules = new Ingress(
@@ -192,7 +189,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         _overlays.Dispose();
         await _sweeper.DisposeAsync();
         await _flows.DisposeAsync();
-        await _nft.DisposeAsync();
+        _firewall.Dispose();
         _claims.Dispose();
         _otherFirewalls.Dispose();
         _overlayLinks.Dispose();

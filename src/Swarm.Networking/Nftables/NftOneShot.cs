@@ -4,10 +4,7 @@ using Swarm.Linux;
 
 namespace Swarm.Networking.Nftables;
 
-/// <summary>
-/// Applies one transaction with a new process (<c>nft -f -</c>), which takes about 16 ms. For whole tables, and after a
-/// failure of the coprocess.
-/// </summary>
+/// <summary>Applies one transaction with a new process (<c>nft -f -</c>), which takes about 16 ms. For whole tables.</summary>
 public static class NftOneShot
 {
     /// <param name="ns">The namespace of the tables.</param>

@@ -171,11 +171,13 @@ internal sealed class IngressRules(string bridge, string link)
                 [.. pair.Backend.GetAddressBytes(), .. PortWord(these!.Port)]
             ));
 
+    public static byte[] Key(IngressPort port) => Key(port.Protocol, port.Number);
+
     /// <summary>Each part of a key is padded to 4 bytes.</summary>
-    public static byte[] Key(IngressPort port) =>
+    public static byte[] Key(string protocol, int port) =>
         [
             (byte)(
-                port.Protocol switch
+                protocol switch
                 {
                     "tcp" => ProtocolType.Tcp,
                     "udp" => ProtocolType.Udp,
@@ -185,10 +187,10 @@ internal sealed class IngressRules(string bridge, string link)
             0,
             0,
             0,
-            .. PortWord(port.Number),
+            .. PortWord(port),
         ];
 
-    private static byte[] PortWord(int port) => [(byte)(port >> 8), (byte)port, 0, 0];
+    public static byte[] PortWord(int port) => [(byte)(port >> 8), (byte)port, 0, 0];
 
     private static string Choice(bool ipv6, int count) => $"choose{Suffix(ipv6)}_{count}";
 

@@ -209,20 +209,30 @@ public sealed class LifeTests
     }
 
     [Fact]
-    public async Task Change_after_nft_was_killed_is_applied()
+    public async Task Change_that_the_kernel_refuses_replaces_the_table_and_the_next_one_does_not()
     {
         await using var net = await Topology.StartAsync();
         await net.Bridge.AttachAsync("a", "a", [Web], default);
         net.Serve("a", 80);
-        KillNft(net.Host);
+        net.Nft("add element inet swarm_swarm0 published { tcp . 8081 : 172.17.0.99 . 80 }");
+        var first = TableWithHandle();
         await net.Bridge.AttachAsync("b", "b", [Web with { HostPort = 8081 }], default);
         net.Serve("b", 80);
         Assert.StartsWith("a ", Topology.Ask(net.Outside, Topology.HostAddress, 8080));
         Assert.StartsWith("b ", Topology.Ask(net.Outside, Topology.HostAddress, 8081));
+        var second = TableWithHandle();
+        Assert.NotEqual(first, second);
+
         await net.Bridge.DetachAsync("b", default);
-        KillNft(net.Host);
+        Assert.DoesNotContain("8081", net.Nft("list", "ruleset"));
+        Assert.Equal(second, TableWithHandle());
+
+        net.Nft("flush map inet swarm_swarm0 published");
         await net.Bridge.DetachAsync("a", default);
         Assert.DoesNotContain("8080", net.Nft("list", "ruleset"));
+        Assert.NotEqual(second, TableWithHandle());
+
+        string TableWithHandle() => net.Nft("--handle", "list", "table", "inet", "swarm_swarm0").Split('\n')[0];
     }
 
     [Theory]
@@ -281,16 +291,6 @@ public sealed class LifeTests
             Assert.False(deadline.IsCancellationRequested, $"last seen: {now}\nwanted: {wanted}");
             await Task.Delay(10);
         }
-    }
-
-    private static void KillNft(NetworkNamespace host)
-    {
-        var hostNamespace = host.Run(() => new FileInfo("/proc/thread-self/ns/net").LinkTarget);
-        var nft = System
-            .Diagnostics.Process.GetProcessesByName("nft")
-            .Single(process => new FileInfo($"/proc/{process.Id}/ns/net").LinkTarget == hostNamespace);
-        nft.Kill();
-        nft.WaitForExit();
     }
 
     [Fact]
