@@ -3,7 +3,7 @@
 
 # This comes first, because the bash of macOS cannot read the other scripts.
 if [ "$(uname -s)" != Linux ]; then
-    echo "swarm: Swarm needs Linux, and this is $(uname -s): open this directory in a dev container (docs/guide/lab.md)" >&2
+    echo "swarm: Swarm needs Linux, and this is $(uname -s): open this directory in a dev container (docs/reference/labs.md)" >&2
     exit 1
 fi
 

@@ -3,7 +3,7 @@ using MessagePack;
 
 namespace Swarm.Model;
 
-/// <summary>The receivers of alerts, and what they are told (docs/guide/alerts.md). It exists while there is a receiver.</summary>
+/// <summary>The receivers of alerts, and what they are told (docs/reference/alerts.md). It exists while there is a receiver.</summary>
 [MessagePackObject]
 public sealed record Alerting : VersionedRecord, IStoreObject
 {

@@ -2,7 +2,7 @@ using MessagePack;
 
 namespace Swarm.Model;
 
-/// <summary>A problem that a node reports for as long as it lasts (docs/guide/conditions.md).</summary>
+/// <summary>A problem that a node reports for as long as it lasts (docs/reference/conditions.md).</summary>
 [MessagePackObject]
 public sealed record Condition : VersionedRecord
 {

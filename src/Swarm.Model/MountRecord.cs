@@ -1,6 +1,6 @@
 namespace Swarm.Model;
 
-/// <summary>What the source of a project's mount is (docs/guide/mounts.md).</summary>
+/// <summary>What the source of a project's mount is (docs/reference/mounts.md).</summary>
 internal enum SourceKind
 {
     Undeclared,

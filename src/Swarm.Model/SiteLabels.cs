@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Swarm.Model;
 
-/// <summary>The service labels that make a service a <see cref="Site"/> (docs/guide/https.md).</summary>
+/// <summary>The service labels that make a service a <see cref="Site"/> (docs/reference/sites.md).</summary>
 public static class SiteLabels
 {
     public const string Name = "swarm.http";

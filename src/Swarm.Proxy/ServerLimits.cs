@@ -6,7 +6,7 @@ using Swarm.Security.Strangers;
 namespace Swarm.Proxy;
 
 /// <summary>
-/// Kestrel's settings for a proxy of anybody's application (docs/limits.md). The <see cref="ListenerGuard"/> limits strangers.
+/// Kestrel's settings for a proxy of anybody's application (docs/reference/limits.md). The <see cref="ListenerGuard"/> limits strangers.
 /// </summary>
 internal static class ServerLimits
 {

@@ -24,7 +24,7 @@ using Swarm.Ui.Pages;
 
 namespace Swarm.Ui;
 
-/// <summary>Serves the web page on this manager while it is switched on (docs/guide/page.md).</summary>
+/// <summary>Serves the web page on this manager while it is switched on (docs/reference/page.md).</summary>
 /// <param name="nodeId">This manager's node ID.</param>
 public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTaskAccess tasks, TimeProvider time, ILogger logger)
 {

@@ -34,6 +34,17 @@ public sealed partial class DocumentsTests
         );
 
     [Fact]
+    public void Links_to_sections_name_a_heading() =>
+        Assert.Empty(
+            from page in Pages()
+            from link in LinkToSection().Matches(File.ReadAllText(page))
+            let path = link.Groups["path"].Value
+            let target = path.Length == 0 ? page : Path.Combine(Path.GetDirectoryName(page)!, path)
+            where !AnchorsOf(target).Contains(link.Groups["anchor"].Value)
+            select $"{Path.GetRelativePath(Repository.Root, page)}: {link.Value}"
+        );
+
+    [Fact]
     public void Packaged_pages_link_only_to_packaged_files()
     {
         var packaged = File.ReadAllLines(Path.Combine(Repository.Root, "eng/packaging/manual"));
@@ -66,7 +77,7 @@ public sealed partial class DocumentsTests
     public void Each_rule_of_the_security_guide_names_tests_that_exist()
     {
         var sources = Repository.Files("*Tests.cs").Select(File.ReadAllText).ToList();
-        var rules = File.ReadLines(Path.Combine(Repository.Root, "docs/guide/security.md"))
+        var rules = File.ReadLines(Path.Combine(Repository.Root, "docs/reference/security.md"))
             .Select(line => line.Split(" | "))
             .Where(cells => cells is [_, not "test |"])
             .ToList();
@@ -115,7 +126,7 @@ public sealed partial class DocumentsTests
     [Fact]
     public void Every_label_that_is_a_constant_has_a_row()
     {
-        var table = File.ReadAllText(Path.Combine(Repository.Root, "docs/labels.md"));
+        var table = File.ReadAllText(Path.Combine(Repository.Root, "docs/reference/labels.md"));
         var labels = Repository
             .Files("*.cs")
             .Where(file => !file.StartsWith(Path.Combine(Repository.Root, "tests"), StringComparison.Ordinal))
@@ -127,6 +138,13 @@ public sealed partial class DocumentsTests
     }
 
     private static IEnumerable<string> Pages() => Repository.Files("*.md").Concat(Directory.EnumerateFiles(Repository.Root, "*.md"));
+
+    /// <summary>Returns the anchors that GitHub makes of a page's headings.</summary>
+    private static IEnumerable<string> AnchorsOf(string page) =>
+        from line in File.ReadLines(page)
+        where line.StartsWith('#')
+        let kept = line.Where(letter => char.IsLetterOrDigit(letter) || letter is ' ' or '-' or '_')
+        select string.Concat(kept).Trim().Replace(' ', '-').ToLowerInvariant();
 
     private static List<string> Named(Regex pattern)
     {
@@ -148,6 +166,9 @@ public sealed partial class DocumentsTests
     /// <summary>A relative link of Markdown, without its fragment.</summary>
     [GeneratedRegex(@"\]\((?!\w+:)(?<path>[^)#\s]+)(#[^)]*)?\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\]\((?!\w+:)(?<path>[^)#\s]*)#(?<anchor>[^)]*)\)")]
+    private static partial Regex LinkToSection();
 
     [GeneratedRegex("""const string \w+ = "(swarm\.[a-z.-]+)";""")]
     private static partial Regex Label();

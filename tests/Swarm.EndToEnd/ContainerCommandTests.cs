@@ -34,7 +34,7 @@ public sealed class ContainerCommandTests(SmallLabFixture lab) : IClassFixture<S
         Assert.Contains("A /root/sub/f", changes);
         Assert.DoesNotContain(changes, c => c.Contains("/data/", StringComparison.Ordinal));
 
-        // crun 0.17 copies the files on which it mounts to the container's layer (docs/guide/install.md).
+        // crun 0.17 copies the files on which it mounts to the container's layer (docs/reference/installation.md).
         var copiesUp = (await Shell.RunAsync("crun", ["--version"])).Output.StartsWith("crun version 0.17", StringComparison.Ordinal);
         string[] inEtc = copiesUp ? ["C /etc", "C /etc/hostname", "C /etc/hosts", "C /etc/resolv.conf"] : [];
         Assert.Equal(inEtc, changes.Where(c => c.Contains("/etc", StringComparison.Ordinal)));

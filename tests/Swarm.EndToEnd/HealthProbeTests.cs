@@ -2,7 +2,7 @@ using Swarm.EndToEnd.Inventory;
 
 namespace Swarm.EndToEnd;
 
-/// <summary>A container is not blamed for its node, and probes leave nothing behind (docs/guide/services.md).</summary>
+/// <summary>A container is not blamed for its node, and probes leave nothing behind (docs/reference/services.md).</summary>
 public sealed class HealthProbeTests : IAsyncLifetime
 {
     private const string Health = "swarm inspect --format 'is {{.State.Health.Status}}' app";

@@ -9,7 +9,7 @@ using Swarm.Linux;
 
 namespace Swarm.EndToEnd;
 
-/// <summary>Checks what the faults of containers look like from a socket (docs/guide/faults-seen.md).</summary>
+/// <summary>Checks what the faults of containers look like from a socket (docs/reference/faults.md).</summary>
 public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<PeerViewTests.Peers>, IDisposable
 {
     private const int Port = 80;

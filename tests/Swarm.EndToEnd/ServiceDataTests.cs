@@ -1,6 +1,6 @@
 namespace Swarm.EndToEnd;
 
-/// <summary>The commands of docs/guide/data.md, with real nodes. The simulator tries the faults.</summary>
+/// <summary>The commands of docs/reference/volumes.md, with real nodes. The simulator tries the faults.</summary>
 public sealed class ServiceDataTests(LabFixture lab) : IClassFixture<LabFixture>, IAsyncLifetime
 {
     /// <summary>The last line is written while the task stops, so only the last pass of a move can have it.</summary>

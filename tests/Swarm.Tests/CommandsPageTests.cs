@@ -6,7 +6,7 @@ using Swarm.Commands.Text;
 
 namespace Swarm.Tests;
 
-/// <summary>Generates docs/commands.md from the help, and asks docker's client what it lacks. SWARM_RECORD=1 writes the page.</summary>
+/// <summary>Generates the page of commands from the help, and asks docker's client what it lacks. SWARM_RECORD=1 writes the page.</summary>
 public sealed class CommandsPageTests
 {
     private const string Introduction = """
@@ -14,7 +14,7 @@ public sealed class CommandsPageTests
         # Commands and flags that Docker lacks
 
         `swarm` has the commands of Docker 28's client. This page lists what it adds. `swarm COMMAND --help` also shows the flags that both have.
-        The daemon, builds, `swarm top` and shell completion are in [the guides](README.md).
+        The daemon, builds, `swarm top` and shell completion are in [the manual](../README.md).
 
         """;
 
@@ -47,7 +47,7 @@ public sealed class CommandsPageTests
             AddOwn("swarm", Manuals.Of(command));
         }
 
-        var path = Path.Combine(Repository.Root, "docs/commands.md");
+        var path = Path.Combine(Repository.Root, "docs/reference/commands.md");
         if (Environment.GetEnvironmentVariable("SWARM_RECORD") == "1")
         {
             File.WriteAllText(path, _page.ToString());

@@ -10,7 +10,7 @@ using Swarm.Manager.Updates;
 
 namespace Swarm.Api.Services;
 
-/// <summary>Extensions of Docker's API for services that follow the tag of their image (docs/guide/updates.md).</summary>
+/// <summary>Extensions of Docker's API for services that follow the tag of their image (docs/reference/automatic-updates.md).</summary>
 internal static class AutoUpdateEndpoints
 {
     private const string Bearer = "Bearer ";

@@ -7,7 +7,7 @@ using Swarm.Manager.Cron;
 
 namespace Swarm.Api.Services;
 
-/// <summary>Extensions of Docker's API for services with a schedule (docs/guide/cron.md).</summary>
+/// <summary>Extensions of Docker's API for services with a schedule (docs/reference/cron.md).</summary>
 internal static class CronEndpoints
 {
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)

@@ -10,7 +10,7 @@ using Swarm.Manager.Volumes.Moves;
 
 namespace Swarm.Api.Volumes;
 
-/// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/guide/data.md#api).</summary>
+/// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/reference/volumes.md#api).</summary>
 internal static class ClusterVolumeEndpoints
 {
     private const string Wait = "wait",

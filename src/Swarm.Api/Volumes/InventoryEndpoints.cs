@@ -12,7 +12,7 @@ using Swarm.Store;
 
 namespace Swarm.Api.Volumes;
 
-/// <summary>The routes below /swarm/data, an extension of Docker's API (docs/guide/inventory.md).</summary>
+/// <summary>The routes below /swarm/data, an extension of Docker's API (docs/reference/inventory.md).</summary>
 internal static class InventoryEndpoints
 {
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)

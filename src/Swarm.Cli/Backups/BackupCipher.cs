@@ -5,7 +5,7 @@ using System.Text;
 namespace Swarm.Cli.Backups;
 
 /// <summary>
-/// Encrypts the chunks of one backup with AES-256-GCM (docs/guide/backup.md has the format). Each file has its own salt and
+/// Encrypts the chunks of one backup with AES-256-GCM (docs/reference/backups.md has the format). Each file has its own salt and
 /// therefore its own key. The nonce is the number of the chunk and a flag for the last one, so chunks cannot be moved or
 /// dropped.
 /// </summary>

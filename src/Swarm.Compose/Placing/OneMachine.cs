@@ -4,7 +4,7 @@ using Swarm.Compose.Mounts;
 
 namespace Swarm.Compose.Placing;
 
-/// <summary>Keeps the services of a project that assumes one machine on one node (docs/guide/stacks.md).</summary>
+/// <summary>Keeps the services of a project that assumes one machine on one node (docs/reference/compose.md).</summary>
 internal sealed class OneMachine(Stack stack, StackState state, IReadOnlyList<PlacedMount> mounts, Remarks remarks)
 {
     private readonly List<string> _members = [.. stack.Services.Where(service => !service.IsForCluster).Select(service => service.Name)];

@@ -4,7 +4,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Checkups;
 
 /// <summary>
-/// Refuses a kernel or an nft that is older than Swarm supports (docs/guide/install.md). The engine does the same
+/// Refuses a kernel or an nft that is older than Swarm supports (docs/reference/installation.md). The engine does the same
 /// for each container's runtime.
 /// </summary>
 internal static class OldestVersions

@@ -8,7 +8,7 @@ internal sealed record RuntimeRelease(string Name, Version? Version)
 {
     public static readonly RuntimeRelease Unknown = new("", null);
 
-    /// <summary>The oldest versions that are tested (docs/guide/install.md).</summary>
+    /// <summary>The oldest versions that are tested (docs/reference/installation.md).</summary>
     private static readonly Version OldestCrun = new(0, 17),
         OldestRunc = new(1, 1);
 

@@ -5,7 +5,7 @@ namespace Swarm.Engine.Archives;
 
 /// <summary>
 /// The files that changed while they were archived. They are known only at the end, and the server sends no trailers over HTTP/1.1,
-/// so they follow the archive in a block of a fixed size (docs/guide/backup.md).
+/// so they follow the archive in a block of a fixed size (docs/reference/backups.md).
 /// </summary>
 public sealed class ChangedFiles
 {

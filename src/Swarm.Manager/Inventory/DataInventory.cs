@@ -7,7 +7,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>
-/// Says which data the cluster has, who needs it and where it is (docs/guide/inventory.md). It reads one view of the store, and keeps
+/// Says which data the cluster has, who needs it and where it is (docs/reference/inventory.md). It reads one view of the store, and keeps
 /// nothing of its own. An instance is for one thread.
 /// </summary>
 internal sealed partial class DataInventory(StoreView view)

@@ -6,7 +6,7 @@ using Swarm.Security.Strangers;
 
 namespace Swarm.Proxy.Forwarding;
 
-/// <summary>Passes the webhooks of automatic updates to a manager (docs/guide/updates.md). Thread-safe.</summary>
+/// <summary>Passes the webhooks of automatic updates to a manager (docs/reference/automatic-updates.md). Thread-safe.</summary>
 internal sealed class HookHandler(IUpdateHooks managers) : IDisposable
 {
     /// <summary>The name of the service follows.</summary>

@@ -14,7 +14,7 @@ public enum AuditTopic
     FailedLogins,
 }
 
-/// <summary>The records of who did what on this node (docs/guide/audit.md). Thread-safe.</summary>
+/// <summary>The records of who did what on this node (docs/reference/audit.md). Thread-safe.</summary>
 /// <param name="folder"><c>null</c> records nothing.</param>
 public sealed partial class AuditTrail(string? folder, TimeProvider time, ILogger logger)
 {

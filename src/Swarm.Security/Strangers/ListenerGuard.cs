@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Swarm.Security.Strangers;
 
 /// <summary>
-/// Gives each client of a Kestrel server its <see cref="FairShare"/> (docs/guide/security.md). Several servers may have one guard.
+/// Gives each client of a Kestrel server its <see cref="FairShare"/> (docs/reference/security.md). Several servers may have one guard.
 /// </summary>
 public sealed class ListenerGuard(FairShare share, TimeProvider time)
 {

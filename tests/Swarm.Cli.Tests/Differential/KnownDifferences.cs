@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Swarm.Cli.Tests.Differential;
 
-/// <summary>Where our client differs on purpose. Each entry is in the table of docs/guide/client.md.</summary>
+/// <summary>Where our client differs on purpose. Each entry is in the table of docs/reference/client.md.</summary>
 internal static class KnownDifferences
 {
     /// <summary>Lines for which facts that match the pattern may differ. All their other facts must agree.</summary>

@@ -1,6 +1,6 @@
 namespace Swarm.EndToEnd.Inventory;
 
-/// <summary>Each file whose damage keeps a node out of its cluster has a way back (docs/guide/managers.md).</summary>
+/// <summary>Each file whose damage keeps a node out of its cluster has a way back (docs/reference/managers.md).</summary>
 public sealed class DamagedMemberTests
 {
     private const string Junk = "echo junk | tee";

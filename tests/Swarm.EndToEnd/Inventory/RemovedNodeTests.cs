@@ -1,6 +1,6 @@
 namespace Swarm.EndToEnd.Inventory;
 
-/// <summary>What `node rm --force` does to a node that still runs (docs/guide/availability.md).</summary>
+/// <summary>What `node rm --force` does to a node that still runs (docs/reference/availability.md).</summary>
 public sealed class RemovedNodeTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Swarm.EndToEnd.Inventory;
 
 namespace Swarm.EndToEnd.Managers;
 
-/// <summary>Wrong clocks on real daemons (docs/guide/managers.md).</summary>
+/// <summary>Wrong clocks on real daemons (docs/reference/managers.md).</summary>
 public sealed partial class ClockTests
 {
     private const string Create = "swarm service create --no-resolve-image --stop-signal KILL --update-monitor 1ms";

@@ -1,4 +1,4 @@
-# Stands for the reader's own stack in the lab file of docs/guide/lab.md.
+# Stands for the reader's own stack in the lab file of docs/reference/labs.md.
 services:
   web:
     image: nginx

@@ -12,7 +12,7 @@ public enum CronOverlap
     Replace,
 }
 
-/// <summary>The labels `swarm.cron*` of a service (docs/guide/cron.md).</summary>
+/// <summary>The labels `swarm.cron*` of a service (docs/reference/cron.md).</summary>
 public sealed class CronSettings
 {
     private const string Off = "off";

@@ -18,7 +18,7 @@ public enum ScaleMetric
 /// <summary>The load that one replica should have, in the unit of the metric.</summary>
 public sealed record ScaleTarget(ScaleMetric Metric, double PerReplica);
 
-/// <summary>How a service is scaled, according to its labels (docs/guide/autoscaling.md).</summary>
+/// <summary>How a service is scaled, according to its labels (docs/reference/autoscaling.md).</summary>
 /// <param name="Calm">How long the load must stay low before replicas are removed.</param>
 public sealed record ScaleRule(ulong Min, ulong Max, ImmutableArray<ScaleTarget> Targets, TimeSpan Calm)
 {

@@ -7,7 +7,7 @@ namespace Swarm.Manager.Sites;
 
 /// <summary>
 /// Keeps a service from taking a path of another stack's site, or from mounting its key, without that stack's consent
-/// (docs/guide/https.md). Services without a stack count as one. What a service already has, it may keep.
+/// (docs/reference/sites.md). Services without a stack count as one. What a service already has, it may keep.
 /// </summary>
 public static class SiteConsent
 {

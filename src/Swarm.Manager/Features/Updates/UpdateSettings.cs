@@ -2,7 +2,7 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Timing;
 
-/// <summary>The labels `swarm.update*` of a service (docs/guide/updates.md).</summary>
+/// <summary>The labels `swarm.update*` of a service (docs/reference/automatic-updates.md).</summary>
 public sealed class UpdateSettings
 {
     public const string Label = "swarm.update";

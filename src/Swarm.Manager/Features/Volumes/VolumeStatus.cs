@@ -4,7 +4,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Volumes;
 
-/// <summary>A copy of a volume on a node, as users see it (docs/guide/data.md).</summary>
+/// <summary>A copy of a volume on a node, as users see it (docs/reference/volumes.md).</summary>
 /// <param name="State">current, moving, switching, away, missing, unclear, standby, candidate, diverged, aside or local.</param>
 /// <param name="Size">Bytes on disk, or <c>null</c> if they are not known.</param>
 /// <param name="Users">The slots, as SERVICE.SLOT.</param>

@@ -46,7 +46,7 @@ public sealed class SpecPartsTests
     [Fact]
     public void The_table_has_each_label_of_services_that_the_manual_lists()
     {
-        var rows = File.ReadLines($"{AppContext.BaseDirectory}/../../../../../docs/labels.md")
+        var rows = File.ReadLines($"{AppContext.BaseDirectory}/../../../../../docs/reference/labels.md")
             .Select(line => Regex.Match(line, @"^\| `(swarm\.[\w.-]+)` \| ([^|]*)"))
             .Where(row => row.Success && !IsOfOtherObjects(row.Groups[2].Value.Trim()))
             .Select(row => row.Groups[1].Value);
