@@ -44,6 +44,29 @@ public sealed class DoctorTests : IAsyncLifetime
         Assert.Equal("", await daemon.DockerOkAsync("ps", "-aq"));
     }
 
+    [Fact]
+    public async Task Library_that_an_update_replaced_is_named_until_the_daemon_restarts()
+    {
+        var libc = File.ReadLines("/proc/self/maps").First(line => line.EndsWith("/libc.so.6", StringComparison.Ordinal)).Split(' ')[^1];
+        var original = Path.Combine(Path.GetDirectoryName(libc)!, "libresolv.so.2");
+        var library = Path.Combine(_environment.Folder, "libcopy.so.2");
+        File.Copy(original, library);
+        _environment.Prefix = ["env", "LD_PRELOAD=" + library];
+        await using (var daemon = await DaemonProcess.RunAsync(_environment, "d"))
+        {
+            Assert.DoesNotContain("libraries", (await DoctorAsync(daemon)).Output, StringComparison.Ordinal);
+            File.Copy(original, library + ".new");
+            File.Move(library + ".new", library, overwrite: true);
+            Assert.Matches(
+                @"(?s)libraries +warning +the daemon still uses the old libcopy\.so\.2, which .*systemctl restart swarm",
+                (await DoctorAsync(daemon)).Output
+            );
+        }
+
+        await using var restarted = await DaemonProcess.RunAsync(_environment, "d");
+        Assert.DoesNotContain("libraries", (await DoctorAsync(restarted)).Output, StringComparison.Ordinal);
+    }
+
     private async Task<DaemonProcess> WithRuntimeAsync(string script)
     {
         var program = Path.Combine(_environment.Folder, "runtime");

@@ -41,6 +41,9 @@ internal sealed partial record Machine
     /// <summary>The links that forward no IPv4 packets, although the machine does.</summary>
     public IReadOnlyList<string> ClosedLinks { get; init; } = [];
 
+    /// <summary>The libraries that this process has loaded, and whose files have since been replaced or deleted.</summary>
+    public IReadOnlyList<string> ReplacedLibraries { get; init; } = [];
+
     /// <param name="runtime">Name or path of the OCI runtime.</param>
     /// <param name="limit">Ends the wait for nft.</param>
     public static async Task<Machine> ReadAsync(string dataRoot, string runtime, CancellationToken limit)
@@ -63,6 +66,7 @@ internal sealed partial record Machine
             Disk = DiskOf(dataRoot),
             TakenPorts = OthersPorts(),
             ClosedLinks = ReadClosedLinks(),
+            ReplacedLibraries = ReadReplacedLibraries(),
             Firewall = await NftAsync(["--terse", "list", "ruleset"], limit),
             NftVersion = await ReadNftVersionAsync(limit),
         };
@@ -80,6 +84,23 @@ internal sealed partial record Machine
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(fields => fields[3] == "0A")
             .Select(fields => (int.Parse(fields[1].Split(':')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture), fields[9]));
+
+    /// <summary>The fields of a mapping are its addresses, permissions, offset, device, inode and path (proc_pid_maps(5)).</summary>
+    private static List<string> ReadReplacedLibraries()
+    {
+        const string deleted = " (deleted)";
+        return
+        [
+            .. File.ReadLines("/proc/self/maps")
+                .Where(line => line.EndsWith(deleted, StringComparison.Ordinal))
+                .Select(line => line[..^deleted.Length].Split(' ', 6))
+                .Where(fields => fields[1].Contains('x', StringComparison.Ordinal))
+                .Select(fields => Path.GetFileName(fields[5].TrimStart()))
+                .Where(name => name.Contains(".so", StringComparison.Ordinal))
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
+    }
 
     private static List<string> ReadClosedLinks()
     {

@@ -43,6 +43,7 @@ internal static class MachineChecks
             Kernel(machine),
             ControlGroups(machine),
             .. OrOk(Programs(machine), "programs", "the runtime and nft are installed"),
+            .. Libraries(machine.ReplacedLibraries),
             Space(machine.Disk),
             .. machine.ClosedLinks.Select(ClosedLink),
             machine.IsClockSynchronized
@@ -110,6 +111,19 @@ internal static class MachineChecks
             "nft" => Finding.Failure("programs", "nft is missing", "install the package nftables"),
             _ => Finding.Failure("programs", $"{name} is missing", $"install the package {Path.GetFileName(name)}"),
         };
+
+    /// <summary>The packages keep needrestart from restarting the daemon, so the operator must learn when it is due.</summary>
+    private static IEnumerable<Finding> Libraries(IReadOnlyList<string> replaced)
+    {
+        if (replaced.Count > 0)
+        {
+            yield return Finding.Warning(
+                "libraries",
+                $"the daemon still uses the old {string.Join(", ", replaced)}, which an update has replaced",
+                "run systemctl restart swarm, on one node at a time"
+            );
+        }
+    }
 
     /// <summary>Only a warning, because the owner may keep a link away from containers on purpose.</summary>
     private static Finding ClosedLink(string link) =>
