@@ -121,8 +121,10 @@ package_deb() {
     local tree=$work/deb size
     lay_out /usr "$tree/usr"
     mv "$tree"/usr/share/zsh/{site-functions,vendor-completions}
+    install -D -m 644 "$packaging/node/needrestart.conf" "$tree/etc/needrestart/conf.d/swarm.conf"
     size=$(find "$tree" -type f -printf '%s\n' | awk '{ sum += int(($1 + 1023) / 1024) } END { print sum }')
     install -D -t "$tree/DEBIAN" "$packaging"/deb/{preinst,postinst,prerm,postrm}
+    (cd "$tree" && find etc -type f -printf '/%p\n' >DEBIAN/conffiles)
     # The package's files are gone when it is purged.
     cat "$packaging/node/purge" >>"$tree/DEBIAN/postrm"
     sed "s/@VERSION@/$(system_version)/; s/@ARCH@/$arch/; s/@SIZE@/$size/; s/@GLIBC@/$glibc/" "$packaging/deb/control" >"$tree/DEBIAN/control"
@@ -133,8 +135,9 @@ package_deb() {
 
 package_rpm() {
     local top=$work/rpm
-    lay_out /usr "$top/files"
-    install -m 644 -t "$top/files/lib/swarm" "$packaging/node/purge"
+    lay_out /usr "$top/files/usr"
+    install -m 644 -t "$top/files/usr/lib/swarm" "$packaging/node/purge"
+    install -D -m 644 "$packaging/node/needrestart.conf" "$top/files/etc/needrestart/conf.d/swarm.conf"
     fix_times "$top"
     rpmbuild -bb --quiet --target "${processors[$arch]}-linux" "$packaging/swarm-engine.spec" \
         --define "_topdir $top" --define "_tmppath $top" --define "_dbpath $top/db" --define "_rpmdir $work/out" \

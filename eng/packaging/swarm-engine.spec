@@ -5,7 +5,7 @@ Summary: Container runtime for small clusters
 License: See /usr/share/doc/swarm-engine
 Requires: glibc >= %{swarm_glibc}, openssl-libs, ca-certificates, crun, nftables, iproute, tzdata
 Requires(post): shadow-utils
-Recommends: busybox, e2fsprogs, git-core, procps-ng, slirp4netns, xz
+Recommends: busybox, e2fsprogs, git-core, iproute-tc, procps-ng, shadow-utils, slirp4netns, util-linux, xz
 AutoReqProv: no
 
 # Stripping would remove the version from the end of the program.
@@ -18,7 +18,7 @@ Swarm runs containers, joins machines into a cluster, places replicated
 services on them and replaces what fails. It implements the Docker Engine API.
 
 %install
-cp -a %{swarm_files} %{buildroot}/usr
+cp -a %{swarm_files}/etc %{swarm_files}/usr %{buildroot}
 
 %pre
 if [ -e /usr/local/lib/swarm/files ]; then
@@ -37,6 +37,9 @@ if [ "$1" -eq 1 ]; then /usr/lib/swarm/setup install; else /usr/lib/swarm/setup 
 
 %files
 %defattr(-,root,root,-)
+%dir /etc/needrestart
+%dir /etc/needrestart/conf.d
+%config(noreplace) /etc/needrestart/conf.d/swarm.conf
 /usr/bin/*
 /usr/lib/swarm
 /usr/lib/systemd/system/swarm.service

@@ -30,7 +30,7 @@ public sealed class PackageTests : IDisposable
         foreach (var (tree, prefix) in new[] { ("deb/usr", "/usr"), ("tar/files", "/usr/local") })
         {
             await RunAsync($"cd {tree}; ls bin/swarm-shim lib/swarm/teardown share/man/man1/swarm-run.1.gz share/zsh/*/_swarm");
-            await RunAsync($"cd {tree}/share/doc/swarm-engine; ls README.md docs/guide/page.md chaos/examples/one-replica/chaos.yaml");
+            await RunAsync($"cd {tree}/share/doc/swarm-engine; ls README.md docs/reference/page.md chaos/examples/one-replica/chaos.yaml");
             var unit = await RunAsync($"cat {tree}/lib/systemd/system/swarm.service");
             Assert.All([$"ExecStart={prefix}/bin/swarm daemon", "WatchdogSec=", "Delegate=yes", "KillMode=process"], line =>
                 Assert.Contains("\n" + line, unit, StringComparison.Ordinal)
@@ -46,6 +46,14 @@ public sealed class PackageTests : IDisposable
                 pattern => Assert.Matches(pattern, notices)
             );
         }
+
+        // needrestart evaluates the file as Perl, and skips a unit that matches a pattern whose value is 0.
+        const string skippedUnits = """
+            perl -e 'do "./deb/etc/needrestart/conf.d/swarm.conf"; %rules = %{$nrconf{override_rc}};
+                for $unit (@ARGV) { print $unit if grep { $unit =~ $_ && !$rules{$_} } keys %rules }' swarm.service swarm-other.service
+            """;
+        Assert.Equal("swarm.service", await RunAsync(skippedUnits));
+        Assert.Equal("/etc/needrestart/conf.d/swarm.conf", await RunAsync("dpkg-deb --info one/*.deb conffiles"));
 
         Assert.Equal(await RunAsync("source_version"), await RunAsync("stamped_version deb/usr/bin/swarm"));
         Assert.Contains(
