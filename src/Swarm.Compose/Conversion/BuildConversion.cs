@@ -97,6 +97,7 @@ internal static class BuildConversion
         var source = reference.Text("source") ?? throw reference.Error("source is missing");
         var secret = context.Copy("secrets", source) ?? throw reference.Error($"undefined secret '{source}'");
         var id = reference.Text("target") ?? source;
+        reference.Ignore(["uid", "gid", "mode"], "set it in the Dockerfile, with RUN --mount=type=secret");
         reference.End();
         if (secret.Text("file") is { } file)
         {

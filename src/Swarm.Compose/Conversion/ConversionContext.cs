@@ -110,6 +110,23 @@ internal sealed class ConversionContext(ComposeProject project)
         return section.Flag("external") == true ? (named ?? key, true) : (named ?? Scoped(key), false);
     }
 
+    /// <summary>Warns of the settings of an external entry, of which only one name counts.</summary>
+    internal static void WarnIfExternal(Section section)
+    {
+        if (section.Value("external") is ComposeMap)
+        {
+            var external = section.Map("external")!;
+            var isOverruled = section.Has("name") && section.Text("name") != external.Text("name");
+            external.Ignore(isOverruled ? ["name"] : [], "the name beside external takes precedence");
+        }
+        else if (section.Flag("external") != true)
+        {
+            return;
+        }
+
+        section.Ignore([.. section.Keys.Except(["name", "external"])], "what is external keeps the settings with which it was created");
+    }
+
     internal string UseNetwork(string key, Section from)
     {
         _networks.Add(key);

@@ -43,8 +43,7 @@ internal sealed record DeployConversion
     private static ServiceMode ModeOf(Section deploy, Section service, string byDefault)
     {
         var mode = deploy.Word("mode", "replicated", "global", "replicated-job", "global-job") ?? byDefault;
-        var scale = service.Count("scale");
-        var replicas = deploy.Count("replicas") ?? scale;
+        var replicas = Prefer(deploy.Count("replicas"), service, "scale", service.Count);
         if (replicas is not null && mode.StartsWith("global", StringComparison.Ordinal))
         {
             throw deploy.Error($"replicas cannot be used with {mode} services");
@@ -65,22 +64,16 @@ internal sealed record DeployConversion
     private static ResourceRequirements? ResourcesOf(Section? resources, Section service)
     {
         var (limits, reservations) = (resources?.Map("limits"), resources?.Map("reservations"));
-        var (cpus, memory, pids, reservation) = (
-            Cpus(service),
-            service.Bytes("mem_limit"),
-            service.Whole("pids_limit"),
-            service.Bytes("mem_reservation")
-        );
         var limit = new Limit
         {
-            NanoCPUs = Cpus(limits) ?? cpus,
-            MemoryBytes = limits?.Bytes("memory") ?? memory,
-            Pids = limits?.Whole("pids") ?? pids,
+            NanoCPUs = Prefer(Cpus(limits), service, "cpus", _ => Cpus(service)),
+            MemoryBytes = Prefer(limits?.Bytes("memory"), service, "mem_limit", service.Bytes),
+            Pids = Prefer(limits?.Whole("pids"), service, "pids_limit", service.Whole),
         };
         var reserved = new Resources
         {
             NanoCPUs = Cpus(reservations),
-            MemoryBytes = reservations?.Bytes("memory") ?? reservation,
+            MemoryBytes = Prefer(reservations?.Bytes("memory"), service, "mem_reservation", service.Bytes),
             GenericResources = reservations is null ? null : Generic(reservations),
         };
         reservations?.Reject("devices", "device reservations are not supported: use devices or generic_resources");
@@ -91,6 +84,15 @@ internal sealed record DeployConversion
         return hasLimits || hasReservations
             ? new ResourceRequirements { Limits = hasLimits ? limit : null, Reservations = hasReservations ? reserved : null }
             : null;
+    }
+
+    /// <summary>Returns the value in `deploy`, or else that of the service's key with the same meaning.</summary>
+    private static T? Prefer<T>(T? inDeploy, Section service, string key, Func<string, T?> read)
+        where T : struct
+    {
+        var own = read(key);
+        service.Ignore(inDeploy is null || inDeploy.Equals(own) ? [] : [key], "the value in deploy takes precedence");
+        return inDeploy ?? own;
     }
 
     private static IReadOnlyList<GenericResource>? Generic(Section reservations)

@@ -71,6 +71,7 @@ internal static class FileConversion
         section.End();
         if (isExternal)
         {
+            ConversionContext.WarnIfExternal(section);
             return path is null && variable is null && content is null
                 ? new StackFile(key, name, null, labels, null)
                 : throw section.Error($"an external {kind[..^1]} cannot define content");

@@ -45,7 +45,11 @@ internal static class MountConversion
         select new StackMount(volume.Text("target") ?? "", isRelative, KindOf(volume), volume.Place);
 
     /// <summary>Validates a volume, including those that no service uses.</summary>
-    internal static void Check(string key, Section section, ConversionContext context) => Volume(key, section, context);
+    internal static void Check(string key, Section section, ConversionContext context)
+    {
+        Volume(key, section, context);
+        ConversionContext.WarnIfExternal(section);
+    }
 
     private static Mount One(Section volume, ConversionContext context)
     {
@@ -55,6 +59,7 @@ internal static class MountConversion
             throw volume.Error($"unsupported mount type {type}: use volume, bind or tmpfs");
         }
 
+        volume.Reject("image", "mounts of images are not supported: copy the files into the service's image");
         var source = volume.Text("source");
         var mount = new Mount
         {
@@ -143,7 +148,11 @@ internal static class MountConversion
             CreateMountpoint = bind.Flag("create_host_path"),
             NonRecursive = bind.Word("recursive", "enabled", "disabled", "writable", "readonly") == "disabled" ? true : null,
         };
-        bind.Value("selinux"); // containers have no SELinux labels, so none is needed
+        bind.Ignore(["selinux"], "containers have no SELinux labels, so the files need none");
+        bind.Ignore(
+            bind.Text("recursive") is "writable" or "readonly" ? ["recursive"] : [],
+            "submounts follow read_only on nodes that support it, and stay writable on others"
+        );
         bind.End();
         return options;
     }

@@ -48,7 +48,7 @@ internal static class NetworkConversion
         // `bridge` spells out Compose's default, which connects all containers of a project.
         var isBridge = context.Meaning is not null && section.Text("driver") == "bridge";
         var driver = isBridge ? null : section.Text("driver");
-        section.Ignore(isBridge ? ["driver_opts"] : [], "the network is an overlay, which connects all nodes");
+        section.Ignore(isBridge && !isExternal ? ["driver_opts"] : [], "the network is an overlay, which connects all nodes");
         var request = new NetworkCreateRequest
         {
             Name = name,
@@ -62,6 +62,7 @@ internal static class NetworkConversion
             Labels = Labels(context, LabelsOf(section)),
         };
         section.End();
+        ConversionContext.WarnIfExternal(section);
         return new StackNetwork(key, name, isExternal ? null : request);
     }
 

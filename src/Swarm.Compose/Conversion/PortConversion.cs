@@ -40,7 +40,7 @@ internal sealed class PortConversion
             );
         }
 
-        port.Value("app_protocol"); // only a hint
+        port.Ignore(["app_protocol"], "a port forwards whatever the application speaks");
         var mode = port.Word("mode", "host", "ingress") ?? "ingress";
         var config = new PortConfig
         {

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Swarm.Api.Wire;
 using Swarm.Compose.Tree;
+using Swarm.Engine.Images;
+using Digest = Swarm.Registry.Digest;
 
 namespace Swarm.Compose.Conversion;
 
@@ -37,6 +39,7 @@ internal static class ServiceConversion
         ("models", "run the model's server as a service"),
         ("pid", "to watch the node's processes, mount /proc at another path"),
         ("post_start", "put the command into the entrypoint"),
+        ("pre_start", "put the command into the entrypoint, or into a service that this one awaits with depends_on"),
         ("pre_stop", "let the entrypoint run the command on the stop signal"),
         ("provider", "name an image"),
         ("runtime", "set --default-runtime on the nodes"),
@@ -116,6 +119,11 @@ internal static class ServiceConversion
     private static string Image(string key, Section service, ConversionContext context)
     {
         var image = service.Text("image");
+        if (image is not null && !Digest.TryParseHex(image, out _) && ImageReference.TryParse(image, out var refusal) is null)
+        {
+            throw service.Error("image", $"invalid image '{image}': {refusal}");
+        }
+
         var policy = service.Text("pull_policy");
         service.Ignore(policy is "always" or "build" ? [] : ["pull_policy"], "use --resolve-image, or the label swarm.update");
         if (
@@ -179,6 +187,7 @@ internal static class ServiceConversion
                     one.Section.Reject("ipv4_address", NoAddress);
                     one.Section.Reject("ipv6_address", NoAddress);
                     var (aliases, options) = (one.Section.Texts("aliases") ?? [], one.Section.Pairs("driver_opts"));
+                    one.Section.Ignore(NetworkConversion.IsPredefined(name) ? ["aliases", "driver_opts"] : [], $"network {name} has none");
                     one.Section.End();
                     return NetworkConversion.IsPredefined(name)
                         ? new NetworkAttachmentConfig { Target = name }

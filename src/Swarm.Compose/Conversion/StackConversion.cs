@@ -30,7 +30,8 @@ public static class StackConversion
     {
         var root = context.Root;
         root.Text("version");
-        root.Text("name");
+        root.Ignore(context.Meaning is null ? [] : ["version"], "it is obsolete, so remove it");
+        root.Ignore(root.Text("name") == project.Name ? [] : ["name"], "the command names the stack");
         root.Reject("models", "not supported: run the model's server as a service");
         List<StackService> services = [];
         foreach (var (key, service) in context.All("services"))

@@ -163,7 +163,8 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         {
             if (Value(key) is { } value)
             {
-                warnings.Add($"{value.KeyAt ?? value.At}: {path}: ignoring {key}: {reason}");
+                var place = path.Length == 0 ? "" : path + ": ";
+                warnings.Add($"{value.KeyAt ?? value.At}: {place}ignoring {key}: {reason}");
             }
         }
     }
