@@ -2,7 +2,6 @@ using System.Globalization;
 using Swarm.Api.Wire;
 using Swarm.Compose.Tree;
 using Swarm.Engine.Images;
-using Digest = Swarm.Registry.Digest;
 
 namespace Swarm.Compose.Conversion;
 
@@ -119,7 +118,8 @@ internal static class ServiceConversion
     private static string Image(string key, Section service, ConversionContext context)
     {
         var image = service.Text("image");
-        if (image is not null && !Digest.TryParseHex(image, out _) && ImageReference.TryParse(image, out var refusal) is null)
+        var isId = image is { Length: 64 } && image.All(char.IsAsciiHexDigitLower);
+        if (image is not null && !isId && ImageReference.TryParse(image, out var refusal) is null)
         {
             throw service.Error("image", $"invalid image '{image}': {refusal}");
         }
