@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Engine.Archives;
 using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
@@ -56,7 +57,7 @@ public sealed partial class Lab
         }
         catch (Exception) when (!options.KeepOnFailure)
         {
-            progress("the lab was not completed: taking it down");
+            progress("the lab did not start: taking it down");
             await lab.DemolishAsync(lab.Record);
             throw;
         }
@@ -305,7 +306,7 @@ public sealed partial class Lab
         var formation = new ClusterFormation(this, record, progress) { Patience = LeaderLimit };
         await Task.WhenAll(formation.LoadAndTryImageAsync(options.Busybox, cancellation), formation.FormAsync(cancellation));
         await formation.WaitReadyAsync([.. record.Nodes.Select(n => n.Name)], cancellation);
-        progress($"lab {Name} is up: {options.Managers} managers, {options.Workers} workers ({Elapsed(start)})");
+        progress($"lab {Name} is up: {Plural.Of(options.Managers, "manager")}, {Plural.Of(options.Workers, "worker")} ({Elapsed(start)})");
     }
 
     /// <summary>Creates what all nodes need, and what `lab stop` or a restart of this machine removes. Idempotent.</summary>

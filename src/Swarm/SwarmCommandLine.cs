@@ -45,8 +45,11 @@ public static class SwarmCommandLine
         return await new CommandLine("swarm", OwnCommands)
         {
             RefuseEndpoint = endpoint => Swarm.Lab.Lab.WhyUnreachable(Labs(), endpoint.Host),
-            AdviseUnreachable = endpoint => SudoLabs.Advice(Labs(), endpoint),
+            AdviseUnreachable = Advise,
         }.RunAsync(args);
+
+        static string? Advise(string endpoint) =>
+            SudoLabs.Advice(Labs(), endpoint) ?? MissingDaemon.Advice(MissingDaemon.Hosts(), endpoint);
 
         static LabHost Labs() =>
             (Environment.IsPrivilegedProcess ? null : UserSession.OfUser()?.Host(TimeProvider.System))
@@ -65,7 +68,11 @@ public static class SwarmCommandLine
             ];
 
         Commands.Cli NewCli(Func<string?, EngineClient>? connect) =>
-            new(output ?? Console.Out, error ?? Console.Error, TimeProvider.System, connect) { IsExpected = e => e is LabException };
+            new(output ?? Console.Out, error ?? Console.Error, TimeProvider.System, connect)
+            {
+                IsExpected = e => e is LabException,
+                AdviseUnreachable = Advise,
+            };
     }
 
     /// <summary>Runs a command that docker's client does not have.</summary>

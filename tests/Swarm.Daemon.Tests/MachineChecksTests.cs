@@ -23,6 +23,10 @@ public sealed class MachineChecksTests
     [Fact]
     public void Suitable_machine_has_no_problems() => Assert.Empty(Problems(Good));
 
+    [Fact]
+    public void Node_of_a_lab_needs_no_time_service() =>
+        Assert.Empty(Problems(Good with { IsClockSynchronized = false, IsLabNode = true }));
+
     [Theory]
     [InlineData("5.4.0-150-generic", true)]
     [InlineData("4.18.0-553.el8_10.x86_64", true)]
@@ -65,7 +69,7 @@ public sealed class MachineChecksTests
                 "controllers are missing: memory",
                 "/usr/bin/crun is missing",
                 "nftables 0.9.3 is too old",
-                "nothing keeps the clock",
+                "the clock is not synchronized",
                 "another program listens on 443/tcp, which sites need",
             ],
             problems.Select(problem => problem.Text)

@@ -87,7 +87,7 @@ public sealed class DataChaosTests : IDisposable
 
     [Fact]
     public Task Gallery_finds_two_bugs_and_their_twins_hold() =>
-        Task.WhenAll(ScoreAsync("pay-twice", "writes are stored more than once"), ScoreAsync("transfer", "another total than 10000"));
+        Task.WhenAll(ScoreAsync("pay-twice", " stored more than once"), ScoreAsync("transfer", "another total than 10000"));
 
     [Fact]
     public Task Gallery_finds_a_broken_migration_and_a_pool_that_stays_broken() =>

@@ -21,7 +21,7 @@ public sealed class DoctorTests : IAsyncLifetime
         await _environment.InsideAsync("ip", "link", "add", "closed0", "type", "bridge");
         await _environment.InsideAsync("sysctl", "-w", "net.ipv4.conf.closed0.forwarding=0");
         var failed = await DoctorAsync(daemon);
-        Assert.Matches(@"published port +failure +does not lead from this machine to a trial container", failed.Output);
+        Assert.Matches(@"published port +failure +a trial container is not reachable from this machine", failed.Output);
         Assert.Matches("forwarding +warning +link closed0 does not forward", failed.Output);
         Assert.Equal(1, failed.ExitCode);
     }

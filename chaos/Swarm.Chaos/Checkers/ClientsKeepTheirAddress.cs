@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>Checks that backends see the client's own address, whichever way the request took.</summary>
@@ -11,7 +13,10 @@ public sealed class ClientsKeepTheirAddress : IChecker
         var violations = answered.Where(probe => probe.Answer!.Client != probe.Own).ToList();
         return answered.Count == 0 ? Finding.Unknown(Property, "no backend answered")
             : violations.Count == 0
-                ? Finding.Held(Property, $"{answered.Count} answers, through {answered.DistinctBy(probe => probe.Node).Count()} nodes")
+                ? Finding.Held(
+                    Property,
+                    $"{Plural.Of(answered.Count, "answer")}, through {Plural.Of(answered.DistinctBy(probe => probe.Node).Count(), "node")}"
+                )
             : Finding.Violated(
                 Property,
                 $"{violations.Count} of {answered.Count} answers",

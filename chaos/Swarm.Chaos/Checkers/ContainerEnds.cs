@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
@@ -49,7 +50,7 @@ internal static class ContainerEnds
 
         if (damage.Count == 0)
         {
-            var count = $"{remarks.Count} ended otherwise than the faults intended";
+            var count = $"{Plural.Of(remarks.Count, "container")} ended in an unexpected way";
             return remarks.Count == 0 ? null : new Finding(Property, Verdict.Held, count, [.. remarks.Take(Finding.MaxDetails)]);
         }
 

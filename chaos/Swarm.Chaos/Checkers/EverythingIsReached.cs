@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>
@@ -13,6 +15,6 @@ public sealed class EverythingIsReached : IChecker
         {
             null => Finding.Unknown(Property, "the final check could not run"),
             { Count: 0 } => Finding.Held(Property, "the tables of all nodes match the store"),
-            var missing => Finding.Violated(Property, $"{missing.Count} problems", missing),
+            var missing => Finding.Violated(Property, Plural.Of(missing.Count, "problem"), missing),
         };
 }

@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
@@ -22,11 +23,12 @@ internal static class FaultsHappened
             .Take(Finding.MaxDetails)
             .ToList();
         var missed = events.Except(done).Count(e => !e.IsOptional);
+        var planned = Plural.Of(events.Count, "fault");
         return (done.Count, missed, useful.Count) switch
         {
-            (0, _, _) => Finding.Unknown(Property, $"none of {events.Count} faults happened as planned", rest),
-            (_, > 0, _) => Finding.Unknown(Property, $"{missed} of {events.Count} faults did not happen as planned", rest),
-            (_, _, 0) => Finding.Unknown(Property, $"none of {events.Count} faults hit the application", rest),
+            (0, _, _) => Finding.Unknown(Property, $"0 of {planned} happened as planned", rest),
+            (_, > 0, _) => Finding.Unknown(Property, $"{missed} of {planned} did not happen as planned", rest),
+            (_, _, 0) => Finding.Unknown(Property, $"0 of {planned} hit the application", rest),
             _ => new Finding(Property, Verdict.Held, $"{useful.Count} of {events.Count}{(hasStack ? " hit the application" : "")}", rest),
         };
     }

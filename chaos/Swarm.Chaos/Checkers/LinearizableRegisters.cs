@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
@@ -55,7 +56,7 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
             (> 0, _, _) => Finding.Violated(Property, "no order of operations explains the responses", violations),
             (_, > 0, _) => Finding.Unknown(Property, "the search was inconclusive", inconclusive),
             (_, _, 0) => Finding.Unknown(Property, "no register was read or written"),
-            _ => Finding.Held(Property, $"{checkedCount} operations on {registers.Count} registers"),
+            _ => Finding.Held(Property, $"{Plural.Of(checkedCount, "operation")} on {Plural.Of(registers.Count, "register")}"),
         };
         return (finding, proof);
     }

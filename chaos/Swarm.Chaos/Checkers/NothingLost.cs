@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Checkers;
@@ -19,7 +20,7 @@ public sealed class NothingLost(int managers) : IChecker
             : created.Count == 0 ? Finding.Unknown(Property, "no create was acknowledged")
             : evidence.FinalLists.Count < managers
                 ? Finding.Unknown(Property, $"only {evidence.FinalLists.Count} of {managers} managers returned a final list")
-            : Finding.Held(Property, $"{created.Count} acknowledged creates, at {evidence.FinalLists.Count} managers");
+            : Finding.Held(Property, $"{created.Count} acknowledged creates, at {Plural.Of(evidence.FinalLists.Count, "manager")}");
     }
 
     private static IEnumerable<string> Final(FinalList list, List<Operation> created)

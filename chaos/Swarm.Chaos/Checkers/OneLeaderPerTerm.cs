@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>
@@ -18,6 +20,6 @@ public sealed class OneLeaderPerTerm : IChecker
             .ToList();
         return violations.Count > 0 ? Finding.Violated(Property, "several managers led the same term", violations)
             : terms.Count == 0 ? Finding.Unknown(Property, "no leader was observed")
-            : Finding.Held(Property, $"{terms.Count} {(terms.Count == 1 ? "term" : "terms")} with a leader");
+            : Finding.Held(Property, $"{Plural.Of(terms.Count, "term")} with a leader");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class ProbeAnswered(int index) : IChecker
         var (spec, all) = (probe.Spec, ProbeFigures.Of(probe, stack.End));
         if (all.Asked == 0)
         {
-            return Finding.Unknown(spec.Name, "never asked");
+            return Finding.Unknown(spec.Name, "no request was sent");
         }
 
         var forced = new ForcedErrors(spec, stack, evidence.Faults);
@@ -77,7 +77,7 @@ internal sealed class ProbeAnswered(int index) : IChecker
 
             if (limits.HasFlag(ProbeLimit.P99) && !spec.Enforces(ProbeLimit.P99))
             {
-                yield return "Good answers were slow. Set the probe's 'p99' to the time that you promise.";
+                yield return "Successful requests were slow. Set the probe's 'p99' to the time that you promise.";
             }
         }
     }

@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>Checks that the complete stores of all managers are equal at the same index.</summary>
@@ -20,6 +22,6 @@ public sealed class ReplicasEqual(int managers) : IChecker
                     $"only {sameIndex} of {managers} managers reached the same index",
                     evidence.Replicas.Select(r => $"{r.Node} at index {r.AppliedIndex}")
                 )
-            : Finding.Held(Property, $"{sameIndex} {(sameIndex == 1 ? "manager" : "managers")} at index {byIndex[0].Key}");
+            : Finding.Held(Property, $"{Plural.Of(sameIndex, "manager")} at index {byIndex[0].Key}");
     }
 }

@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.Chaos.Checkers;
 
 /// <summary>
@@ -20,7 +22,8 @@ public sealed class TasksAsWanted : IChecker
             : state.Wanted.Count == 0 ? Finding.Unknown(Property, "no service exists")
             : Finding.Held(
                 Property,
-                $"{state.RunningTasks.Count} tasks of {state.Wanted.Count} services, {state.Containers.Count} containers"
+                $"{Plural.Of(state.RunningTasks.Count, "task")} of {Plural.Of(state.Wanted.Count, "service")}, "
+                    + Plural.Of(state.Containers.Count, "container")
             );
     }
 
@@ -29,7 +32,7 @@ public sealed class TasksAsWanted : IChecker
         var tasks = state.RunningTasks.Where(t => t.ServiceId == service.Id).ToList();
         if (tasks.Count != (int)service.Replicas)
         {
-            yield return $"{service.Name} wants {service.Replicas} replicas, but {tasks.Count} tasks are running";
+            yield return $"{service.Name} wants {Plural.Of(service.Replicas, "replica")}, but has {Plural.Of(tasks.Count, "running task")}";
         }
 
         foreach (var slot in tasks.GroupBy(t => t.Slot).Where(g => g.Count() > 1))

@@ -108,7 +108,8 @@ internal sealed class LiveFaults(
             return (
                 chosen.Count == 0
                     ? $"skipped, no running container for '{planned.Spec.Target}'"
-                    : $"skipped, {missing} containers are missing and {chosen.Count} more would exceed the limit of {atOnce}",
+                    : $"skipped, {Plural.Of(missing, "container is", "containers are")} missing "
+                        + $"and {chosen.Count} more would exceed the limit of {atOnce}",
                 []
             );
         }

@@ -55,7 +55,7 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             {
                 if (await probe.TryAsync(cancellation) is { } problem)
                 {
-                    throw new RunException($"{probe.Spec.Name} has no good answer before the first fault: {problem}");
+                    throw new RunException($"{probe.Spec.Name} fails before the first fault: {problem}");
                 }
             }
 
@@ -128,7 +128,9 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             End = history.Now,
             Findings =
             [
-                broken.Count == 0 ? Finding.Held(property, $"{before.Count} containers") : Finding.Violated(property, "not all", broken),
+                broken.Count == 0
+                    ? Finding.Held(property, Plural.Of(before.Count, "container"))
+                    : Finding.Violated(property, "some containers did not come back", broken),
                 .. probes.Select((_, i) => new ProbeAnswered(i).Check(evidence)),
                 FaultsHappened.Check(faults.Events),
             ],

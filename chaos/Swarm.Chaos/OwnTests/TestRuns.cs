@@ -188,7 +188,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
         var (began, known) = (time.GetUtcNow(), connections());
         var (status, output) = await run(spec.Command, both.Token);
         cancellation.ThrowIfCancellationRequested();
-        var reason = limit.IsCancellationRequested ? $"no end within {Limit.TotalSeconds:0} s" : $"exit status {status}";
+        var reason = limit.IsCancellationRequested ? $"timed out after {Limit.TotalSeconds:0} s" : $"exit status {status}";
         _idle += status == 0 && connections() == known ? 1 : 0;
         _runs.Enqueue((began, time.GetUtcNow(), status == 0 ? null : reason));
         return status == 0 ? null : new Failure(reason, output, began, time.GetUtcNow());

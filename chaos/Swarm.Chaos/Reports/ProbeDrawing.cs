@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Api.Client;
 using Swarm.Chaos.Checkers;
 
 namespace Swarm.Chaos.Reports;
@@ -19,7 +20,7 @@ internal static class ProbeDrawing
 
     public static void Write(StringBuilder page, ProbeFigures probe, TimelineDrawing.Axis axis, double top)
     {
-        var text = $"{probe.Name}: {probe.Asked} questions, {probe.Failed} failed, p99 {probe.P99.TotalMilliseconds:0} ms";
+        var text = $"{probe.Name}: {Plural.Of(probe.Asked, "request")}, {probe.Failed} failed, p99 {probe.P99.TotalMilliseconds:0} ms";
         TimelineDrawing.Label(page, top + 10, HtmlReport.Text(text));
         foreach (var column in probe.Samples.Where(s => s.IsGood).GroupBy(s => axis.Column(s.Invoked, Column)))
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 using static Swarm.Chaos.Reports.TimelineDrawing;
 
@@ -21,7 +22,7 @@ internal static class StoreDrawing
                 .OfType<string>()
                 .CountBy(word => word)
                 .Select(count => $", {count.Value} {count.Key}");
-            Label(page, top + 12, HtmlReport.Text($"{workload.Key}: {workload.Count()} operations{string.Concat(anomalies)}"));
+            Label(page, top + 12, HtmlReport.Text($"{workload.Key}: {Plural.Of(workload.Count(), "operation")}{string.Concat(anomalies)}"));
             top += Title;
             foreach (var member in workload.GroupBy(operation => operation.Node).OrderBy(member => member.Key, StringComparer.Ordinal))
             {

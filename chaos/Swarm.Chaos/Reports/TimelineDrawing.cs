@@ -97,7 +97,7 @@ internal static class TimelineDrawing
                 "Operations are green if acknowledged, grey if refused and yellow if unknown. Tall red ones prove a violation."
             ),
             (report.TestRuns.Count > 0, "Each run of the tests is green if it passed, and red if it failed."),
-            (report.Probes.Count > 0, "A probe's line is green while it is answered: the higher, the slower. Red is an outage."),
+            (report.Probes.Count > 0, "A probe's line is green while requests succeed, and its height is the latency. Red is an outage."),
             (
                 report.Operations.Any(o => o.Workload is null),
                 "Each dot is a call to the cluster: acknowledged writes blue, reads grey, refused orange, unknown red. "

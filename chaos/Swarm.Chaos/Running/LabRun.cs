@@ -78,7 +78,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             await test.RunAsync(() => cycles.RunAsync(plan, cancellation), cancellation);
             await cycles.FinishAsync(cancellation);
             end = history.Now;
-            injector.Say("waiting for open requests, and judging the whole run");
+            injector.Say("waiting for pending requests, and checking the whole run");
             await clients.StopAsync();
             var invariants = await judge.FinishAsync(verdicts.IsUnrecovered ? TimeSpan.Zero : scenario.Converge, cancellation);
             await test.JudgeAsync(injector.Events, cancellation);

@@ -90,7 +90,7 @@ public sealed class FaultSearch(Func<Scenario, long, Task<RunReport>> run, Actio
             return once;
         }
 
-        say($"the finding needs luck, so its faults now happen {Chances} times in each run");
+        say($"the finding is intermittent, so its faults now happen {Chances} times in each run");
         var scenario = found.Scenario;
         var again = Enumerable
             .Range(0, Chances)

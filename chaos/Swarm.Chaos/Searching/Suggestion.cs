@@ -136,7 +136,7 @@ public static partial class Suggestion
             .ToList();
         var lines = questions.ConvertAll(question =>
             question.Text is null
-                ? $"# {question.Names}: no port and no health check is known, so nothing asks it"
+                ? $"# {question.Names}: no port and no health check is known, so it has no probe"
                 : $"- {{ {question.Text}{limits} }}"
         );
         if (questions.TrueForAll(question => question.Text is null) && parts.All(part => part.Client is null))

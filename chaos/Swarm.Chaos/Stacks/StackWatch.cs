@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Histories;
@@ -57,7 +58,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             ? []
             :
             [
-                $"{service.Name} has {running} of {wanted} tasks"
+                $"{service.Name} has {running} of {Plural.Of(wanted, "task")}"
                     + string.Concat(
                         own.Where(t => !t.IsRunning || t.IsUnhealthy)
                             .Take(1)

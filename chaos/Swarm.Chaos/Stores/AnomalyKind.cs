@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 
 namespace Swarm.Chaos.Stores;
@@ -24,7 +25,7 @@ internal sealed record AnomalyKind(IReadOnlyList<Operation> Operations, string W
         return new AnomalyKind(
             reads,
             "wrong answer",
-            $"{reads.Count} reads succeeded with a wrong answer",
+            $"{Plural.Of(reads.Count, "read")} succeeded with a wrong answer",
             "If that text is an error message, name it with 'refused'."
         );
     }

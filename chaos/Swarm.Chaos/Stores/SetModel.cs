@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Yaml;
@@ -83,9 +84,9 @@ internal sealed class SetModel(string name) : IStoreModel
         AnomalyKind[] pending =
         [
             new(set.Lost, "lost", $"{set.Lost.Count} of {set.Acknowledged.Count} acknowledged writes are lost"),
-            new(set.Partial, "missing on a member", $"{set.Partial.Count} acknowledged writes are missing on some members"),
+            new(set.Partial, "missing on a member", $"{Writes(set.Partial.Count, "acknowledged ")} missing on some members"),
         ];
-        var sizes = lists.Select(list => $"{list}: {list.Values!.Count} values");
+        var sizes = lists.Select(list => $"{list}: {Plural.Of(list.Values!.Count, "value")}");
         if (Judgement.Violated(property, [.. pending, .. lasting], sizes) is { } violated)
         {
             var missing = set.Lost.Count + set.Partial.Count;
@@ -104,8 +105,10 @@ internal sealed class SetModel(string name) : IStoreModel
         return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, Summary(set, absences)));
     }
 
+    private static string Writes(int count, string kind = "") => Plural.Of(count, $"{kind}write is", $"{kind}writes are");
+
     private static string Invisible(IReadOnlyList<Absence> absences) =>
-        $"{absences.DistinctBy(absence => absence.Add.Value).Count()} values were invisible for up to "
+        $"{Plural.Of(absences.DistinctBy(absence => absence.Add.Value).Count(), "value was", "values were")} invisible for up to "
         + $"{absences.Select(absence => absence.Length).DefaultIfEmpty().Max().TotalSeconds:0.00} s";
 
     private static string Summary(SetHistory set, IReadOnlyList<Absence> absences) =>
@@ -124,17 +127,17 @@ internal sealed class SetModel(string name) : IStoreModel
         var invented = set.Invented();
         return
         [
-            new(set.Appeared, "refused but stored", $"{set.Appeared.Count} refused writes are stored"),
+            new(set.Appeared, "refused but stored", $"{Writes(set.Appeared.Count, "refused ")} stored"),
             new(
                 AllowsDuplicates ? [] : set.Duplicated,
                 "duplicated",
-                $"{set.Duplicated.Count} writes are stored more than once",
+                $"{Writes(set.Duplicated.Count)} stored more than once",
                 "Each was sent once. Give repeated requests an idempotency key, or set 'duplicates: allow'."
             ),
             new(
                 [.. invented.Select(value => value.List)],
                 "invented",
-                $"{invented.Count} listed values had not been sent, such as {invented.FirstOrDefault().Value}"
+                $"{Plural.Of(invented.Count, "listed value")} had not been sent, such as {invented.FirstOrDefault().Value}"
             ),
             new(
                 [.. late.Select(absence => absence.Add)],

@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Networks;
@@ -35,7 +36,8 @@ internal static class CheckCommand
             return count == 0
                 ? 0
                 : throw new CommandException(
-                    $"{count} differences on {results.Count(result => result.Differences.Count > 0)} of {results.Count} nodes"
+                    $"{Plural.Of(count, "difference")} on {results.Count(result => result.Differences.Count > 0)} "
+                        + $"of {Plural.Of(results.Count, "node")}"
                 );
         });
 }

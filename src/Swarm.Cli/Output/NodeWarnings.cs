@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 
 namespace Swarm.Cli.Output;
@@ -27,7 +28,7 @@ internal static class NodeWarnings
 
         if (lines.Count > MaxLines)
         {
-            session.Warn($"there are {lines.Count - MaxLines} more conditions; swarm doctor shows all");
+            session.Warn($"{Plural.Of(lines.Count - MaxLines, "more condition")}; swarm doctor shows all");
         }
     }
 }

@@ -27,6 +27,9 @@ internal sealed class Cli(TextWriter output, TextWriter error, TimeProvider time
     /// <summary>Recognizes further exceptions whose message is meant for the user, such as those of labs.</summary>
     public Predicate<Exception> IsExpected { get; init; } = _ => false;
 
+    /// <summary>Returns a sentence of advice for an address at which no daemon answers, or <c>null</c>.</summary>
+    public Func<string, string?> AdviseUnreachable { get; init; } = static _ => null;
+
     /// <summary>Repeatable because the daemon listens on several addresses. Clients use the last one.</summary>
     public Option<string[]> Host { get; } =
         new("--host", "-H")
@@ -82,8 +85,12 @@ internal sealed class Cli(TextWriter output, TextWriter error, TimeProvider time
                     await Error.WriteLineAsync(e.Message);
                     return e.Status;
                 }
-                catch (Exception e)
-                    when (e is EngineUnreachableException or FormatException or EngineException or ComposeException || IsExpected(e))
+                catch (EngineUnreachableException e)
+                {
+                    await Error.WriteLineAsync(Swarm.Cli.Sessions.Failures.Explain(e, AdviseUnreachable) ?? e.Message);
+                    return Failure;
+                }
+                catch (Exception e) when (e is FormatException or EngineException or ComposeException || IsExpected(e))
                 {
                     await Error.WriteLineAsync(e.Message);
                     return e is FormatException or EngineException ? UsageError : Failure;

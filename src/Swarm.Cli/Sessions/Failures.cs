@@ -66,6 +66,15 @@ internal static class Failures
 
     private static string Unreachable(EngineUnreachableException error, Session session)
     {
+        var usual = session.IsDocker
+            ? $"Cannot connect to the Docker daemon at {error.Endpoint}. Is the docker daemon running?"
+            : error.Message;
+        return Explain(error, session.AdviseUnreachable) ?? usual;
+    }
+
+    /// <summary>Returns why no daemon answers, or what to do about it. Returns `null` if neither is known.</summary>
+    public static string? Explain(EngineUnreachableException error, Func<string, string?> advise)
+    {
         for (var cause = error.InnerException; cause is not null; cause = cause.InnerException)
         {
             if (cause is SocketException { SocketErrorCode: SocketError.AccessDenied })
@@ -80,13 +89,6 @@ internal static class Failures
             }
         }
 
-        if (session.AdviseUnreachable(error.Endpoint.ToString()) is { } advice)
-        {
-            return $"{error.Message} {advice}";
-        }
-
-        return session.IsDocker
-            ? $"Cannot connect to the Docker daemon at {error.Endpoint}. Is the docker daemon running?"
-            : $"Cannot connect to the Swarm daemon at {error.Endpoint}. Is 'swarm daemon' running there?";
+        return advise(error.Endpoint.Text) is { } advice ? $"Cannot connect to the Swarm daemon at {error.Endpoint}. {advice}" : null;
     }
 }

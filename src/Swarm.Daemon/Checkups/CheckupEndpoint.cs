@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api;
 using Swarm.Api.Http;
+using Swarm.Lab.Nodes;
 using Swarm.Manager.Checkups;
 using Swarm.Rpc.Work;
 
@@ -32,15 +33,20 @@ internal static class CheckupEndpoint
             nodes = [new(Environment.MachineName, [.. response.Findings, Finding.Ok("version", response.Version), Membership(state)])];
         }
 
+        if (NodeEnvironment.Current is not null)
+        {
+            nodes = [.. nodes.Select(LabAdvice.For)];
+        }
+
         await context.WriteJsonAsync(nodes, CheckupJson.Default.IReadOnlyListNodeFindings);
     }
 
     private static Finding Membership(NodeSwarmState state) =>
         state.LocalState switch
         {
-            LocalNodeState.Inactive => Finding.Ok("cluster", "in none"),
+            LocalNodeState.Inactive => Finding.Ok("cluster", "this node is not in a cluster"),
             LocalNodeState.Active when state.Error.Length > 0 => Finding.Failure("cluster", state.Error, "run swarm doctor on a manager"),
-            LocalNodeState.Active => Finding.Ok("cluster", "a member; a manager checks all nodes"),
+            LocalNodeState.Active => Finding.Ok("cluster", "this node is a member; run swarm doctor on a manager to check all nodes"),
             LocalNodeState.Locked => Finding.Failure("cluster", "this manager is locked", "swarm unlock"),
             _ => Finding.Failure("cluster", $"not connected {state.Error}".TrimEnd(), "read the daemon's log: journalctl -u swarm"),
         };

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Swarm.Lab.Nodes;
 using Swarm.Linux;
 
 namespace Swarm.Checkups;
@@ -30,6 +31,8 @@ internal sealed partial record Machine
     public Version? NftVersion { get; init; }
 
     public required bool IsClockSynchronized { get; init; }
+
+    public bool IsLabNode { get; init; }
     public required Disk Disk { get; init; }
 
     /// <summary>Ports, such as 80/tcp, on which other processes listen.</summary>
@@ -63,6 +66,7 @@ internal sealed partial record Machine
                 : [],
             Missing = [.. new[] { runtime, "nft", "/dev/net/tun" }.Where(name => Find(name) is null)],
             IsClockSynchronized = adjtimex(new ulong[StructWords]) != TimeError,
+            IsLabNode = NodeEnvironment.Current is not null,
             Disk = DiskOf(dataRoot),
             TakenPorts = OthersPorts(),
             ClosedLinks = ReadClosedLinks(),

@@ -46,9 +46,7 @@ internal static class MachineChecks
             .. Libraries(machine.ReplacedLibraries),
             Space(machine.Disk),
             .. machine.ClosedLinks.Select(ClosedLink),
-            machine.IsClockSynchronized
-                ? Finding.Ok("time service", "keeps the clock")
-                : Finding.Warning("time service", "nothing keeps the clock", "install systemd-timesyncd or chrony"),
+            TimeService(machine),
             .. OrOk(Ports(machine.TakenPorts), "ports", "no other program listens on 80, 443 or 2377"),
             .. OrOk(
                 FirewallChecks.Of(machine.Firewall, ports, bridge, nodes),
@@ -87,6 +85,19 @@ internal static class MachineChecks
         return absent.Count > 0
             ? Finding.Failure("kernel", $"Linux {machine.Kernel} lacks {string.Join(", ", absent)}", AdviceFor(machine.Kernel))
             : Finding.Ok("kernel", $"Linux {machine.Kernel}{(machine.Modules is null ? ", which has no list of its modules" : "")}");
+    }
+
+    private static Finding TimeService(Machine machine)
+    {
+        const string topic = "time service";
+        if (machine.IsLabNode)
+        {
+            return Finding.Ok(topic, "not needed: the nodes of a lab share this machine's clock");
+        }
+
+        return machine.IsClockSynchronized
+            ? Finding.Ok(topic, "the clock is synchronized")
+            : Finding.Warning(topic, "the clock is not synchronized", "install systemd-timesyncd or chrony");
     }
 
     private static Finding ControlGroups(Machine machine)

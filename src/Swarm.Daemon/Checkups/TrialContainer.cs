@@ -125,13 +125,13 @@ internal sealed class TrialContainer(ContainerEngine engine, IContainerNetwork n
             server.Listen();
             await client.ConnectAsync(new IPEndPoint(gateway, published.HostPort), limit.Token);
             using var accepted = await server.AcceptAsync(limit.Token);
-            return Finding.Ok(topic, "leads from this machine to a trial container");
+            return Finding.Ok(topic, "a trial container is reachable from this machine");
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && timeout.IsCancellationRequested))
         {
             return Finding.Failure(
                 topic,
-                $"does not lead from this machine to a trial container: {(e is SocketException ? e.Message : "no answer")}",
+                $"a trial container is not reachable from this machine: {(e is SocketException ? e.Message : "no answer")}",
                 "let the firewall accept packets between this machine and its containers; nft list ruleset shows it"
             );
         }

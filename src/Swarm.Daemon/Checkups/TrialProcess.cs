@@ -61,10 +61,10 @@ internal sealed class TrialProcess(string folder, CgroupLayout cgroups)
         ];
         var absent = wanted.Where(limit => Read(limit.Controller, limit.File) != limit.Value).Select(limit => limit.Controller).ToList();
         return absent.Count == 0
-            ? Finding.Ok(topic, "of memory, CPU and processes hold for a trial container")
+            ? Finding.Ok(topic, "memory, CPU and process limits are enforced in a trial container")
             : Finding.Failure(
                 topic,
-                $"do not hold for a trial container: {string.Join(", ", absent)}",
+                $"not enforced in a trial container: {string.Join(", ", absent)}",
                 "enable these cgroup controllers, and let the runtime manage cgroups"
             );
     }

@@ -25,7 +25,7 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
     /// <exception cref="LabException">A lab of this name exists.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        Print($"creating a lab with {options.Managers} managers and {options.Workers} workers");
+        Print($"creating a lab with {Plural.Of(options.Managers, "manager")} and {Plural.Of(options.Workers, "worker")}");
         var lab = await Lab.UpAsync(host, options, line => Print("  " + line), cancellation);
         try
         {
@@ -39,7 +39,9 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
         }
         catch (Exception)
         {
-            Print($"\nThe demo failed. The lab stays up for inspection: ./swarm lab --lab {lab.Name} logs m1, ./swarm lab down {lab.Name}");
+            var swarm = ProgramName();
+            Print("\nThe demo failed, and the lab stays up for inspection:");
+            Print($"  {swarm} lab --lab {lab.Name} logs m1\n  {swarm} lab down {lab.Name}");
             throw;
         }
     }
@@ -161,20 +163,28 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
     private void PrintNextSteps(Lab lab, string killed, string alive)
     {
         var name = lab.Name == DefaultName || Lab.Names(host).Count == 1 ? "" : $" --lab {lab.Name}";
+        var swarm = ProgramName();
         Print(
             $"""
 
             The lab stays up. Next, try:
-              ./swarm lab{name} status
-              ./swarm lab{name} restart {killed}
-              ./swarm lab{name} partition {alive}      then: ./swarm lab{name} heal
-              eval "$(./swarm lab{name} use {alive})"       points the docker client at {alive}:
-              docker node ls
-              docker service ps {ServiceName}
-              docker service scale {ServiceName}=20
-              ./swarm lab down {lab.Name}
+              {swarm} lab{name} status
+              {swarm} lab{name} restart {killed}
+              {swarm} lab{name} partition {alive}      then: {swarm} lab{name} heal
+              eval "$({swarm} lab{name} use {alive})"       points swarm and docker at {alive}:
+              {swarm} node ls
+              {swarm} service ps {ServiceName}
+              {swarm} service scale {ServiceName}=20
+              {swarm} lab down {lab.Name}
             """
         );
+    }
+
+    /// <summary>Returns what the user types: the installed command, or else the script of a clone.</summary>
+    private static string ProgramName()
+    {
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+        return !File.Exists("swarm") && folders.Any(folder => File.Exists(Path.Combine(folder, "swarm"))) ? "swarm" : "./swarm";
     }
 
     private string Elapsed(long start) => $"{host.Time.GetElapsedTime(start).TotalSeconds:0.00} s";

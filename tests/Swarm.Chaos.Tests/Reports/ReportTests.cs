@@ -165,7 +165,7 @@ public sealed class ReportTests
             }
         );
         Assert.Contains("1.10 s: refused", page, StringComparison.Ordinal);
-        Assert.Contains("tcp db:1: 3 questions, 1 failed", page, StringComparison.Ordinal);
+        Assert.Contains("tcp db:1: 3 requests, 1 failed", page, StringComparison.Ordinal);
         Assert.Contains("<title>no leader</title>", page, StringComparison.Ordinal);
         Assert.DoesNotContain("Client calls", HtmlReport.Write(Report with { Operations = [] }), StringComparison.Ordinal);
     }

@@ -48,7 +48,7 @@ internal sealed class ContentBackup(Cli cli, BackupLocation location, string pas
         }
 
         await cli.Out.WriteLineAsync(
-            $"Images and sent files have {files.Count} blobs, of which {sizes.Count} were stored now ({HumanSize.Format(sizes.Sum())})"
+            $"Images and sent files: {Plural.Of(files.Count, "blob")}, {sizes.Count} new ({HumanSize.Format(sizes.Sum())})"
         );
         return files;
     }
@@ -82,7 +82,9 @@ internal sealed class ContentBackup(Cli cli, BackupLocation location, string pas
             await AddManifestsAsync(client, listed.Manifests.Where(manifest => whole.IsSupersetOf(manifest.Blobs)), cancellation);
         }
 
-        await cli.Out.WriteLineAsync($"{(client is null ? "Verified" : "Restored")} {whole.Count} blobs of images and sent files");
+        await cli.Out.WriteLineAsync(
+            $"{(client is null ? "Verified" : "Restored")} {Plural.Of(whole.Count, "blob")} of images and sent files"
+        );
         return files.Count - whole.Count;
     }
 

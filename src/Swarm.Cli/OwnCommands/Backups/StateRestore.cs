@@ -44,7 +44,7 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
 
         if (lost > 0)
         {
-            throw new CommandException($"the set lacks {lost} blobs of images or sent files");
+            throw new CommandException($"the backup lacks {Plural.Of(lost, "blob")} of images or sent files");
         }
     }
 
@@ -118,8 +118,9 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
 
         var result = await client.RestoreStateAsync(state, isDryRun, withContent, cancellation);
         await cli.Out.WriteLineAsync(
-            $"{(isDryRun ? "Would restore" : "Restored")} the settings, services: {result.Services}, networks: {result.Networks}, "
-                + $"secrets: {result.Secrets}, configs: {result.Configs}"
+            $"{(isDryRun ? "Would restore" : "Restored")} the cluster's settings, {Plural.Of(result.Services, "service")}, "
+                + $"{Plural.Of(result.Networks, "network")}, {Plural.Of(result.Secrets, "secret")} "
+                + $"and {Plural.Of(result.Configs, "config")}"
         );
         await WarnAsync(result.Warnings);
     }

@@ -77,7 +77,7 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
             if (other.Users.Intersect(users).FirstOrDefault() is { } user)
             {
                 await warnings.WriteLineAsync(
-                    $"WARNING: {user} also has volume {other.Name}: name both in one command, so that they are of one moment"
+                    $"WARNING: {user} also has volume {other.Name}: name both in one command, so that their backups are consistent"
                 );
             }
         }

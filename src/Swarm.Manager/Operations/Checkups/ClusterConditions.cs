@@ -67,7 +67,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         var name = use.Network.Annotations.Name;
         return use.Demand > use.Capacity
             ? Condition.Failure("addresses", name, $"network {use.Name} has no address left, and tasks or services wait for one", remedy)
-            : Condition.Warning("addresses", name, $"network {use.Name} has given out {CrowdedPercent}% or more of its addresses", remedy);
+            : Condition.Warning("addresses", name, $"network {use.Name} has allocated {CrowdedPercent}% or more of its addresses", remedy);
     }
 
     private static IEnumerable<Condition> Overlaps(StoreView view)

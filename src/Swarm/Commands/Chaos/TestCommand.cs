@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Api.Client;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Reports;
@@ -83,7 +84,7 @@ internal sealed class TestCommand(Cli cli)
         var converge = Duration(parsed, _converge) ?? scenario.Converge;
         scenario = scenario with
         {
-            Story = $"{tests.Command} must pass while {scenario.Stack!.File} goes through {scenario.Faults.Count} faults.",
+            Story = $"{tests.Command} must pass while {scenario.Stack!.File} goes through {Plural.Of(scenario.Faults.Count, "fault")}.",
             Seed = parsed.GetValue(_seed) ?? scenario.Seed,
             Converge = converge,
             FailsFast = false,

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Checkups;
+using Swarm.Commands.Labs;
 using Swarm.Commands.Text;
 using Swarm.Manager.Checkups;
 using Swarm.Rpc.Work;
@@ -86,8 +87,8 @@ internal static class DoctorCommand
         }
 
         output.WriteLine(
-            $"{Counted(nodes.Count, "node")} checked: {Count(nodes, FindingLevel.Ok)} passed, "
-                + $"{Counted(Count(nodes, FindingLevel.Warning), "warning")}, {Counted(Count(nodes, FindingLevel.Failure), "failure")}"
+            $"{Plural.Of(nodes.Count, "node")} checked: {Count(nodes, FindingLevel.Ok)} passed, "
+                + $"{Plural.Of(Count(nodes, FindingLevel.Warning), "warning")}, {Plural.Of(Count(nodes, FindingLevel.Failure), "failure")}"
         );
     }
 
@@ -99,11 +100,14 @@ internal static class DoctorCommand
         var advice = Environment.IsPrivilegedProcess
             ? "systemctl start swarm; if it fails, journalctl -u swarm says why"
             : "run this as root or as a member of the group swarm";
+        if (MissingDaemon.UseRunning(MissingDaemon.Hosts()) is { } lab)
+        {
+            advice += $". {lab}";
+        }
+
         return new(Environment.MachineName, [.. response.Findings, Finding.Failure("daemon", $"no answer at {defaults.Socket}", advice)]);
     }
 
     private static int Count(IReadOnlyList<NodeFindings> nodes, FindingLevel level) =>
         nodes.Sum(node => node.Findings.Count(finding => finding.Level == level));
-
-    private static string Counted(int count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 }
