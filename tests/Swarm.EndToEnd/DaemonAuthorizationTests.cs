@@ -94,6 +94,15 @@ public sealed class DaemonAuthorizationTests : IAsyncLifetime
             (await daemon.DockerAsync("run", "--rm", "box", "echo", "forbidden")).Error,
             StringComparison.Ordinal
         );
+        foreach (var (framing, padding) in new[] { ("Transfer-Encoding: chunked", 0), ("Expect:", 2 << 20) })
+        {
+            var file = Path.Combine(_environment.Folder, "body.json");
+            await File.WriteAllTextAsync(file, """{"Name":"forbidden"}""" + new string(' ', padding));
+            string[] send = ["-s", "--unix-socket", $"{daemon.Folder}/d.sock", "-H", framing, "-H", "Content-Type: application/json"];
+            var answer = await Shell.RunAsync("curl", [.. send, "--data-binary", $"@{file}", "http://engine/volumes/create"]);
+            Assert.Contains("not that word", answer.Output, StringComparison.Ordinal);
+        }
+
         Assert.Equal("fine", await daemon.DockerOkAsync("run", "--rm", "box", "echo", "fine"));
 
         _respond = (phase, request) =>

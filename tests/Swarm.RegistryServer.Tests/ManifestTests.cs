@@ -50,6 +50,28 @@ public sealed class ManifestTests
         Assert.Equal("MANIFEST_INVALID", await response.ErrorCodeAsync());
     }
 
+    [Theory]
+    [InlineData(500, 1, HttpStatusCode.Created)]
+    [InlineData(501, 1, HttpStatusCode.BadRequest)]
+    [InlineData(1, 100_000, HttpStatusCode.BadRequest)]
+    public async Task Push_has_the_limits_of_a_pull(int layers, int annotations, HttpStatusCode status)
+    {
+        await using var managers = await Managers.StartAsync();
+        using var client = managers.Client();
+        var parts = new List<string>();
+        foreach (var blob in Enumerable.Range(0, layers + 1).Select(number => Bytes($"blob {number}")))
+        {
+            await client.PushBlobAsync("open/app", blob);
+            parts.Add($$"""{"digest":"{{DigestOf(blob)}}","size":{{blob.Length}}}""");
+        }
+
+        var notes = string.Join(',', Enumerable.Range(0, annotations).Select(number => $"\"{number}\":\"\""));
+        var manifest =
+            $$"""{"schemaVersion":2,"annotations":{ {{notes}} },"config":{{parts[0]}},"layers":[{{string.Join(',', parts[1..])}}]}""";
+        using var response = await client.PutManifestAsync("open/app", "v1", Bytes(manifest));
+        Assert.Equal(status, response.StatusCode);
+    }
+
     [Fact]
     public async Task Tags_are_listed_in_pages()
     {

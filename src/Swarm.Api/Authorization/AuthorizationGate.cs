@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Swarm.Api.Http;
 using Swarm.Engine;
 
 namespace Swarm.Api.Authorization;
@@ -11,9 +12,6 @@ namespace Swarm.Api.Authorization;
 /// </summary>
 internal sealed class AuthorizationGate(IReadOnlyList<AuthorizationPlugin> plugins)
 {
-    /// <summary>Plugins do not see larger request bodies, as in Docker.</summary>
-    private const int MaxBody = 1 << 20;
-
     private static readonly string[] SecretHeaders = ["X-Registry-Auth", "X-Registry-Config", "Authorization"];
 
     internal async Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -95,13 +93,11 @@ internal sealed class AuthorizationGate(IReadOnlyList<AuthorizationPlugin> plugi
     {
         var request = context.Request;
         byte[]? body = null;
-        if (
-            request.ContentLength is > 0 and <= MaxBody
-            && request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase) == true
-        )
+
+        // A plugin must see every body that a handler can read as JSON, whatever its size and its framing are.
+        if (JsonBody.HasBody(request) && request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase) == true)
         {
-            body = new byte[request.ContentLength.Value];
-            await request.Body.ReadExactlyAsync(body, context.RequestAborted);
+            body = (await JsonBody.ReadAllAsync(context)).ToArray();
             request.Body = new MemoryStream(body);
         }
 

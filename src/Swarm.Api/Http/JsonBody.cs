@@ -50,7 +50,7 @@ public static class JsonBody
         }
     }
 
-    private static bool HasBody(HttpRequest request) => request.ContentLength > 0 || request.Headers.TransferEncoding.Count > 0;
+    internal static bool HasBody(HttpRequest request) => request.ContentLength > 0 || request.Headers.TransferEncoding.Count > 0;
 
     private static void CheckContentType(HttpRequest request)
     {
@@ -74,7 +74,7 @@ public static class JsonBody
         }
     }
 
-    private static async Task<ReadOnlyMemory<byte>> ReadAllAsync(HttpContext context)
+    internal static async Task<ReadOnlyMemory<byte>> ReadAllAsync(HttpContext context)
     {
         if (context.Request.ContentLength > MaxLength)
         {

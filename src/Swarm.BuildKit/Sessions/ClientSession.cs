@@ -14,6 +14,9 @@ namespace Swarm.BuildKit.Sessions;
 /// <param name="channel">The connection to the client, or <c>null</c> if it has no session.</param>
 internal sealed class ClientSession(GrpcChannel? channel)
 {
+    /// <summary>Clients check only the length of a file, which a pipe does not have.</summary>
+    private const int MaxSecret = 500 << 10;
+
     /// <summary>The session of a client that has not opened one.</summary>
     public static readonly ClientSession None = new(null);
 
@@ -71,14 +74,20 @@ internal sealed class ClientSession(GrpcChannel? channel)
     }
 
     /// <summary>Returns a secret, or <c>null</c> if the client does not have it.</summary>
-    public async Task<byte[]?> SecretAsync(string id, CancellationToken cancellation) =>
-        (
-            await AskAsync(client =>
-                new Secrets.SecretsClient(client)
-                    .GetSecretAsync(new GetSecretRequest { Id = id }, cancellationToken: cancellation)
-                    .ResponseAsync
-            )
-        )?.Data.ToByteArray();
+    public async Task<byte[]?> SecretAsync(string id, CancellationToken cancellation)
+    {
+        var answer = await AskAsync(client =>
+            new Secrets.SecretsClient(client)
+                .GetSecretAsync(new GetSecretRequest { Id = id }, cancellationToken: cancellation)
+                .ResponseAsync
+        );
+        if (answer?.Data.Length > MaxSecret)
+        {
+            throw EngineException.BadRequest($"secret {id} too big: the maximum is 500KB");
+        }
+
+        return answer?.Data.ToByteArray();
+    }
 
     /// <summary>Sends a file to the client.</summary>
     /// <param name="write">Writes the file. It may block.</param>

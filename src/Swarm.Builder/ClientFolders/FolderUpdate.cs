@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
+using Swarm.Engine.Layers;
 using static Swarm.Engine.Archives.DirectoryCalls;
 using static Swarm.Engine.Archives.FileCalls;
 
@@ -22,6 +23,7 @@ internal sealed class FolderUpdate : IDisposable
     private readonly Dictionary<string, int> _positions;
     private readonly (uint Uid, uint Gid) _owner;
     private readonly SafeFileHandle _root;
+    private readonly DiskReserve _reserve;
 
     /// <summary>The regular files that the directory has, by position.</summary>
     private readonly IndexedFile?[] _present;
@@ -37,6 +39,7 @@ internal sealed class FolderUpdate : IDisposable
         _present = new IndexedFile?[listed.Count];
         Directory.CreateDirectory(folder);
         _root = OpenRoot(folder);
+        _reserve = new DiskReserve(folder, DiskSpace.Of, "the build context");
     }
 
     /// <summary>Returns the files of an earlier index that the client has not changed.</summary>
@@ -85,6 +88,7 @@ internal sealed class FolderUpdate : IDisposable
                 throw EngineException.BadRequest($"the context exceeds {TarLimits.Default.TotalBytes} bytes");
             }
 
+            _reserve.Take(content.Length);
             FileCalls.Write(file.Handle, content, file.Name);
             file.Hash.AppendData(content);
             return;

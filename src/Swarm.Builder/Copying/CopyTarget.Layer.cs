@@ -32,6 +32,7 @@ internal sealed partial class CopyTarget
             KeepRoot = true,
             Ids = ids,
             Replacing = RejectTypeChange,
+            Writing = _reserve.Take,
         };
         ArchiveTransfer.Run(Write, archive => ArchiveExtractor.Extract(archive, _root, [], options), cancellation);
         return true;

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
 using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Engine.Layers;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.UserNamespaces;
 using static Swarm.Engine.Archives.DirectoryCalls;
@@ -25,6 +26,7 @@ internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? ow
     private const int MaxLinks = 40;
 
     private readonly SafeFileHandle _root = OpenRoot(merged);
+    private readonly DiskReserve _reserve = new(merged, DiskSpace.Of, "the copy");
 
     /// <summary>Rejects copying a directory onto a link to a directory, like BuildKit. Otherwise the link is followed.</summary>
     public bool RejectLinks { get; init; }
@@ -116,6 +118,7 @@ internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? ow
                         Ids = ids,
                         FollowDirectoryLinks = !RejectLinks,
                         Replacing = RejectTypeChange,
+                        Writing = _reserve.Take,
                     }
                 ),
             cancellation
@@ -153,6 +156,7 @@ internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? ow
                     KeepRoot = true,
                     Ids = ids,
                     FollowDirectoryLinks = true,
+                    Writing = _reserve.Take,
                 }
             );
         }
@@ -174,6 +178,7 @@ internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? ow
         var chunk = new byte[256 * 1024];
         for (int read; (read = Read(file, chunk, name)) > 0; )
         {
+            _reserve.Take(read);
             Write(target, chunk.AsSpan(0, read), name);
         }
 

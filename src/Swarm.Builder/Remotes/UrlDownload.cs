@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Engine.Layers;
 using Swarm.Registry;
 
 namespace Swarm.Engine.Build.Remotes;
@@ -57,9 +58,10 @@ internal static class UrlDownload
         }
     }
 
-    private static async Task CopyAsync(Stream from, Stream to, string url, CancellationToken cancellation)
+    private static async Task CopyAsync(Stream from, FileStream to, string url, CancellationToken cancellation)
     {
         var buffer = new byte[128 * 1024];
+        var reserve = new DiskReserve(Path.GetDirectoryName(to.Name)!, DiskSpace.Of, "the download");
         long total = 0;
         for (int read; (read = await from.ReadAsync(buffer, cancellation)) > 0; )
         {
@@ -69,6 +71,7 @@ internal static class UrlDownload
                 throw EngineException.BadRequest($"{url} exceeds {MaxSize} bytes");
             }
 
+            reserve.Take(read);
             await to.WriteAsync(buffer.AsMemory(0, read), cancellation);
         }
     }

@@ -61,7 +61,7 @@ internal sealed partial class DockerfileReader
     /// <exception cref="EngineException">400: the text is too long.</exception>
     public static string[] LinesOf(string text)
     {
-        if (text.Length > MaxSize || text.AsSpan().Count('\n') > MaxLines)
+        if (Encoding.UTF8.GetByteCount(text) > MaxSize || text.AsSpan().Count('\n') > MaxLines)
         {
             throw EngineException.BadRequest($"dockerfile parse error: the file exceeds the limit of {MaxSize} bytes or {MaxLines} lines");
         }

@@ -29,7 +29,7 @@ public sealed class IgnoreList
     /// <exception cref="EngineException">400: a pattern is malformed, or there are too many.</exception>
     public static IgnoreList Parse(string text)
     {
-        if (text.Length > MaxSize)
+        if (Encoding.UTF8.GetByteCount(text) > MaxSize)
         {
             throw EngineException.BadRequest($"the patterns of excluded files are longer than the limit of {MaxSize} characters");
         }

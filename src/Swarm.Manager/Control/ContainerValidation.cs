@@ -7,6 +7,9 @@ namespace Swarm.Manager.Control;
 
 internal static class ContainerValidation
 {
+    /// <summary>A volume is a directory of that name (NAME_MAX).</summary>
+    private const int MaxVolumeName = 255;
+
     private static readonly TimeSpan MinHealthDuration = TimeSpan.FromMilliseconds(1);
 
     internal static void Check(ContainerSpec container)
@@ -74,6 +77,8 @@ internal static class ContainerValidation
                     $"invalid bind mount source, must be an absolute path: {mount.Source}",
                 { Type: MountType.Volume } when mount.Source.StartsWith('/') =>
                     $"invalid volume mount source, must not be an absolute path: {mount.Source}",
+                { Type: MountType.Volume, Source.Length: > MaxVolumeName } when !mount.Source.Contains("{{", StringComparison.Ordinal) =>
+                    $"invalid volume mount source, must have at most {MaxVolumeName} characters: {mount.Source}",
                 { Type: MountType.Tmpfs, Source.Length: > 0 } => "invalid tmpfs source, source must be empty",
                 _ => null,
             };

@@ -10,9 +10,12 @@ internal static partial class ImageReference
     /// <summary>Maximum length of the repository name in characters, including the domain.</summary>
     private const int MaxNameLength = 255;
 
+    private const int MaxLength = 4096;
+
     /// <summary>Capturing the name takes several times as long as matching, so it is skipped for a short reference.</summary>
     internal static bool IsValid(string reference) =>
-        Grammar().IsMatch(reference)
+        reference.Length <= MaxLength
+        && Grammar().IsMatch(reference)
         && !Digest().IsMatch(reference)
         && (reference.Length <= MaxNameLength || Grammar().Match(reference).Groups["name"].Length <= MaxNameLength);
 

@@ -9,6 +9,9 @@ internal static class RemovedServices
 {
     internal static readonly int MaxCount = Thresholds.Current.RemovedServices;
 
+    /// <summary>The cluster's record must fit into one transaction together with the service that is removed.</summary>
+    private const int MaxBytes = 512 << 10;
+
     private static readonly string[] Labels = [StackName.Label, ProjectLabels.Kinds, ProjectLabels.Node, VolumeLabel.Name];
 
     /// <summary>Returns a transaction that records the removal of a service, if a later deployment needs to know of it.</summary>
@@ -29,6 +32,10 @@ internal static class RemovedServices
         if (!removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node))
         {
             all = [.. all.Append(removed).TakeLast(MaxCount)];
+            while (all.Sum(one => Codec.Serialize(one).Length) > MaxBytes)
+            {
+                all = all.RemoveAt(0);
+            }
         }
 
         return all.SequenceEqual(cluster.RemovedServices) ? transaction : transaction.Update(cluster with { RemovedServices = all });

@@ -17,6 +17,9 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
     /// <summary>Maximum size of an encoded spec in bytes, the message limit of SwarmKit's gRPC server.</summary>
     internal const int MaxSpecLength = 4 << 20;
 
+    /// <summary>A task has a copy of the spec, and must fit into one transaction of the store together with its status.</summary>
+    private const int MaxStoredLength = 1500 << 10;
+
     /// <summary>Twice the tasks with which a manager is measured. Each one is a record, whether it fits a node or not.</summary>
     internal const ulong MaxReplicas = 200_000;
 
@@ -50,7 +53,7 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
     [GeneratedRegex(@"^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*\z", RegexOptions.NonBacktracking)]
     private static partial Regex Name();
 
-    private static void CheckSize(ServiceSpec spec)
+    internal static void CheckSize(ServiceSpec spec)
     {
         var length = Codec.Serialize(spec).Length;
         if (length > MaxSpecLength)
@@ -58,6 +61,15 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
             throw new ControlException(
                 413,
                 $"rpc error: code = ResourceExhausted desc = grpc: received message larger than max ({length} vs. {MaxSpecLength})"
+            );
+        }
+
+        if (length > MaxStoredLength)
+        {
+            throw new ControlException(
+                413,
+                $"the service's specification has {length >> 10} KiB, and the limit is {MaxStoredLength >> 10} KiB: "
+                    + "put large values into configs"
             );
         }
     }

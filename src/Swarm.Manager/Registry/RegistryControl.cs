@@ -10,6 +10,9 @@ namespace Swarm.Manager.Registry;
 /// <summary>Implements the requests of an administrator that change the registry's settings and accounts.</summary>
 public sealed partial class RegistryControl(IObjectStore store, TimeProvider time)
 {
+    /// <summary>The users are a part of the cluster's record, which must fit into one transaction.</summary>
+    private const int MaxBytes = 512 << 10;
+
     private const int MaxReplicas = 7,
         MaxNames = 32,
         MaxUsers = 1000,
@@ -129,7 +132,12 @@ public sealed partial class RegistryControl(IObjectStore store, TimeProvider tim
     {
         var others = registry.Users.RemoveAll(one => one.Name == user.Name);
         Check(others.Length < MaxUsers, $"the registry already has {MaxUsers} users");
-        return registry with { Users = [.. others.Add(user).OrderBy(one => one.Name, StringComparer.Ordinal)] };
+        var changed = registry with { Users = [.. others.Add(user).OrderBy(one => one.Name, StringComparer.Ordinal)] };
+        Check(
+            Codec.Serialize(changed).Length <= Math.Max(MaxBytes, Codec.Serialize(registry).Length),
+            $"the registry's users and grants would exceed {MaxBytes >> 10} KiB: grant prefixes, such as team/*"
+        );
+        return changed;
     }
 
     private static RegistryUser Find(ClusterRegistry registry, string name) =>

@@ -18,6 +18,24 @@ internal static partial class ManifestReader
     private const int MaxLayers = 500,
         MaxManifests = 250;
 
+    /// <summary>A node pulls no manifest with more.</summary>
+    private const int MaxValues = 100_000;
+
+    /// <summary>Also refuses what no node could pull. <see cref="Read"/> accepts that, because a backup may have it.</summary>
+    internal static ReadManifest ReadPushed(string repository, byte[] content, string mediaType)
+    {
+        try
+        {
+            JsonLimit.Check(content, MaxValues);
+        }
+        catch (JsonException e)
+        {
+            throw RegistryError.ManifestInvalid(e.Message);
+        }
+
+        return Read(repository, content, mediaType);
+    }
+
     /// <param name="mediaType">The request's Content-Type.</param>
     /// <exception cref="RegistryError">400: the manifest is malformed or not supported.</exception>
     internal static ReadManifest Read(string repository, byte[] content, string mediaType)
@@ -49,10 +67,14 @@ internal static partial class ManifestReader
         var layers = document.Layers ?? [];
         var parts = document.Manifests ?? [document.Config, .. layers.Where(one => one?.Urls is not { Count: > 0 })];
         var references = parts.Select(DigestOf).Distinct(StringComparer.Ordinal).ToImmutableArray();
-        var limit = document.Manifests is null ? MaxLayers : MaxManifests;
-        if (Math.Max(references.Length, layers.Count) > limit)
+        if (layers.Count > MaxLayers)
         {
-            throw RegistryError.ManifestInvalid($"it has more than {limit} references");
+            throw RegistryError.ManifestInvalid($"it has more than {MaxLayers} layers");
+        }
+
+        if (document.Manifests is not null && references.Length > MaxManifests)
+        {
+            throw RegistryError.ManifestInvalid($"it has more than {MaxManifests} references");
         }
 
         var digest = Digest.Of(content).ToString();

@@ -71,7 +71,7 @@ internal sealed class ManifestEndpoints(
         gate.Authorize(context, path.Repository, RegistryAccess.Push);
         var content = await ReadBodyAsync(context);
         var mediaType = context.Request.ContentType?.Split(';')[0].Trim() ?? "";
-        var (manifest, images, parts) = ManifestReader.Read(path.Repository, content, mediaType);
+        var (manifest, images, parts) = ManifestReader.ReadPushed(path.Repository, content, mediaType);
         var tag = RegistryCatalog.IsDigest(path.Reference) ? null : path.Reference;
         if (tag is null && manifest.Digest != path.Reference)
         {

@@ -110,6 +110,17 @@ public sealed class FullDiskTests : IAsyncLifetime
         Assert.Matches($"{NoSpace}: volume data needs .* MiB are reserved", answer.Output);
     }
 
+    [Theory]
+    [InlineData("yes | head -c 100M > big", "COPY big /", "the build context")]
+    [InlineData("yes | head -c 100M > big && tar -czf big.tgz big && rm big", "ADD big.tgz /", "the copy")]
+    public async Task Build_leaves_the_reserve(string prepare, string step, string what)
+    {
+        var context = Directory.CreateDirectory(Path.Combine(_environment.Folder, "context")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(context, "Dockerfile"), $"FROM scratch\n{step}\n");
+        var build = $"cd {context} && {prepare} && {LabFixture.Binary} -H unix://{_daemon.Folder}/d.sock build .";
+        Assert.Matches($"{NoSpace}: {what} needs .* MiB are reserved", (await Shell.RunAsync("sh", ["-c", build])).ToString());
+    }
+
     [Fact]
     public async Task Image_can_be_removed_from_a_full_disk()
     {

@@ -26,6 +26,58 @@ public sealed class ServiceControlTests
         Assert.Equal(service.Id, _memory.View.Services.FindByName(service.Spec.Annotations.Name)!.Id);
     }
 
+    [Theory]
+    [InlineData(1_560_000, 1, 1, "the limit is 1500 KiB")]
+    [InlineData(1, 256, 1, "at most 255 characters")]
+    [InlineData(1, 1, 5000, "not a valid repository/tag")]
+    public async Task Spec_with_which_no_task_could_run_is_refused(int variable, int volume, int algorithm, string message)
+    {
+        var container = new ContainerSpec
+        {
+            Image = $"busybox@{new string('a', algorithm)}:{new string('0', 64)}",
+            Env = ["A=" + new string('a', variable)],
+            Mounts =
+            [
+                new()
+                {
+                    Type = MountType.Volume,
+                    Source = new string('v', volume),
+                    Target = "/data",
+                },
+            ],
+        };
+        var spec = Spec("web") with { Task = new() { Container = container } };
+
+        Assert.Contains(message, (await Assert.ThrowsAsync<ControlException>(() => _control.CreateAsync(spec, None))).Message);
+    }
+
+    [Fact]
+    public async Task Removed_services_with_many_mounts_leave_room_in_the_clusters_record()
+    {
+        await _memory.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }), None);
+        var mounts = Enumerable
+            .Range(0, 400)
+            .Select(at => new Mount
+            {
+                Type = MountType.Bind,
+                Source = "/" + new string('s', 500),
+                Target = $"/{at}",
+            });
+        foreach (var name in new[] { "a", "b", "c" })
+        {
+            var spec = Spec(name);
+            var inStack = spec.Annotations with { Labels = spec.Annotations.Labels.Add(StackName.Label, "shop") };
+            spec = spec with
+            {
+                Annotations = inStack,
+                Task = new() { Container = new() { Mounts = [.. mounts] } },
+            };
+            await _memory.CommitAsync(RemovedServices.Record(_memory.View, spec), None);
+        }
+
+        Assert.Equal(["b", "c"], _memory.View.Cluster!.RemovedServices.Select(one => one.Annotations.Name));
+    }
+
     [Fact]
     public async Task Commit_with_a_conflict_is_decided_again_on_the_new_view()
     {

@@ -46,6 +46,7 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
                 ConsoleSize = command.ConsoleSize,
             },
         };
+        ServiceValidation.CheckSize(job.Spec);
         job = Revisions.Change(job, job.Spec, "", now);
         var task = VolumeMap.Prototype(job, place.Slot) with
         {
