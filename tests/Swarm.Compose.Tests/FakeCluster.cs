@@ -66,7 +66,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private void Map(RouteGroupBuilder routes)
     {
-        routes.MapGet("/networks", context => context.Response.WriteAsync("""[{"Name":"none","Id":"n"}]"""));
+        routes.MapGet("/networks", context => context.Response.WriteAsync("""[{"Name":"none","Id":"n"},{"Name":"old","Id":"o"}]"""));
         routes.MapPost("/swarm/stack/paths", context =>
             Surveys.TryDequeue(out var survey)
                 ? WriteAsync(context, survey, StackJson.Default.StackPaths)

@@ -126,6 +126,24 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         Assert.Empty(_cluster.Services);
     }
 
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("driver_opts: {encrypted: ''}", "driver_opts.encrypted")]
+    [InlineData("internal: true, attachable: true, enable_ipv6: true", "internal, attachable, enable_ipv6")]
+    [InlineData("ipam: {config: [{subnet: 10.9.0.0/24}]}", "ipam")]
+    public async Task Settings_that_an_existing_network_lacks_get_a_warning(string settings, string? keys)
+    {
+        _files.With("compose.yaml", "services: {web: {image: a, networks: [net]}}\nnetworks: {net: {name: old, " + settings + "}}");
+        var (warnings, options) = (new List<string>(), new DeployOptions(false, ResolveImage.Never, _ => "", false));
+
+        await new StackDeployment(_cluster.Client, _files.Convert(), options, _output.Add, warnings.Add).DeployAsync(
+            CancellationToken.None
+        );
+
+        string[] expected = keys is null ? [] : [$"network old exists, so these settings have no effect: {keys}"];
+        Assert.Equal(expected, warnings.Select(warning => warning.Split(". To apply")[0]));
+    }
+
     private TaskSpec Web => _cluster.Services["shop_web"].Spec!.TaskTemplate!;
 
     private async Task DeployAsync(bool prune = false, ResolveImage resolve = ResolveImage.Never, bool withAuth = false) =>

@@ -168,6 +168,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
 
     private async Task ReportAsync(StackPlan plan, bool namesRules, CancellationToken cancellation)
     {
+        plan.Warnings.ForEach(Warn);
         if (plan.Project is not { } project)
         {
             return;

@@ -22,6 +22,8 @@ internal sealed record StackPlan(
     /// <summary>Larger content is not sent for the check, which only needs that of templates and certificates.</summary>
     private const int MaxCheckedBytes = 64 * 1024;
 
+    internal required List<string> Warnings { get; init; }
+
     /// <summary>The deployed services that are no longer in the compose files.</summary>
     internal IEnumerable<Service> Departed => Deployed.Where(one => !Stack.Services.Any(service => service.Name == one.Spec!.Name));
 
@@ -39,8 +41,8 @@ internal sealed record StackPlan(
             stack = project.Stack;
         }
 
-        var existing = (await client.NetworksAsync(cancellation)).Select(network => network.Name);
-        var networks = stack.Networks.ExceptBy(existing, network => network.Name).ToList();
+        var existing = await client.NetworksAsync(cancellation);
+        var networks = stack.Networks.ExceptBy(existing.Select(network => network.Name), network => network.Name).ToList();
         var configs = (await client.ConfigsAsync(cancellation)).Select(DeployedFile.Of).ToList();
         var plan = new StackPlan(
             stack,
@@ -50,7 +52,10 @@ internal sealed record StackPlan(
             new FilePlan("secret", stack.Name, stack.Secrets, secrets, project?.LostSecrets ?? []),
             new FilePlan("config", stack.Name, stack.Configs, configs, []),
             project
-        );
+        )
+        {
+            Warnings = [.. NetworkChanges.Warnings(stack, existing)],
+        };
         var missing =
             from network in networks
             where network.Request is null

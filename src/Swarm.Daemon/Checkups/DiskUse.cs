@@ -19,7 +19,11 @@ internal sealed class DiskUse(ContainerEngine engine, ImageStore images, string 
         var text = $"{crowded.Text}; logs take {HumanSize.Format(ofLogs)} and images {HumanSize.Format(ofImages)}";
         if (Math.Max(ofLogs, ofImages) <= (disk.Bytes - disk.FreeBytes) / 100 * LargePercent)
         {
-            return crowded with { Text = text, Advice = "find what else is large (swarm system df --verbose, du -x), or enlarge the disk" };
+            return crowded with
+            {
+                Text = text,
+                Advice = "find what else is large (swarm system df --verbose, swarm volume ls --cluster, du -x), or enlarge the disk",
+            };
         }
 
         if (ofImages >= ofLogs)

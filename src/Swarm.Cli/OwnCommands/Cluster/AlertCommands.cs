@@ -77,7 +77,7 @@ internal static class AlertCommands
         if (list.MaxBackupAge > 0)
         {
             var age = TimeSpan.FromTicks(list.MaxBackupAge / TimeSpan.NanosecondsPerTick);
-            output.WriteLine($"\nThe last backup may be {Units.GoDuration(age)} old.");
+            output.WriteLine($"\nAn alert is sent if no backup succeeds for {Units.GoDuration(age)}.");
         }
 
         foreach (var alert in list.Alerts)

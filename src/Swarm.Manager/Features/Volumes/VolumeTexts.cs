@@ -64,7 +64,8 @@ internal static class VolumeTexts
 
         if (volume.Doubt is VolumeDoubt.None or VolumeDoubt.Missing)
         {
-            ways.Add($"give up its data with `swarm restore LOCATION --volume {volume.Name} --replace` or {recover} --empty`");
+            ways.Add($"continue from a backup with `swarm restore LOCATION --volume {volume.Name} --replace`");
+            ways.Add($"give up its data with {recover} --empty`");
         }
 
         return string.Join(", or ", ways);

@@ -246,7 +246,9 @@ public sealed class BackupControl(IObjectStore store)
         }
 
         var data = new RestoredData(backup);
-        if (data.Volumes().Select(volume => volume.Name).ToList() is [_, ..] volumes)
+
+        // The client that restores a set also restores its volumes, and names those that the set lacks.
+        if (!withContent && data.Volumes().Select(volume => volume.Name).ToList() is [_, ..] volumes)
         {
             yield return $"tasks wait until the data of these volumes is found or restored: {string.Join(", ", volumes)}";
         }

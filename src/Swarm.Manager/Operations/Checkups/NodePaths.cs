@@ -102,7 +102,8 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
             return Finding.Failure("daemon", text, $"let the other nodes connect to {address} by TCP");
         }
 
-        var removal = hasLeader ? $"; if it is lost for good: swarm node rm {node.Id}" : "";
+        var demotion = node.Role == NodeRole.Manager ? $"swarm node demote {node.Id}, " : "";
+        var removal = hasLeader ? $"; if it is lost for good, recover its volumes, and run: {demotion}swarm node rm {node.Id}" : "";
         return Finding.Failure("daemon", text, $"start the machine and its daemon (systemctl start swarm), or repair its network{removal}");
     }
 

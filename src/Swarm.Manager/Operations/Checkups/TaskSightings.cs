@@ -29,7 +29,7 @@ internal sealed class TaskSightings(StoreView view, IReadOnlyDictionary<string, 
             yield break;
         }
 
-        const string advice = "bring back a leader, which replaces tasks";
+        const string advice = "bring back a leader, without which no task is replaced";
         if (tasks.FindAll(task => AnswerAbout(task)?.LiveTasks?.Contains(task.Id) == false) is { Count: > 0 } ended)
         {
             yield return Finding.Failure(ServiceTrouble.Topic, Text(ended, "down"), advice);

@@ -164,7 +164,8 @@ internal static class LabCommands
         return missing <= 0
             ? null
             : $"{running} of {managers} managers {(running == 1 ? "is" : "are")} running: "
-                + $"the cluster cannot accept changes until {missing} more {(missing == 1 ? "runs" : "run")}";
+                + $"the cluster cannot accept changes until {missing} more {(missing == 1 ? "runs" : "run")}, "
+                + "unless you have demoted or removed the others";
     }
 
     private static void WarnOfLostMajority(LabContext context, Swarm.Lab.Lab lab)

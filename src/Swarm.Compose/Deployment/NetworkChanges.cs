@@ -1,0 +1,49 @@
+using Swarm.Api.Wire;
+using Swarm.Compose.Conversion;
+
+namespace Swarm.Compose.Deployment;
+
+/// <summary>Finds what a compose file asks of a network that already exists, and so cannot be changed.</summary>
+internal static class NetworkChanges
+{
+    internal static IEnumerable<string> Warnings(Stack stack, IReadOnlyList<NetworkResource> existing) =>
+        from network in stack.Networks
+        where network.Request is not null
+        join present in existing on network.Name equals present.Name
+        let keys = string.Join(", ", Differences(network.Request!, present))
+        where keys.Length > 0
+        select $"network {network.Name} exists, so these settings have no effect: {keys}. "
+            + $"To apply them, run `swarm stack rm {stack.Name}`, which keeps the volumes, and deploy again";
+
+    private static IEnumerable<string> Differences(NetworkCreateRequest wanted, NetworkResource present)
+    {
+        foreach (var (key, value) in wanted.Options ?? new Dictionary<string, string>())
+        {
+            if (present.Options?.GetValueOrDefault(key) != value)
+            {
+                yield return $"driver_opts.{key}";
+            }
+        }
+
+        if (wanted.Internal != present.Internal)
+        {
+            yield return "internal";
+        }
+
+        if (wanted.Attachable && !present.Attachable)
+        {
+            yield return "attachable";
+        }
+
+        if (wanted.EnableIPv6 == true && !present.EnableIPv6)
+        {
+            yield return "enable_ipv6";
+        }
+
+        var subnets = (wanted.IPAM?.Config ?? []).Select(range => range?.Subnet).Where(subnet => subnet is { Length: > 0 });
+        if (subnets.Except((present.IPAM?.Config ?? []).Select(range => range.Subnet), StringComparer.OrdinalIgnoreCase).Any())
+        {
+            yield return "ipam";
+        }
+    }
+}
