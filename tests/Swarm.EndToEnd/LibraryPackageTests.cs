@@ -5,7 +5,8 @@ using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
 
-/// <summary>Uses the NuGet packages as another project does.</summary>
+/// <summary>Uses the NuGet packages as another project does. One example has a chaos run, which judges times.</summary>
+[Collection(nameof(Alone))]
 [Trait(Needs.Name, Needs.Tools)]
 public sealed class LibraryPackageTests : IAsyncLifetime
 {
