@@ -66,7 +66,11 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private void Map(RouteGroupBuilder routes)
     {
-        routes.MapGet("/networks", context => context.Response.WriteAsync("""[{"Name":"none","Id":"n"},{"Name":"old","Id":"o"}]"""));
+        routes.MapGet("/networks", context =>
+            context.Response.WriteAsync(
+                """[{"Name":"none","Id":"n"},{"Name":"old","Id":"o","IPAM":{"Config":[{"Subnet":"fd00:0:0:1::/64"}]}}]"""
+            )
+        );
         routes.MapPost("/swarm/stack/paths", context =>
             Surveys.TryDequeue(out var survey)
                 ? WriteAsync(context, survey, StackJson.Default.StackPaths)

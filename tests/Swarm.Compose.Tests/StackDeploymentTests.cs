@@ -128,6 +128,8 @@ public sealed class StackDeploymentTests : IAsyncLifetime
 
     [Theory]
     [InlineData("", null)]
+    [InlineData("ipam: {config: [{subnet: 'fd00:2::/64'}]}", null)]
+    [InlineData("enable_ipv6: true, ipam: {config: [{subnet: 'FD00:0:0:0001:0::/64'}]}", "enable_ipv6")]
     [InlineData("driver_opts: {encrypted: ''}", "driver_opts.encrypted")]
     [InlineData("internal: true, attachable: true, enable_ipv6: true", "internal, attachable, enable_ipv6")]
     [InlineData("ipam: {config: [{subnet: 10.9.0.0/24}]}", "ipam")]

@@ -66,10 +66,14 @@ internal static class Failures
 
     private static string Unreachable(EngineUnreachableException error, Session session)
     {
-        var usual = session.IsDocker
-            ? $"Cannot connect to the Docker daemon at {error.Endpoint}. Is the docker daemon running?"
-            : error.Message;
-        return Explain(error, session.AdviseUnreachable) ?? usual;
+        if (!session.IsDocker)
+        {
+            return Explain(error, session.AdviseUnreachable) ?? error.Message;
+        }
+
+        // Scripts look for Docker's sentence, so the advice only follows it.
+        var usual = $"Cannot connect to the Docker daemon at {error.Endpoint}. Is the docker daemon running?";
+        return Explain(error, static _ => null) ?? $"{usual} {session.AdviseUnreachable(error.Endpoint.Text)}".TrimEnd();
     }
 
     /// <summary>Returns why no daemon answers, or what to do about it. Returns `null` if neither is known.</summary>

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 
@@ -40,10 +42,23 @@ internal static class NetworkChanges
             yield return "enable_ipv6";
         }
 
-        var subnets = (wanted.IPAM?.Config ?? []).Select(range => range?.Subnet).Where(subnet => subnet is { Length: > 0 });
-        if (subnets.Except((present.IPAM?.Config ?? []).Select(range => range.Subnet), StringComparer.OrdinalIgnoreCase).Any())
+        // A network gets its IPv6 subnets only if it has IPv6.
+        var subnets = Parsed((wanted.IPAM?.Config ?? []).Select(range => range?.Subnet))
+            .Where(subnet => wanted.EnableIPv6 == true || subnet.BaseAddress.AddressFamily == AddressFamily.InterNetwork);
+        if (subnets.Except(Parsed((present.IPAM?.Config ?? []).Select(range => range.Subnet))).Any())
         {
             yield return "ipam";
+        }
+    }
+
+    private static IEnumerable<IPNetwork> Parsed(IEnumerable<string?> subnets)
+    {
+        foreach (var text in subnets)
+        {
+            if (IPNetwork.TryParse(text, out var subnet))
+            {
+                yield return subnet;
+            }
         }
     }
 }

@@ -21,6 +21,7 @@ internal static class LabAdvice
 
         return finding
             .Advice.Replace("systemctl start swarm", $"swarm lab restart {node}", StringComparison.Ordinal)
+            .Replace("systemctl restart swarm", $"swarm lab restart {node}", StringComparison.Ordinal)
             .Replace("journalctl -u swarm", $"swarm lab logs {node}", StringComparison.Ordinal);
     }
 }

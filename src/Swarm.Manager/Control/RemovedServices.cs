@@ -29,7 +29,8 @@ internal static class RemovedServices
             Mounts = [.. spec.Task.Container.Mounts.Where(mount => NamedVolume.IsLocal(mount) || mount.Type == MountType.Bind)],
         };
         var all = cluster.RemovedServices.RemoveAll(other => other.Annotations.Name == spec.Annotations.Name);
-        if (!removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node))
+        var isNeeded = !removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node);
+        if (isNeeded && Codec.Serialize(removed).Length <= MaxBytes)
         {
             all = [.. all.Append(removed).TakeLast(MaxCount)];
             while (all.Sum(one => Codec.Serialize(one).Length) > MaxBytes)
