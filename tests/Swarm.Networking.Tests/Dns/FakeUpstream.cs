@@ -72,9 +72,9 @@ internal sealed class FakeUpstream : IDisposable
                 await stream.WriteAsync((byte[])[(byte)(answer.Length >> 8), (byte)answer.Length, .. answer]);
             }
         }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        catch (Exception error) when (error is SocketException or InvalidOperationException)
         {
-            // The test is over.
+            // The test is over. A listener that was disposed between two connections throws the second.
         }
     }
 

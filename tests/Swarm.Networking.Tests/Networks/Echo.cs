@@ -63,9 +63,9 @@ internal static class Echo
                     await client.SendAsync(new byte[1]);
                 }
             }
-            catch (Exception error) when (error is SocketException or ObjectDisposedException)
+            catch (Exception error) when (error is SocketException or InvalidOperationException)
             {
-                // The test is over.
+                // The test is over. A listener that was disposed between two connections throws the second.
             }
         }
     }
