@@ -94,11 +94,17 @@ public sealed class DaemonAuthorizationTests : IAsyncLifetime
             (await daemon.DockerAsync("run", "--rm", "box", "echo", "forbidden")).Error,
             StringComparison.Ordinal
         );
-        foreach (var (framing, padding) in new[] { ("Transfer-Encoding: chunked", 0), ("Expect:", 2 << 20) })
+        (string Framing, int Padding, string Type)[] bodies =
+        [
+            ("Transfer-Encoding: chunked", 0, "application/json"),
+            ("Expect:", 2 << 20, "application/json"),
+            ("Expect:", 0, "application/ json"),
+        ];
+        foreach (var (framing, padding, type) in bodies)
         {
             var file = Path.Combine(_environment.Folder, "body.json");
             await File.WriteAllTextAsync(file, """{"Name":"forbidden"}""" + new string(' ', padding));
-            string[] send = ["-s", "--unix-socket", $"{daemon.Folder}/d.sock", "-H", framing, "-H", "Content-Type: application/json"];
+            string[] send = ["-s", "--unix-socket", $"{daemon.Folder}/d.sock", "-H", framing, "-H", $"Content-Type: {type}"];
             var answer = await Shell.RunAsync("curl", [.. send, "--data-binary", $"@{file}", "http://engine/volumes/create"]);
             Assert.Contains("not that word", answer.Output, StringComparison.Ordinal);
         }

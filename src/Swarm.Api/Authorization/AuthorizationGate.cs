@@ -95,7 +95,7 @@ internal sealed class AuthorizationGate(IReadOnlyList<AuthorizationPlugin> plugi
         byte[]? body = null;
 
         // A plugin must see every body that a handler can read as JSON, whatever its size and its framing are.
-        if (JsonBody.HasBody(request) && request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase) == true)
+        if (JsonBody.HasBody(request) && JsonBody.IsJson(request))
         {
             body = (await JsonBody.ReadAllAsync(context)).ToArray();
             request.Body = new MemoryStream(body);

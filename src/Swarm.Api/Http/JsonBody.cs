@@ -52,6 +52,10 @@ public static class JsonBody
 
     internal static bool HasBody(HttpRequest request) => request.ContentLength > 0 || request.Headers.TransferEncoding.Count > 0;
 
+    internal static bool IsJson(HttpRequest request) =>
+        MediaTypeHeaderValue.TryParse(request.ContentType, out var parsed)
+        && parsed.MediaType.Equals(JsonType, StringComparison.OrdinalIgnoreCase);
+
     private static void CheckContentType(HttpRequest request)
     {
         var contentType = request.ContentType ?? "";
@@ -65,10 +69,7 @@ public static class JsonBody
             return;
         }
 
-        if (
-            !MediaTypeHeaderValue.TryParse(contentType, out var parsed)
-            || !parsed.MediaType.Equals(JsonType, StringComparison.OrdinalIgnoreCase)
-        )
+        if (!IsJson(request))
         {
             throw EngineException.BadRequest($"unsupported Content-Type header ({contentType}): must be '{JsonType}'");
         }

@@ -14,8 +14,12 @@ internal static class NetworkChanges
         join present in existing on network.Name equals present.Name
         let keys = string.Join(", ", Differences(network.Request!, present))
         where keys.Length > 0
-        select $"network {network.Name} exists, so these settings have no effect: {keys}. "
-            + $"To apply them, run `swarm stack rm {stack.Name}`, which keeps the volumes, and deploy again";
+        select $"network {network.Name} exists, so these settings have no effect: {keys}. To apply them, {Advice(stack, present)}";
+
+    private static string Advice(Stack stack, NetworkResource present) =>
+        present.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack.Name
+            ? $"run `swarm stack rm {stack.Name}`, which keeps the volumes, and deploy again"
+            : "choose another name, because this stack has not created that network";
 
     private static IEnumerable<string> Differences(NetworkCreateRequest wanted, NetworkResource present)
     {
