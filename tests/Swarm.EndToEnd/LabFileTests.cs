@@ -134,7 +134,8 @@ public sealed class LabFileTests(FileLab file) : IClassFixture<FileLab>
 
     private async Task AnswersAsync()
     {
-        using var client = new HttpClient();
+        using var handler = new SocketsHttpHandler { ConnectCallback = TcpDialer.OpenAsync };
+        using var client = new HttpClient(handler);
         await Waiting.UntilAsync(
             "the stack answers",
             async () =>

@@ -18,12 +18,13 @@ public sealed class NodeRequests(string namespaceFile) : IDisposable
     {
         using var handler = new SocketsHttpHandler
         {
-            ConnectCallback = async (_, cancellation) =>
+            ConnectCallback = async (context, cancellation) =>
             {
                 var socket = _space.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
                 try
                 {
-                    await socket.ConnectAsync(new IPEndPoint(IPAddress.Parse(address), port), cancellation);
+                    await socket.ConnectAsync(IPAddress.Parse(address), context.DnsEndPoint.Port, cancellation);
+                    _ = socket.RemoteEndPoint; // for the same reason as in TcpDialer
                     return new NetworkStream(socket, ownsSocket: true);
                 }
                 catch
