@@ -80,6 +80,22 @@ public sealed class RequestedFaultTests : PytestExample
     }
 
     [Fact]
+    public async Task Task_that_a_fault_hit_runs_again_although_its_service_was_incomplete()
+    {
+        var output = await RunAsync(
+            0,
+            $"""
+            eval "$(swarm lab up {Lab} --offline --managers 1 --workers 0)"
+            swarm service create -d --name db --replicas 2 --replicas-max-per-node 1 --restart-delay 2s busybox httpd -f >/dev/null
+            timeout 60 sh -c 'until swarm service ls | grep -q 1/2; do sleep 0.1; done'
+            swarm chaos fault kill db -- true 2>/dev/null
+            swarm ps -q | wc -l
+            """
+        );
+        Assert.Equal("1", output);
+    }
+
+    [Fact]
     public async Task Service_stays_down_and_an_isolated_one_is_silent_for_old_and_new_connections()
     {
         await RunAsync(0, Start);

@@ -76,12 +76,12 @@ public sealed class LabFault : IAsyncDisposable
         var fault = FaultCatalog.Of(spec);
         var note = new AskedFaults(cluster.Lab);
         RequireSupport(fault, note.AreExpected);
-        var stack = Watch(services);
+        var stack = new StackWatch(cluster, Described(services));
         stack.ReadAddresses(services);
         await stack.LookAsync(never);
         await using var watching = new BackgroundWork(stack.RunAsync, never);
 
-        var incomplete = stack.Incomplete.Select(service => service.Key).ToList();
+        var incomplete = stack.Incomplete.Select(service => service.Value.Name).ToList();
         await using var turn = ClaimAcrossProcesses(fault, spec);
         var context = new FaultContext(cluster, new Claims(), spec, new SeededRandom(1), stack)
         {
@@ -116,7 +116,11 @@ public sealed class LabFault : IAsyncDisposable
 
         var now = await cluster.AskAsync((client, token) => client.ServicesAsync(token), StartLimit, never);
         lapse ??= Escaped(spec, injection, stack, hit.Concat(Target.Names(spec.To)), now);
-        await WaitCompleteAsync(Watch(now.IntersectBy(hit.Select(stack.IdOf).Except(incomplete), service => service.ID)));
+
+        // An incomplete service may stay so. But the fault may have waited for one of its tasks, and what ran then must run again.
+        var enough = incomplete.ToDictionary(service => service, service => StackWatch.Running(service, context.TasksBefore));
+        var affected = Described(now.IntersectBy(hit.Select(stack.IdOf), service => service.ID));
+        await WaitCompleteAsync(new StackWatch(cluster, affected) { Enough = enough });
         note.End();
         if ((lapse ?? injection.Lapse?.Invoke()) is { } reason)
         {
@@ -192,14 +196,8 @@ public sealed class LabFault : IAsyncDisposable
         }
     }
 
-    private StackWatch Watch(IEnumerable<Service> services) =>
-        new(
-            _cluster,
-            services.ToDictionary(
-                service => service.ID,
-                service => ServiceDescription.Of(new StackService(service.Spec!.Name!, service.Spec))
-            )
-        );
+    private static Dictionary<string, Histories.StackService> Described(IEnumerable<Service> services) =>
+        services.ToDictionary(service => service.ID, service => ServiceDescription.Of(new StackService(service.Spec!.Name!, service.Spec)));
 
     /// <summary>Returns what has replaced a target that the fault cannot follow, or <c>null</c>.</summary>
     private static string? Escaped(

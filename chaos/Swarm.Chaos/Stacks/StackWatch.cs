@@ -47,12 +47,16 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             );
 
     /// <summary>Returns what keeps the stack from being complete, or nothing.</summary>
-    public IReadOnlyList<string> Missing() => [.. _services.Values.Where(s => !s.IsJob).SelectMany(s => Missing(s, _tasks))];
+    public IReadOnlyList<string> Missing() =>
+        [.. _services.Values.Where(s => !s.IsJob && !HasEnough(s.Name)).SelectMany(s => Missing(s, _tasks))];
+
+    internal static int Running(string service, IEnumerable<StackTask> tasks) =>
+        tasks.Count(t => t.Service == service && t.IsRunning && !t.IsUnhealthy);
 
     internal static IEnumerable<string> Missing(StackService service, IReadOnlyList<StackTask> tasks)
     {
         var own = tasks.Where(t => t.Service == service.Name).ToList();
-        var running = own.Count(t => t.IsRunning && !t.IsUnhealthy);
+        var running = Running(service.Name, own);
         var wanted = service.Replicas ?? Math.Max(1, own.Count);
         return running == wanted && own.Count == wanted
             ? []
@@ -113,6 +117,9 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
 
         return false;
     }
+
+    /// <summary>For the services that need not be complete, by their names: the number of running tasks that is enough.</summary>
+    internal IReadOnlyDictionary<string, int> Enough { get; init; } = new Dictionary<string, int>();
 
     /// <summary>The manager that has responded last.</summary>
     internal Api.Client.EngineClient Manager => cluster.Client(_responsive ?? cluster.Managers[0]);
@@ -177,6 +184,8 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
             return []; // the run reports a cluster that has not recovered
         }
     }
+
+    private bool HasEnough(string service) => Enough.TryGetValue(service, out var enough) && Running(service, _tasks) >= enough;
 
     private StackTask Describe(TaskInspect task) =>
         new(
