@@ -11,6 +11,8 @@ public sealed record LogTransaction : VersionedRecord
     [Key(0)]
     public ImmutableArray<StoredChange> Changes { get; init; } = [];
 
+    internal bool IsTooLarge() => Changes.Length > StoreTransaction.MaxChanges || Size() > StoreTransaction.MaxBytes;
+
     /// <summary>Returns the size in the log, accurate to a few percent.</summary>
     internal long Size()
     {

@@ -26,7 +26,7 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
 
     public Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation)
     {
-        if (transaction.Count > StoreTransaction.MaxChanges)
+        if (new LogTransaction { Changes = [.. transaction.Changes] }.IsTooLarge())
         {
             return Task.FromResult(new CommitResult(CommitStatus.TooLarge, 0, null));
         }

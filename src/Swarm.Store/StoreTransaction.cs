@@ -54,6 +54,9 @@ public sealed class StoreTransaction
     /// <summary>Maximum number of changes in one transaction.</summary>
     public const int MaxChanges = 512;
 
+    /// <summary>Maximum size of one transaction in the log.</summary>
+    internal const int MaxBytes = 1536 << 10;
+
     private readonly List<StoredChange> _changes = [];
 
     public int Count => _changes.Count;

@@ -32,6 +32,54 @@ public sealed class ControlLoopRunnerTests
         await running;
     }
 
+    [Fact]
+    public async Task Change_that_is_too_large_is_reported_and_holds_up_no_other()
+    {
+        var time = new FakeTimeProvider();
+        var (store, board, loop) = (new MemoryStore(time), new ConditionBoard(time), new CreatingLoop());
+        var supervisor = new LoopSupervisor(board, time, NullLogger.Instance);
+        using var stop = new CancellationTokenSource();
+        var running = new ControlLoopRunner(store, supervisor, time, NullLogger.Instance).RunAsync(loop, stop.Token);
+
+        await loop.HasLast.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        time.Advance(ConditionBoard.Delay);
+
+        Assert.Equal(["first", "last"], store.View.Nodes.Select(node => node.Id).Order());
+        Assert.Contains("the loop \"creator\" cannot change huge", Assert.Single(board.Current).Message, StringComparison.Ordinal);
+        await stop.CancelAsync();
+        await running;
+    }
+
+    /// <summary>Creates three records, of which the second does not fit into a transaction.</summary>
+    private sealed class CreatingLoop : ControlLoop
+    {
+        internal TaskCompletionSource HasLast { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal override string Name => "creator";
+
+        protected override void Begin(StoreView view) => Mark(["first", "huge", "last"]);
+
+        internal override void Observe(StoreCommit commit) => Mark("last");
+
+        protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
+        {
+            if (view.Nodes.Find(key) is null)
+            {
+                batch.Create(
+                    new Node
+                    {
+                        Id = key,
+                        Description = new() { Hostname = key == "huge" ? new string('h', 2 << 20) : key },
+                    }
+                );
+            }
+            else if (key == "last")
+            {
+                HasLast.TrySetResult();
+            }
+        }
+    }
+
     /// <summary>Works once, and changes nothing.</summary>
     private sealed class IdleLoop(Action work) : ControlLoop
     {

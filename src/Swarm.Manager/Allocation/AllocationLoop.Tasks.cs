@@ -98,7 +98,7 @@ internal sealed partial class AllocationLoop
                     State = attachments is null ? TaskState.Rejected : TaskState.Running,
                     Timestamp = view.TimeOfDay(now),
                     Message = attachments is null ? "not attached" : "attached",
-                    Error = problem,
+                    Error = TaskText.Cut(problem),
                 },
             }
         );
@@ -155,6 +155,7 @@ internal sealed partial class AllocationLoop
 
     private static void SetPendingReason(SwarmTask task, string problem, ChangeBatch batch)
     {
+        problem = TaskText.Cut(problem);
         if (task.Status.Error != problem || task.Status.Obstacle != TaskObstacle.Allocation)
         {
             var status = task.Status with { Message = "pending allocation", Error = problem, Obstacle = TaskObstacle.Allocation };

@@ -77,8 +77,6 @@ internal static class ContainerValidation
                     $"invalid bind mount source, must be an absolute path: {mount.Source}",
                 { Type: MountType.Volume } when mount.Source.StartsWith('/') =>
                     $"invalid volume mount source, must not be an absolute path: {mount.Source}",
-                { Type: MountType.Volume, Source.Length: > MaxVolumeName } when !mount.Source.Contains("{{", StringComparison.Ordinal) =>
-                    $"invalid volume mount source, must have at most {MaxVolumeName} characters: {mount.Source}",
                 { Type: MountType.Tmpfs, Source.Length: > 0 } => "invalid tmpfs source, source must be empty",
                 _ => null,
             };
@@ -94,16 +92,33 @@ internal static class ContainerValidation
     {
         var container = spec.Task.Container;
         var template = TaskTemplate.OfSample(spec.Annotations);
-        foreach (
-            var (what, text) in container
-                .Env.Select(one => ("env", one))
-                .Append(("hostname", container.Hostname))
-                .Concat(container.Mounts.SelectMany(mount => new[] { mount.Source, mount.Target }).Select(one => ("mounts", one)))
-        )
+        foreach (var variable in container.Env)
+        {
+            Expand("env", variable);
+        }
+
+        Expand("hostname", container.Hostname);
+        foreach (var mount in container.Mounts)
+        {
+            if (Expand("mounts", mount.Source).Length > MaxVolumeName && mount.Type == MountType.Volume)
+            {
+                throw ControlException.Invalid(
+                    $"invalid volume mount source, must have at most {MaxVolumeName} characters: {mount.Source}"
+                );
+            }
+
+            var options = mount.VolumeLabels.Remove(VolumeLabel.Name).Values.Concat(mount.VolumeDriver?.Options.Values ?? []);
+            foreach (var text in options.Where(_ => mount.Type == MountType.Volume).Prepend(mount.Target))
+            {
+                Expand("mounts", text);
+            }
+        }
+
+        string Expand(string what, string text)
         {
             try
             {
-                template.Expand(text);
+                return template.Expand(text);
             }
             catch (TemplateException e)
             {

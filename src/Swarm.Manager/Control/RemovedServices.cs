@@ -9,7 +9,7 @@ internal static class RemovedServices
 {
     internal static readonly int MaxCount = Thresholds.Current.RemovedServices;
 
-    /// <summary>The cluster's record must fit into one transaction together with the service that is removed.</summary>
+    /// <summary>The cluster's record must fit into one transaction.</summary>
     private const int MaxBytes = 512 << 10;
 
     private static readonly string[] Labels = [StackName.Label, ProjectLabels.Kinds, ProjectLabels.Node, VolumeLabel.Name];

@@ -228,24 +228,38 @@ public sealed class ServiceControl(
     /// tasks and then remove the record.
     /// </summary>
     /// <exception cref="ControlException">The service does not exist.</exception>
-    public Task RemoveAsync(string idOrName, CancellationToken cancellation) =>
-        store.CommitAsync(
-            view =>
+    public async Task RemoveAsync(string idOrName, CancellationToken cancellation)
+    {
+        try
+        {
+            await CommitAsync(view => Remove(view, Remember(view)));
+        }
+        catch (ControlException e) when (e.Status == 413)
+        {
+            // The records of the service and of the cluster do not fit into one transaction.
+            await CommitAsync(Remember);
+            await CommitAsync(view => Remove(view, new StoreTransaction()));
+        }
+
+        Task CommitAsync(Func<StoreView, StoreTransaction> decide) =>
+            store.CommitAsync(view => (decide(view), true), nameTaken: null, cancellation);
+
+        StoreTransaction Remember(StoreView view) => RemovedServices.Record(view, view.Service(idOrName).Spec);
+
+        StoreTransaction Remove(StoreView view, StoreTransaction transaction)
+        {
+            var service = view.Service(idOrName);
+            transaction.Update(service with { PendingDelete = true });
+
+            // Its commands would keep its networks and secrets in use.
+            foreach (var run in view.RunsOf(service.Id))
             {
-                var service = view.Service(idOrName) with { PendingDelete = true };
-                var transaction = RemovedServices.Record(view, service.Spec).Update(service);
+                transaction.Update(run with { PendingDelete = true });
+            }
 
-                // Its commands would keep its networks and secrets in use.
-                foreach (var run in view.RunsOf(service.Id))
-                {
-                    transaction.Update(run with { PendingDelete = true });
-                }
-
-                return (transaction, service);
-            },
-            nameTaken: null,
-            cancellation
-        );
+            return transaction;
+        }
+    }
 
     /// <summary>
     /// Starts a new iteration of a job after a forced update. Other updates only affect tasks created later.

@@ -17,8 +17,8 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
     /// <summary>Maximum size of an encoded spec in bytes, the message limit of SwarmKit's gRPC server.</summary>
     internal const int MaxSpecLength = 4 << 20;
 
-    /// <summary>A task has a copy of the spec, and must fit into one transaction of the store together with its status.</summary>
-    private const int MaxStoredLength = 1500 << 10;
+    /// <summary>Each task has a copy of the spec. One transaction holds a task and its replacement, with their statuses.</summary>
+    private const int MaxStoredLength = 750 << 10;
 
     /// <summary>Twice the tasks with which a manager is measured. Each one is a record, whether it fits a node or not.</summary>
     internal const ulong MaxReplicas = 200_000;

@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using TaskStatus = Swarm.Model.TaskStatus;
 
@@ -6,9 +7,6 @@ namespace Swarm.Manager.Dispatch;
 /// <summary>Decides which reports of an agent become the status of its task.</summary>
 internal static class StatusRules
 {
-    /// <summary>Maximum length of a message or error, in characters.</summary>
-    internal const int MaxText = 1024;
-
     /// <summary>
     /// Returns the task with the reported status, or <c>null</c> if the report does not concern a task of the caller,
     /// is outdated or contains nothing new.
@@ -30,12 +28,12 @@ internal static class StatusRules
         var status = reported with
         {
             ReportedAt = now,
-            Message = Cut(reported.Message),
-            Output = Cut(reported.Output),
+            Message = TaskText.Cut(reported.Message),
+            Output = TaskText.Cut(reported.Output),
             Obstacle = OlderTexts.ObstacleOf(reported),
 
             // Keep the managers' reason for stopping the task, which the agent does not know.
-            Error = reported.Error.Length == 0 && task.DesiredState > TaskState.Running ? task.Status.Error : Cut(reported.Error),
+            Error = TaskText.Cut(reported.Error.Length == 0 && task.DesiredState > TaskState.Running ? task.Status.Error : reported.Error),
             HostPorts = reported.HostPorts.IsDefaultOrEmpty ? task.Status.HostPorts : reported.HostPorts,
             Container = reported.Container ?? task.Status.Container,
         };
@@ -60,7 +58,4 @@ internal static class StatusRules
                 or TaskState.Shutdown
                 or TaskState.Failed
                 or TaskState.Rejected;
-
-    /// <summary>Many commands print these texts, and an image or a worker chooses parts of them.</summary>
-    private static string Cut(string text) => TerminalText.Printable(text.Length <= MaxText ? text : text[..MaxText]);
 }

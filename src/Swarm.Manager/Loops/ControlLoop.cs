@@ -15,6 +15,7 @@ internal abstract class ControlLoop
     private readonly PriorityQueue<string, TimeSpan> _deadlines = new();
     private readonly Dictionary<string, TimeSpan> _earliest = new(StringComparer.Ordinal);
     private TimeSpan _elapsed;
+    private string? _firstChanged;
 
     internal abstract string Name { get; }
 
@@ -69,11 +70,13 @@ internal abstract class ControlLoop
         }
 
         _decided.Clear();
+        _firstChanged = null;
         while (_marked.Min is { } key && !batch.Overflowed)
         {
             _marked.Remove(key);
             _decided.Add(key);
             Decide(key, view, batch, now);
+            _firstChanged ??= batch.IsEmpty ? null : key;
         }
 
         if (batch.Overflowed)
@@ -86,6 +89,18 @@ internal abstract class ControlLoop
 
     /// <summary>Called when the last decisions were not committed. They are made again from a newer view.</summary>
     internal virtual void Rejected() => _marked.UnionWith(_decided);
+
+    /// <summary>Lets the other keys pass the one that made the first change of a rejected batch. Returns that key, if any.</summary>
+    internal string? Postpone(TimeSpan wait)
+    {
+        if (_firstChanged is { } key)
+        {
+            _marked.Remove(key);
+            MarkWithin(key, wait);
+        }
+
+        return _firstChanged;
+    }
 
     /// <summary>Starts over with all objects of <paramref name="view"/>.</summary>
     protected abstract void Begin(StoreView view);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager.Loops;
@@ -62,6 +63,11 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
                 LogRefused(loop.Name, result.Status, result.ObjectId);
                 if (result.Status == CommitStatus.TooLarge)
                 {
+                    if (limit == 1)
+                    {
+                        SetAside(loop);
+                    }
+
                     limit = Math.Max(1, Math.Min(limit, batch.Transaction.Count) / 2);
                 }
 
@@ -94,6 +100,20 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
             LogLagged(loop.Name);
             loop.Resume(gap.View, time.GetElapsedTime(start));
         }
+    }
+
+    /// <summary>Postpones a change that is too large by itself. It is tried again before its condition ends.</summary>
+    private void SetAside(ControlLoop loop)
+    {
+        var id = loop.Postpone(ConditionBoard.IncidentTime / 2) ?? "an object";
+        supervisor.Conditions.RaiseIncident(
+            Condition.Failure(
+                "loop",
+                $"{loop.Name} {id}",
+                $"the loop \"{loop.Name}\" cannot change {id}, because the change exceeds {StoreTransaction.MaxBytes >> 10} KiB",
+                $"move the service's large values into configs, or remove it; swarm inspect {id} shows which one it is"
+            )
+        );
     }
 
     /// <summary>

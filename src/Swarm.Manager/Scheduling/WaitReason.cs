@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling;
@@ -6,6 +7,8 @@ namespace Swarm.Manager.Scheduling;
 internal sealed record WaitReason(TaskObstacle Obstacle, string Text)
 {
     internal static readonly WaitReason None = new(TaskObstacle.None, "");
+
+    public string Text { get; } = TaskText.Cut(Text);
 
     internal static WaitReason NoNode(string text) => new(TaskObstacle.NoNode, text);
 

@@ -12,7 +12,7 @@ namespace Swarm.Store.Replication;
 /// </summary>
 internal sealed class Batcher : IAsyncDisposable
 {
-    internal const int MaxBatchBytes = 3 << 19;
+    internal const int MaxBatchBytes = StoreTransaction.MaxBytes;
 
     /// <summary>Transactions waiting for a batch. Further callers wait until the queue has space.</summary>
     private const int MaxQueued = 4096;

@@ -95,7 +95,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         using var own = _state.Own.Begin();
         var owner = new TransactionOwner { NodeId = _consensus.NodeId, Number = own.Number };
         var changes = new LogTransaction { Changes = [.. transaction.Changes] };
-        if (transaction.Count > StoreTransaction.MaxChanges || changes.Size() > Batcher.MaxBatchBytes)
+        if (changes.IsTooLarge())
         {
             return new CommitResult(CommitStatus.TooLarge, 0, null);
         }

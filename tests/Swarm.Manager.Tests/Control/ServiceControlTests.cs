@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Model;
@@ -27,10 +28,11 @@ public sealed class ServiceControlTests
     }
 
     [Theory]
-    [InlineData(1_560_000, 1, 1, "the limit is 1500 KiB")]
-    [InlineData(1, 256, 1, "at most 255 characters")]
-    [InlineData(1, 1, 5000, "not a valid repository/tag")]
-    public async Task Spec_with_which_no_task_could_run_is_refused(int variable, int volume, int algorithm, string message)
+    [InlineData(770_000, "v", "", 1, "the limit is 750 KiB")]
+    [InlineData(1, "{{printf `%256d` 1}}", "", 1, "at most 255 characters")]
+    [InlineData(1, "v", "{{.Task.Slott}}", 1, "expanding mounts failed")]
+    [InlineData(1, "v", "", 5000, "not a valid repository/tag")]
+    public async Task Spec_with_which_no_task_could_run_is_refused(int variable, string volume, string label, int algorithm, string message)
     {
         var container = new ContainerSpec
         {
@@ -41,7 +43,8 @@ public sealed class ServiceControlTests
                 new()
                 {
                     Type = MountType.Volume,
-                    Source = new string('v', volume),
+                    Source = volume,
+                    VolumeLabels = ImmutableSortedDictionary<string, string>.Empty.Add("slot", label),
                     Target = "/data",
                 },
             ],
@@ -49,6 +52,38 @@ public sealed class ServiceControlTests
         var spec = Spec("web") with { Task = new() { Container = container } };
 
         Assert.Contains(message, (await Assert.ThrowsAsync<ControlException>(() => _control.CreateAsync(spec, None))).Message);
+    }
+
+    [Fact]
+    public async Task Service_whose_record_fills_a_transaction_can_be_removed()
+    {
+        await _memory.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }), None);
+        var bind = new Mount
+        {
+            Type = MountType.Bind,
+            Source = "/" + new string('s', 100_000),
+            Target = "/data",
+        };
+        var container = new ContainerSpec
+        {
+            Image = "busybox",
+            Env = ["A=" + new string('a', 650_000)],
+            Mounts = [bind],
+        };
+        var spec = Spec("web") with { Task = new() { Container = container } };
+        spec = spec with { Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.Add(StackName.Label, "shop") } };
+        var service = new Service
+        {
+            Id = "web",
+            Spec = spec,
+            PreviousSpec = spec,
+        };
+        Assert.True((await _memory.CommitAsync(new StoreTransaction().Create(service), None)).IsCommitted);
+
+        await _control.RemoveAsync("web", None);
+
+        Assert.True(_memory.View.Services.Find("web")!.PendingDelete);
+        Assert.Equal("web", Assert.Single(_memory.View.Cluster!.RemovedServices).Annotations.Name);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Registry;
 using Swarm.Manager.Requests;
@@ -31,6 +32,22 @@ public sealed class RegistryControlTests
         await _control.EnableAsync(new ClusterRegistry { Port = 5001, Replicas = 3 }, CancellationToken.None);
         Assert.Equal((5001, 3), (Registry.Port, Registry.Replicas));
         Assert.Equal(key, Registry.TokenKey);
+    }
+
+    [Fact]
+    public async Task Grants_leave_room_in_the_clusters_record()
+    {
+        ImmutableArray<RegistryGrant> grants = [.. Enumerable.Repeat(new RegistryGrant { Repositories = new string('r', 250) }, 100)];
+        var users = Enumerable.Range(0, 21).Select(number => new RegistryUser { Name = $"u{number}", Grants = grants });
+        var cluster = _store.View.Cluster! with { Registry = new ClusterRegistry { Users = [.. users] } };
+        await _store.CommitAsync(new StoreTransaction().Update(cluster), CancellationToken.None);
+
+        var refusal = await Assert.ThrowsAsync<ControlException>(() =>
+            _control.GrantAsync(ClusterRegistry.Anonymous, "*", RegistryAccess.Pull, CancellationToken.None)
+        );
+
+        Assert.Contains("would exceed 512 KiB", refusal.Message, StringComparison.Ordinal);
+        await _control.RevokeAsync("u0", grants[0].Repositories, CancellationToken.None);
     }
 
     [Theory]

@@ -106,7 +106,8 @@ internal static class Commits
             CommitStatus.NoLeader => new NoLeaderException(store.Fault),
             CommitStatus.TooLarge => new ControlException(
                 413,
-                "rpc error: code = ResourceExhausted desc = the object is too large for the cluster's log"
+                $"rpc error: code = ResourceExhausted desc = with a limit of {StoreTransaction.MaxBytes >> 10} KiB for one change, "
+                    + "the object is too large for the cluster's log"
             ),
             _ => ControlException.Unknown(
                 "the leader changed during the request, which may or may not have been applied. Check before you try again"

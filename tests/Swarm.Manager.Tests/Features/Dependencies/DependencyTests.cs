@@ -39,6 +39,13 @@ public sealed class DependencyTests
     }
 
     [Fact]
+    public void Reason_for_a_wait_is_cut_like_the_error_of_a_node()
+    {
+        Create("web", new string('d', 2000) + ":service_started");
+        Assert.Equal(1024, Assert.Single(Tasks("web")).Status.Error.Length);
+    }
+
+    [Fact]
     public void Started_container_is_sufficient_for_a_started_condition()
     {
         Create("db");
