@@ -135,7 +135,7 @@ internal sealed partial class ProxyListener(
     private void Configure(ListenOptions listen)
     {
         listen.Protocols = HttpProtocols.Http1AndHttp2;
-        ReadFirst(listen, proxies.ReadHeaderAsync, ServerLimits.IdleTimeout);
+        ReadFirst(listen, ReadProxyHeaderAsync, ServerLimits.IdleTimeout);
         guard.CountConnections(listen);
         if (tls is null)
         {
@@ -160,6 +160,13 @@ internal sealed partial class ProxyListener(
         }
 
         listen.Use(next => connection => HalfClose.OfferAsync(connection, next));
+    }
+
+    /// <summary>A connection counts for the balancer until it names its client.</summary>
+    private async Task ReadProxyHeaderAsync(ConnectionContext connection, CancellationToken cancellation)
+    {
+        using var place = proxies.IsBalancer(connection) ? guard.Enter(connection) : null;
+        await proxies.ReadHeaderAsync(connection, cancellation);
     }
 
     private static async Task ReadHelloAsync(ConnectionContext connection, CancellationToken cancellation) =>

@@ -45,6 +45,22 @@ public sealed class StrangerTests
         flood.ForEach(connection => connection.Dispose());
     }
 
+    [Fact]
+    public async Task Connections_of_a_balancer_count_before_they_name_a_client()
+    {
+        await using var rig = new ProxyRig(TimeProvider.System, memory: Memory);
+        var balancer = NextAddress();
+        await rig.ApplyAsync(ConfigurationOf(SiteOf("shop", "http://shop.test")) with { TrustedProxies = [$"{balancer}/32"] });
+        List<NetworkStream> flood = [];
+        for (var i = 0; i < Connections; i++)
+        {
+            flood.Add(await rig.ConnectAsync(HttpPort, balancer));
+        }
+
+        await UntilAsync(() => flood.Count(IsOpen) <= 85, () => $"{flood.Count(IsOpen)} connections are open");
+        flood.ForEach(connection => connection.Dispose());
+    }
+
     /// <summary>The first byte of TCP_INFO (tcp(7)) is the state, which is 1 for an established connection.</summary>
     private static bool IsOpen(NetworkStream connection)
     {

@@ -75,10 +75,13 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
     /// <summary>Call it before TLS is added.</summary>
     public void CountConnections(ListenOptions listen) => listen.Use(next => connection => ServeAsync(connection, next));
 
+    /// <summary>Counts a connection for its present address, until the place is disposed.</summary>
+    internal FairShare.Place Enter(ConnectionContext connection) =>
+        share.Enter(ClientAddress.Key((connection.RemoteEndPoint as IPEndPoint)?.Address), ConnectionBytes, connection.Abort);
+
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var client = ClientAddress.Key((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        using var place = share.Enter(client, ConnectionBytes, connection.Abort);
+        using var place = Enter(connection);
         await using var silence = time.CreateTimer(_ => connection.Abort(), null, FirstRequestTimeout, Timeout.InfiniteTimeSpan);
         HeadersOfConnection.Value = new CountedHeaders(place);
         connection.Features.Set(new Visit(place, silence, HeadersOfConnection.Value));
