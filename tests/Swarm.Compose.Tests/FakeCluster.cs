@@ -66,11 +66,14 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private void Map(RouteGroupBuilder routes)
     {
-        routes.MapGet("/networks", context =>
-            context.Response.WriteAsync(
-                """[{"Name":"none","Id":"n"},{"Name":"old","Id":"o","IPAM":{"Config":[{"Subnet":"fd00:0:0:1::/64"}]}}]"""
-            )
-        );
+        routes.MapGet("/networks", context => context.Response.WriteAsync(
+                """
+                [{"Name":"none","Id":"n"},
+                 {"Name":"old","Id":"o","Driver":"overlay","Labels":{"team":"a"},
+                  "IPAM":{"Config":[{"Subnet":"fd00:0:0:1::/64"},{"Subnet":"10.8.0.0/24","Gateway":"10.8.0.1"}]}},
+                 {"Name":"open","Id":"p","Driver":"overlay","Attachable":true,"EnableIPv6":true}]
+                """
+            ));
         routes.MapPost("/swarm/stack/paths", context =>
             Surveys.TryDequeue(out var survey)
                 ? WriteAsync(context, survey, StackJson.Default.StackPaths)

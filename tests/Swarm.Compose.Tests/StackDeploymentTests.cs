@@ -133,16 +133,27 @@ public sealed class StackDeploymentTests : IAsyncLifetime
     [InlineData("driver_opts: {encrypted: ''}", "driver_opts.encrypted")]
     [InlineData("internal: true, attachable: true, enable_ipv6: true", "internal, attachable, enable_ipv6")]
     [InlineData("ipam: {config: [{subnet: 10.9.0.0/24}]}", "ipam")]
-    public async Task Settings_that_an_existing_network_lacks_get_a_warning(string settings, string? keys)
+    [InlineData("labels: {team: a}, ipam: {config: [{subnet: 10.8.0.0/24, gateway: 10.8.0.1}]}", null)]
+    [InlineData("driver: macvlan, labels: {team: b}", "driver, labels.team")]
+    [InlineData("ipam: {config: [{subnet: 10.8.0.0/24, gateway: 10.8.0.254}]}", "ipam")]
+    [InlineData("ipam: {config: [{subnet: 10.8.0.0/24, ip_range: 10.8.0.0/25}]}", "ipam")]
+    [InlineData("ipam: {config: [{subnet: 10.8.0.0/24, aux_addresses: {router: 10.8.0.9}}]}", "ipam")]
+    [InlineData("ipam: {options: {a: b}}", "ipam.options.a")]
+    [InlineData("attachable: true", null, "open")]
+    [InlineData("attachable: false, enable_ipv6: false", "attachable, enable_ipv6", "open")]
+    public async Task Settings_that_an_existing_network_lacks_get_a_warning(string settings, string? keys, string name = "old")
     {
-        _files.With("compose.yaml", "services: {web: {image: a, networks: [net]}}\nnetworks: {net: {name: old, " + settings + "}}");
+        _files.With(
+            "compose.yaml",
+            "services: {web: {image: a, networks: [net]}}\nnetworks: {net: {name: " + name + ", " + settings + "}}"
+        );
         var (warnings, options) = (new List<string>(), new DeployOptions(false, ResolveImage.Never, _ => "", false));
 
         await new StackDeployment(_cluster.Client, _files.Convert(), options, _output.Add, warnings.Add).DeployAsync(
             CancellationToken.None
         );
 
-        string[] expected = keys is null ? [] : [$"network old exists, so these settings have no effect: {keys}"];
+        string[] expected = keys is null ? [] : [$"network {name} exists, so these settings have no effect: {keys}"];
         Assert.Equal(expected, warnings.Select(warning => warning.Split(". To apply")[0]));
     }
 

@@ -23,46 +23,56 @@ internal static class NetworkChanges
 
     private static IEnumerable<string> Differences(NetworkCreateRequest wanted, NetworkResource present)
     {
-        foreach (var (key, value) in wanted.Options ?? new Dictionary<string, string>())
-        {
-            if (present.Options?.GetValueOrDefault(key) != value)
-            {
-                yield return $"driver_opts.{key}";
-            }
-        }
-
-        if (wanted.Internal != present.Internal)
-        {
-            yield return "internal";
-        }
-
-        if (wanted.Attachable && !present.Attachable)
-        {
-            yield return "attachable";
-        }
-
-        if (wanted.EnableIPv6 == true && !present.EnableIPv6)
-        {
-            yield return "enable_ipv6";
-        }
-
-        // A network gets its IPv6 subnets only if it has IPv6.
-        var subnets = Parsed((wanted.IPAM?.Config ?? []).Select(range => range?.Subnet))
-            .Where(subnet => wanted.EnableIPv6 == true || subnet.BaseAddress.AddressFamily == AddressFamily.InterNetwork);
-        if (subnets.Except(Parsed((present.IPAM?.Config ?? []).Select(range => range.Subnet))).Any())
-        {
-            yield return "ipam";
-        }
+        (string Key, bool Differs)[] settings =
+        [
+            ("driver", wanted.Driver != present.Driver),
+            ("internal", wanted.Internal != present.Internal),
+            ("attachable", wanted.Attachable != present.Attachable),
+            ("enable_ipv6", wanted.EnableIPv6 is { } hasIPv6 && hasIPv6 != present.EnableIPv6),
+            ("ipam", (wanted.IPAM?.Config ?? []).Any(pool => IsMissing(pool, present, wanted.EnableIPv6 == true))),
+        ];
+        return
+        [
+            .. settings.Where(setting => setting.Differs).Select(setting => setting.Key),
+            .. Lacking(wanted.Options, present.Options).Select(key => $"driver_opts.{key}"),
+            .. Lacking(wanted.IPAM?.Options, present.IPAM?.Options).Select(key => $"ipam.options.{key}"),
+            .. Lacking(wanted.Labels, present.Labels).Except([StackLabels.Namespace]).Select(key => $"labels.{key}"),
+        ];
     }
 
-    private static IEnumerable<IPNetwork> Parsed(IEnumerable<string?> subnets)
+    private static bool IsMissing(IPAMConfig? pool, NetworkResource network, bool hasIPv6)
     {
-        foreach (var text in subnets)
+        // A network gets its IPv6 subnets only if it has IPv6.
+        if (
+            pool is null
+            || !IPNetwork.TryParse(pool.Subnet, out var subnet)
+            || (!hasIPv6 && subnet.BaseAddress.AddressFamily != AddressFamily.InterNetwork)
+        )
         {
-            if (IPNetwork.TryParse(text, out var subnet))
-            {
-                yield return subnet;
-            }
+            return false;
         }
+
+        return !(network.IPAM?.Config ?? []).Any(present =>
+            Has(present.Subnet, pool.Subnet)
+            && Has(present.Gateway, pool.Gateway)
+            && Has(present.IPRange, pool.IPRange)
+            && pool.AuxiliaryAddresses?.All(one => Has(present.AuxiliaryAddresses?.GetValueOrDefault(one.Key), one.Value)) != false
+        );
     }
+
+    /// <summary>Returns whether an address or a subnet is the wanted one in any spelling, or none is wanted.</summary>
+    private static bool Has(string? present, string? wanted) => string.IsNullOrEmpty(wanted) || Canonical(present) == Canonical(wanted);
+
+    private static string? Canonical(string? text)
+    {
+        if (IPNetwork.TryParse(text, out var subnet))
+        {
+            return subnet.ToString();
+        }
+
+        return IPAddress.TryParse(text, out var address) ? address.ToString() : text;
+    }
+
+    private static IEnumerable<string> Lacking(IReadOnlyDictionary<string, string>? wanted, IReadOnlyDictionary<string, string>? present) =>
+        wanted?.Where(pair => present?.GetValueOrDefault(pair.Key) != pair.Value).Select(pair => pair.Key) ?? [];
 }
