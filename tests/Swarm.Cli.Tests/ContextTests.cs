@@ -72,6 +72,13 @@ public sealed class ContextTests : IDisposable
     }
 
     [Fact]
+    public async Task Small_zip_with_too_much_content_is_refused_with_the_limit()
+    {
+        WriteArchive(isZip: true, ("meta.json", new string(' ', 11 << 20)));
+        Assert.EndsWith("it has more than 10 MiB\n", (await RunAsync("import", "new", Archive)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Existing_contexts_and_files_are_not_replaced()
     {
         await OkAsync("create", "one", "--docker", "host=unix:///one.sock");

@@ -164,6 +164,31 @@ public sealed class LoadingTests : IDisposable
         Assert.Contains(message, Files.ErrorOf(() => _files.Load()), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(32, 32, "loads")]
+    [InlineData(33, 32, "more than 32 levels of files")]
+    [InlineData(32, 33, "more than 32 deep")]
+    public void Files_and_variables_may_be_as_deep_as_their_limits(int files, int variables, string message)
+    {
+        for (var level = 0; level < files; level++)
+        {
+            _files.With($"{level}.yaml", "services: {web: {extends: {service: web, file: " + (level + 1) + ".yaml}}}");
+        }
+
+        var image = string.Concat(Enumerable.Repeat("${A:-", variables)) + "busybox" + new string('}', variables);
+        _files.With($"{files}.yaml", "services: {web: {image: '" + image + "'}}");
+
+        Assert.EndsWith(message, Record.Exception(() => _files.Load("0.yaml"))?.Message ?? "loads", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Seccomp_profile_is_limited_like_other_text_files()
+    {
+        _files.With("profile.json", "{}" + new string(' ', 8 << 20));
+        var error = Files.ErrorOf(() => _files.Service("security_opt: [seccomp=profile.json]"));
+        Assert.EndsWith("profile.json: larger than 8388608 bytes", error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Nested_aliases_cannot_exhaust_the_memory()
     {

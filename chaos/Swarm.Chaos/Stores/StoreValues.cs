@@ -43,7 +43,7 @@ internal sealed partial class StoreValues(int workload, int workloads = 1)
         var number = Interlocked.Increment(ref _used);
         if (number >= PerWorkload)
         {
-            throw new RunException($"a workload cannot write more than {PerWorkload} values: increase its 'every'");
+            throw new RunException($"a workload cannot write more than {PerWorkload - 1} values: increase its 'every'");
         }
 
         return $"{Lowest + (workload * PerWorkload) + number}";

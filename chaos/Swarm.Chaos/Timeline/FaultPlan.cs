@@ -27,7 +27,7 @@ public static class FaultPlan
             var spec = scenario.Faults[source];
             if (spec.At is { } moment)
             {
-                planned.Add(Single(scenario, spec, moment, seed));
+                Plan(Single(scenario, spec, moment, seed));
                 continue;
             }
 
@@ -39,12 +39,7 @@ public static class FaultPlan
                 if (dice.Chance(spec.Chance))
                 {
                     // Faults end with the scenario at the latest. Shorten them here, so that the timeline is accurate.
-                    planned.Add((spec, at, at + length > scenario.Duration ? scenario.Duration - at : length, own));
-                }
-
-                if (planned.Count > MaxFaults)
-                {
-                    throw new ScenarioException($"{scenario.Name} has more than {MaxFaults} faults: increase 'every'");
+                    Plan((spec, at, at + length > scenario.Duration ? scenario.Duration - at : length, own));
                 }
 
                 if (++draws > MaxDraws)
@@ -68,6 +63,15 @@ public static class FaultPlan
                 .Select((fault, i) => new PlannedFault(i + 1, fault.Spec, fault.At, fault.For, fault.Seed) { IsCycle = scenario.HasCycles })
                 .Where(fault => fault.Number == (scenario.Only ?? fault.Number)),
         ];
+
+        void Plan((FaultSpec, TimeSpan, TimeSpan, long) fault)
+        {
+            planned.Add(fault);
+            if (planned.Count > MaxFaults)
+            {
+                throw new ScenarioException($"{scenario.Name} has more than {MaxFaults} faults: list fewer, or increase 'every'");
+            }
+        }
     }
 
     /// <summary>The random choices of a single fault do not depend on the other lines, so that these can be removed.</summary>

@@ -59,7 +59,7 @@ internal sealed record ContextArchive(JsonObject Meta, IReadOnlyDictionary<strin
             all.Write(chunk, 0, read);
             if (all.Length > MaxSize)
             {
-                throw new CommandException($"invalid context: it has more than {MaxSize >> 20} MiB");
+                throw TooLarge();
             }
         }
 
@@ -73,6 +73,8 @@ internal sealed record ContextArchive(JsonObject Meta, IReadOnlyDictionary<strin
             throw new CommandException($"invalid context: {e.Message}");
         }
     }
+
+    private static CommandException TooLarge() => new($"invalid context: it has more than {MaxSize >> 20} MiB");
 
     private static ContextArchive Of(IEnumerable<(string Name, byte[] Content)> files)
     {
@@ -116,9 +118,14 @@ internal sealed record ContextArchive(JsonObject Meta, IReadOnlyDictionary<strin
         var left = MaxSize;
         foreach (var entry in archive.Entries.Where(entry => !entry.FullName.EndsWith('/')))
         {
-            // The size in the archive may be wrong, so read one byte more than is left.
+            if (entry.Length > left)
+            {
+                throw TooLarge();
+            }
+
+            // The size in the archive may be wrong, so read one byte more.
             using var file = entry.Open();
-            var buffer = new byte[Math.Min(entry.Length, left) + 1];
+            var buffer = new byte[entry.Length + 1];
             var length = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
             left = length < buffer.Length ? left - length : throw new InvalidDataException($"{entry.FullName} is larger than announced");
             yield return (entry.FullName, buffer[..length]);

@@ -1,8 +1,10 @@
+using System.Text;
 using System.Text.Json;
 using Swarm.Api.Wire;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
 using Swarm.Compose.Variables;
+using Swarm.Engine.Configuration;
 using Swarm.Model;
 using ContainerSpec = Swarm.Api.Wire.ContainerSpec;
 using Privileges = Swarm.Api.Wire.Privileges;
@@ -276,13 +278,14 @@ internal static class ContainerConversion
         {
             try
             {
-                var bytes = File.ReadAllBytes(ComposePaths.Absolute(context.Folder, file));
+                var bytes = Encoding.UTF8.GetBytes(TextFile.Read(ComposePaths.Absolute(context.Folder, file), file));
+                context.Budget.AddText(bytes.Length, service.At);
                 using var json = JsonDocument.Parse(bytes);
                 return bytes;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
-                throw service.Error("security_opt", $"{file}: {e.Message}");
+                throw service.Error("security_opt", $"{file}: {(e as TextFileException)?.Detail ?? e.Message}");
             }
         }
     }

@@ -130,7 +130,7 @@ public sealed class ComposeLoader
         return document.With(Services, new Extending(canonical, BaseFile, file, folder, _extending, _budget).All());
 
         ComposeMap BaseFile(string path, Origin at) =>
-            bases.GetValueOrDefault(path) ?? (bases[path] = Base(path, at, folder, variables, nesting - 1));
+            bases.GetValueOrDefault(path) ?? (bases[path] = Base(path, at, folder, variables, nesting));
     }
 
     private ComposeMap CanonicalOf(string name, ComposeValue value, string folder)
@@ -151,7 +151,7 @@ public sealed class ComposeLoader
         var all = ComposeMap.Empty(new Origin(file, 1));
         foreach (var document in Read(file, variables))
         {
-            if (ResolveServices(document, file, Path.GetDirectoryName(file)!, variables, nesting)[Services] is ComposeMap services)
+            if (ResolveServices(document, file, Path.GetDirectoryName(file)!, variables, nesting - 1)[Services] is ComposeMap services)
             {
                 all = new Merging(_budget).Merge(all, services, Services);
             }

@@ -54,7 +54,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
 
     private string Expand(string text, int depth)
     {
-        if (depth == 0)
+        if (depth < 0)
         {
             throw new FormatException($"invalid interpolation format: variables are nested more than {MaxDepth} deep");
         }

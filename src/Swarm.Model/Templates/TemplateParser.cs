@@ -62,7 +62,7 @@ internal sealed class TemplateParser(string name, string source, Func<string, bo
 
     private void Descend()
     {
-        if (++_depth > Template.MaxDepth)
+        if (_depth++ > Template.MaxDepth)
         {
             throw Error($"actions are nested more than {Template.MaxDepth} deep, where each else if is a level");
         }

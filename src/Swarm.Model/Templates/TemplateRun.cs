@@ -30,7 +30,7 @@ internal sealed class TemplateRun(
 
     private Flow Run(IReadOnlyList<TemplateNode> nodes, object? dot)
     {
-        if (++_depth > Template.MaxDepth)
+        if (_depth++ > Template.MaxDepth)
         {
             throw new FormatException($"exceeded the maximum depth of {Template.MaxDepth}");
         }
@@ -253,6 +253,11 @@ internal sealed class TemplateRun(
     {
         budget.Step(StepsOfCall);
         var result = TemplateValue.Normalize(function(arguments));
+        if (result is string { Length: > Template.MaxLength })
+        {
+            throw new FormatException($"the result is longer than {Template.MaxLength} characters");
+        }
+
         budget.Keep(result);
         return result;
     }

@@ -24,6 +24,13 @@ public sealed class CycleScenarioTests : IDisposable
     }
 
     [Fact]
+    public void Cycles_count_against_the_limit_of_faults()
+    {
+        var scenario = _folder.Read(Head + "cycles:\n" + string.Concat(Enumerable.Repeat("- { kind: kill, target: task }\n", 1001)));
+        Assert.Contains("more than 1000 faults", Assert.Throws<ScenarioException>(() => FaultPlan.Draw(scenario, 7)).Message);
+    }
+
+    [Fact]
     public void Faults_that_happen_together_stay_together_in_the_file_of_a_search()
     {
         const string text =

@@ -68,6 +68,18 @@ public sealed class TemplateBudgetTests
         Cost.Of(() => Assert.Equal("x", NewTask().Expand("{{if 0}}" + "{{else if 0}}".Times(490) + "{{else}}x{{end}}")));
 
     [Fact]
+    public void Actions_may_be_as_deep_as_the_limit() =>
+        Assert.Equal("x", NewTask().Expand("{{if 1}}".Times(500) + "x" + "{{end}}".Times(500)));
+
+    [Fact]
+    public void Result_of_a_function_is_limited_although_it_is_not_printed()
+    {
+        var functions = new Dictionary<string, TemplateFunction> { ["long"] = _ => new string('x', Template.MaxLength + 1) };
+        var template = Template.Parse("{{$a := long}}", functions.ContainsKey);
+        Assert.Contains(Result, Assert.Throws<TemplateException>(() => template.Execute(null, functions)).Message);
+    }
+
+    [Fact]
     public void Config_of_a_megabyte_with_a_call_on_each_line_is_expanded() =>
         Assert.Equal(30_000 * 53, NewTask().Expand("a={{index .Service.Labels `7`}}\n".Times(30_000)).Length);
 
