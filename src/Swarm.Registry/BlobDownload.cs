@@ -77,6 +77,9 @@ internal sealed class BlobDownload(
         try
         {
             await file.WriteAsync(chunk, cancellation);
+
+            // The receiver may refuse further bytes, which is no fault of the connection.
+            progress?.Invoke(file.Position);
         }
         catch (IOException)
         {
@@ -123,7 +126,6 @@ internal sealed class BlobDownload(
 
             hash.AppendData(buffer, 0, read);
             await WriteAsync(file, buffer.AsMemory(0, read), cancellation);
-            progress?.Invoke(file.Position);
         }
 
         if (file.Position < blob.Size)

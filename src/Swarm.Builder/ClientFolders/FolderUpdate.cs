@@ -195,6 +195,7 @@ internal sealed class FolderUpdate : IDisposable
 
     private void Create(ListedFile listed)
     {
+        _reserve.Take(ArchiveExtractor.MemberSize);
         var (folder, name) = Locate(listed.Path);
         if (listed.Type == TarEntryType.Directory)
         {
@@ -233,6 +234,7 @@ internal sealed class FolderUpdate : IDisposable
             throw EngineException.BadRequest($"the client sends more than {MaxOpenFiles} files at the same time");
         }
 
+        _reserve.Take(ArchiveExtractor.MemberSize);
         var (folder, name) = Locate(listed.Path);
         var handle = OpenAt(folder, name, O_WRONLY | O_CREAT | O_EXCL, out var errno) ?? throw Failure("create", name, errno);
         return new OpenFile(handle, name, IncrementalHash.CreateHash(HashAlgorithmName.SHA256));

@@ -12,6 +12,9 @@ namespace Swarm.Engine.Archives;
 /// </summary>
 public sealed class ArchiveExtractor : IDisposable
 {
+    /// <summary>Bytes that a file, link or directory costs besides its content.</summary>
+    internal const int MemberSize = 4096;
+
     private readonly SafeFileHandle _root;
     private readonly ExtractOptions _options;
     private readonly OverlayWhiteouts? _whiteouts;
@@ -87,6 +90,7 @@ public sealed class ArchiveExtractor : IDisposable
             }
 
             _member = path;
+            _options.Writing?.Invoke(MemberSize);
             var (folderPath, name) = ArchivePath.Split(path);
             var folder = OpenParent(folderPath);
             if (_whiteouts?.Apply(folder, folderPath, name) != true)
@@ -330,6 +334,7 @@ public sealed class ArchiveExtractor : IDisposable
 
     private void CreateImpliedDirectory(SafeFileHandle parent, byte[] path, byte[] name)
     {
+        _options.Writing?.Invoke(MemberSize);
         if (MakeDirectory(parent, name) == EEXIST)
         {
             // A file, whiteout or dangling link occupies the path of the implied directory.

@@ -63,7 +63,10 @@ public sealed record ExtractOptions
     /// <summary>Writes runs of zeros as holes to save disk space.</summary>
     public bool Sparse { get; init; }
 
-    /// <summary>Called with the number of bytes about to be written. An exception thrown here aborts the extraction.</summary>
+    /// <summary>
+    /// Called with the number of bytes about to be written, which include a block for each member. An exception thrown here aborts
+    /// the extraction.
+    /// </summary>
     public Action<long>? Writing { get; init; }
 
     public TarLimits Limits { get; init; } = TarLimits.Default;

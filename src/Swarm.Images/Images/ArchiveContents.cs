@@ -101,10 +101,11 @@ internal sealed class ArchiveContents(BlobStore blobs, DiskReserve reserve) : ID
 
     private Digest Ingest(TarReader reader, TarEntry entry)
     {
-        reserve.Take(entry.Size);
+        reserve.Require(entry.Size);
         using var ingest = blobs.Begin(entry.Size);
         for (var chunk = reader.ReadContent(); !chunk.IsEmpty; chunk = reader.ReadContent())
         {
+            reserve.Take(chunk.Length);
             ingest.Append(chunk);
         }
 

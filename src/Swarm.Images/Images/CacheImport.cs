@@ -26,20 +26,23 @@ public sealed class CacheImport
     internal IReadOnlyList<CachedImage> Images { get; }
 
     /// <summary>Returns the images that have a name on this node, or <c>null</c> if the name is unknown.</summary>
+    /// <exception cref="InvalidDataException">The configurations are too large.</exception>
     public static CacheImport? OfLocal(ImageStore store, ImageReference name)
     {
         var state = store.State;
         var ids = state.FindIndex(name.Canonical)?.Members.Values ?? (state.FindByName(name) is { } named ? [named.Id] : null);
-        return ids is null
-            ? null
-            : new CacheImport(
-                [
-                    .. ids.Select(id => state.Images.GetValueOrDefault(id))
-                        .OfType<StoredImage>()
-                        .Select(image => CachedImage.Parse(store.Blobs.Read(image.Id, ImageConfigDocument.MaxSize), image.Manifest)),
-                ],
-                static (layer, _) => throw new FileNotFoundException($"layer {layer.Digest} has been removed")
-            );
+        if (ids is null)
+        {
+            return null;
+        }
+
+        var images = new List<CachedImage>();
+        foreach (var image in ids.Select(id => state.Images.GetValueOrDefault(id)).OfType<StoredImage>().Take(MaxImages))
+        {
+            Add(images, CachedImage.Parse(store.Blobs.Read(image.Id, ImageConfigDocument.MaxSize), image.Manifest));
+        }
+
+        return new CacheImport(images, static (layer, _) => throw new FileNotFoundException($"layer {layer.Digest} has been removed"));
     }
 
     /// <exception cref="EngineException">The registry cannot be reached, denies access or does not have the name.</exception>
@@ -86,9 +89,11 @@ public sealed class CacheImport
         );
         return new CacheImport(images, async (layer, stop) =>
         {
-            store.Layers.CreateReserve("a layer of the build cache").Take(layer.Size);
+            var reserve = store.Layers.CreateReserve("a layer of the build cache");
+            reserve.Require(layer.Size);
             using var ingest = store.Blobs.Begin(layer.Size);
-            await copy(Digest.Parse(layer.Digest), chunk => ingest.Append(chunk.Span), stop);
+            using var output = new IngestStream(ingest, reserve, stop);
+            await copy(Digest.Parse(layer.Digest), chunk => output.Write(chunk.Span), stop);
             ingest.Commit(Digest.Parse(layer.Digest));
         });
 
@@ -138,14 +143,19 @@ public sealed class CacheImport
         {
             var manifest = await readManifest(Digest.Parse(entry.Digest).ToString());
             var config = manifest.Config ?? throw new InvalidDataException("invalid manifest: nested index");
-            images.Add(CachedImage.Parse(await readConfig(config), manifest));
-            if (images.Sum(image => image.Config.Length) > MaxConfigurations)
-            {
-                throw new InvalidDataException($"the configurations of the cache exceed the limit of {MaxConfigurations} bytes");
-            }
+            Add(images, CachedImage.Parse(await readConfig(config), manifest));
         }
 
         return images;
+    }
+
+    private static void Add(List<CachedImage> images, CachedImage next)
+    {
+        images.Add(next);
+        if (images.Sum(image => image.Config.Length) > MaxConfigurations)
+        {
+            throw new InvalidDataException($"the configurations of the cache exceed the limit of {MaxConfigurations} bytes");
+        }
     }
 }
 

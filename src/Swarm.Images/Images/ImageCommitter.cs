@@ -14,7 +14,7 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
 
     private readonly List<Digest> _blobs = [];
 
-    /// <exception cref="EngineException">404: the parent image does not exist.</exception>
+    /// <exception cref="EngineException">404: the parent image does not exist. 400: the image is invalid or passes a limit.</exception>
     public async Task<Image> RunAsync(CancellationToken cancellation)
     {
         var succeeded = false;
@@ -27,6 +27,10 @@ internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeP
             var image = await RunAsync(parent, cancellation);
             succeeded = true;
             return image;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new EngineException(400, e.Message, e);
         }
         finally
         {

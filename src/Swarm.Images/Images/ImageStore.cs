@@ -212,7 +212,7 @@ public sealed partial class ImageStore : IImageStore
     }
 
     /// <summary>Creates an image from a parent image and changes: `docker commit`, and each step of a build.</summary>
-    /// <exception cref="EngineException">404: the parent image does not exist.</exception>
+    /// <exception cref="EngineException">404: the parent image does not exist. 400: the image passes a limit.</exception>
     public async Task<Image> CommitAsync(ImageCommit commit, CancellationToken cancellation) =>
         Created("create", commit, await new ImageCommitter(this, commit, _time).RunAsync(cancellation));
 
@@ -221,14 +221,7 @@ public sealed partial class ImageStore : IImageStore
     public async Task<Image> ImportAsync(Stream archive, ImageImport import, CancellationToken cancellation)
     {
         var commit = import.ToCommit(archive, cancellation);
-        try
-        {
-            return Created("import", commit, await new ImageCommitter(this, commit, _time).RunAsync(cancellation));
-        }
-        catch (InvalidDataException e)
-        {
-            throw new EngineException(400, e.Message, e);
-        }
+        return Created("import", commit, await new ImageCommitter(this, commit, _time).RunAsync(cancellation));
     }
 
     /// <summary>Returns a writer for the layer of a container's changes, for <see cref="ImageCommit.Layer"/>.</summary>
@@ -311,8 +304,8 @@ public sealed partial class ImageStore : IImageStore
                 {
                     if (!Blobs.Contains(digest))
                     {
-                        Layers.CreateReserve("a download").Take(blob.Size);
-                        await repository.DownloadBlobAsync(blob, Blobs.PartialPath(digest), bytes, stop);
+                        var progress = Layers.CreateReserve("a download").ForDownload(blob.Size, bytes);
+                        await repository.DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress, stop);
                         Blobs.CommitPartial(digest);
                     }
                 },

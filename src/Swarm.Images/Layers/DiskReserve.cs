@@ -12,8 +12,11 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
 {
     private const long MaxReserve = 256L << 20;
 
-    /// <summary>Bytes between two measurements of the disk, which other processes write to as well.</summary>
-    private const long MeasureInterval = 64L << 20;
+    /// <summary>
+    /// The disk is measured again after this fraction of the reserve. Others write to it as well, and each may pass the reserve by
+    /// that much, so the 32 downloads of a mirror take at most half of it.
+    /// </summary>
+    private const int MeasuresPerReserve = 64;
 
     private long _written;
     private long _granted;
@@ -22,24 +25,48 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
     /// <exception cref="IOException">The disk does not have enough free space.</exception>
     public void Take(long bytes)
     {
-        _written += bytes;
-        if (_written <= _granted)
+        if (_written + bytes > _granted)
         {
-            return;
+            var disk = Require(bytes);
+            var reserve = Reserve(disk.Total);
+            _granted = _written + bytes + Math.Min(reserve / MeasuresPerReserve, disk.Free - bytes - reserve);
         }
 
+        _written += bytes;
+    }
+
+    /// <summary>Refuses early what cannot fit. The bytes must still be taken as they are written.</summary>
+    /// <inheritdoc cref="Take"/>
+    internal DiskSpace Require(long bytes)
+    {
         var disk = measure(folder);
         var reserve = Reserve(disk.Total);
         if (disk.Free - bytes < reserve)
         {
             throw new IOException(
-                $"no space left on device: {what} needs {_written >> 20} MiB or more in {folder}, which has "
+                $"no space left on device: {what} needs {(_written + bytes) >> 20} MiB or more in {folder}, which has "
                     + $"{disk.Free >> 20} MiB free; {reserve >> 20} MiB are reserved",
                 LinuxError.NoSpace
             );
         }
 
-        _granted = _written + Math.Min(MeasureInterval, disk.Free - bytes - reserve);
+        return disk;
+    }
+
+    /// <summary>Requires the size of a download, and returns a receiver of its progress that takes the bytes as they arrive.</summary>
+    /// <param name="progress">Receives the number of bytes so far.</param>
+    /// <exception cref="IOException">The disk does not have enough free space.</exception>
+    internal Action<long> ForDownload(long size, Action<long>? progress)
+    {
+        Require(size);
+        long? last = null;
+        return position =>
+        {
+            // The first position of a resumed download includes bytes that were on the disk before.
+            Take(position - (last ?? position));
+            last = position;
+            progress?.Invoke(position);
+        };
     }
 
     /// <summary>Returns the bytes that must stay free on a disk of the given size.</summary>

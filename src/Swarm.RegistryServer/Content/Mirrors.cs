@@ -120,9 +120,9 @@ internal sealed partial class Mirrors(
         {
             if (!IsFetched())
             {
-                storage.Reserve().Take(size);
+                var arrived = storage.Reserve().ForDownload(size, progress);
                 var upstream = await ConnectAsync(repository, stop);
-                await upstream.DownloadBlobAsync(new Descriptor { Digest = blob.Id, Size = size }, path, progress, stop);
+                await upstream.DownloadBlobAsync(new Descriptor { Digest = blob.Id, Size = size }, path, arrived, stop);
                 storage.Blobs.CommitPartial(digest, path);
                 await catalog.AddBlobAsync(repository, blob.Id, size, [nodeId], stop);
             }

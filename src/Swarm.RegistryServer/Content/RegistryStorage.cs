@@ -211,7 +211,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
             return;
         }
 
-        Reserve().Take(request.Size);
+        var progress = Reserve().ForDownload(request.Size, progress: null);
         var blob = new Descriptor { Digest = request.Digest, Size = request.Size };
         var failure = "no manager has it";
         foreach (var source in request.Sources)
@@ -221,7 +221,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
                 using var http = Peers.Connect(source.Address, source.NodeId);
                 await client
                     .Repository(http, IImageContent.StoredHere)
-                    .DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress: null, cancellation);
+                    .DownloadBlobAsync(blob, Blobs.PartialPath(digest), progress, cancellation);
                 Blobs.CommitPartial(digest);
                 return;
             }

@@ -134,4 +134,14 @@ public sealed class ImageCommitTests
         Assert.Empty(fixture.Images.List());
         Assert.Empty(fixture.Local.Layers.All);
     }
+
+    [Fact]
+    public async Task Commit_with_too_many_values_in_its_configuration_is_refused()
+    {
+        using var fixture = await ImageFixture.OpenAsync();
+        var commit = new ImageCommit { Config = new ContainerConfig { Cmd = [.. Enumerable.Repeat("a", 300_000)] } };
+        var error = await Assert.ThrowsAsync<EngineException>(() => fixture.Images.CommitAsync(commit, default));
+        Assert.Equal(400, error.Status);
+        Assert.Contains("300000", error.Message, StringComparison.Ordinal);
+    }
 }
