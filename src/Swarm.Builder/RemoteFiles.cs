@@ -90,7 +90,7 @@ internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)
         {
             var name = await DownloadAsync(source.Address, folder, static _ => ValueTask.CompletedTask, cancellation);
             var file = Path.Combine(folder, name);
-            if (source.Unpack && TarReader.IsArchive(File.OpenRead(file)))
+            if (source.Unpack && TarReader.IsArchive(File.OpenRead(file), name))
             {
                 await using var archive = File.OpenRead(file);
                 var context = await Task.Run(

@@ -42,7 +42,10 @@ internal sealed class BuildFixture : IDisposable, IBuildContainers
 
     public ImageBuilder Builder() => new(Images.Local, this, Images.Folder["build"], _http, NullLogger<ImageBuilder>.Instance);
 
-    public BuildFixture File(string name, string content, int mode = 0b110_100_100, long time = 0)
+    public BuildFixture File(string name, string content, int mode = 0b110_100_100, long time = 0) =>
+        File(name, Encoding.UTF8.GetBytes(content), mode, time);
+
+    public BuildFixture File(string name, byte[] content, int mode = 0b110_100_100, long time = 0)
     {
         Put(
             new TarEntry
@@ -52,7 +55,7 @@ internal sealed class BuildFixture : IDisposable, IBuildContainers
                 Mode = mode,
                 Modified = new TarTime(time),
             },
-            Encoding.UTF8.GetBytes(content)
+            content
         );
         return this;
     }

@@ -81,7 +81,7 @@ internal sealed partial class CopyTarget(string merged, (uint Uid, uint Gid)? ow
         else if (stat.Kind == S_IFREG)
         {
             using var file = OpenInRoot(from, sourcePath, O_NONBLOCK, out errno) ?? throw Failure("open", sourcePath, errno);
-            if ((unpack ?? !source.Downloaded) && TarReader.IsArchive(Reopen(file)))
+            if ((unpack ?? !source.Downloaded) && TarReader.IsArchive(Reopen(file), source.Name))
             {
                 Unpack(file, path, cancellation);
             }

@@ -61,7 +61,10 @@ internal static class Decompression
             }
             catch (ZstdException e) when (e.Code == ZstdSharp.Unsafe.ZSTD_ErrorCode.ZSTD_error_frameParameter_windowTooLarge)
             {
-                throw new InvalidDataException("the archive's zstd window exceeds the limit of 128 MiB: compress it without --long", e);
+                throw new InvalidDataException(
+                    "the archive's zstd window exceeds the limit of 128 MiB: compress it without --long",
+                    new InsufficientMemoryException(e.Message, e)
+                );
             }
             catch (Exception e) when (e is ZstdException or EndOfStreamException)
             {

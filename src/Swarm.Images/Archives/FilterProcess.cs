@@ -15,15 +15,16 @@ internal sealed class FilterProcess : ReadOnlyStream
     private readonly string _name;
     private readonly int _pid;
     private readonly FileStream _output;
+    private readonly StreamReader _errors;
     private readonly Task _feeding;
     private readonly Stream _input;
     private bool _reaped;
 
-    private FilterProcess(string name, int pid, FileStream output, Task feeding, Stream input) =>
-        (_name, _pid, _output, _feeding, _input) = (name, pid, output, feeding, input);
+    private FilterProcess(string name, int pid, FileStream output, StreamReader errors, Task feeding, Stream input) =>
+        (_name, _pid, _output, _errors, _feeding, _input) = (name, pid, output, errors, feeding, input);
 
     /// <summary>Starts the program. Disposing the result disposes <paramref name="input"/>.</summary>
-    /// <param name="name">Name of a program that decompresses its standard input with -dc.</param>
+    /// <param name="name">Name of a program that decompresses its standard input with -dcq.</param>
     /// <exception cref="EngineException">501: the program is not installed.</exception>
     public static FilterProcess Start(string name, Stream input)
     {
@@ -33,13 +34,15 @@ internal sealed class FilterProcess : ReadOnlyStream
             );
         var (childInput, ourOutput) = FileDescriptors.Pipe();
         var (ourInput, childOutput) = FileDescriptors.Pipe();
+        var (ourErrors, childErrors) = FileDescriptors.Pipe();
         try
         {
+            // Without warnings the program writes only its last error, which fits into the pipe.
             var pid = ChildProcess.Start(
                 path,
-                [path, "-dc"],
+                [path, "-dcq"],
                 ["PATH=/usr/bin:/bin", $"XZ_DEFAULTS=--memlimit-decompress={MaxMebibytes}MiB"],
-                [new(childInput, 0), new(childOutput, 1)],
+                [new(childInput, 0), new(childOutput, 1), new(childErrors, 2)],
                 newSession: true
             );
             var feeding = Task.Factory.StartNew(
@@ -52,6 +55,7 @@ internal sealed class FilterProcess : ReadOnlyStream
                 name,
                 pid,
                 new FileStream(new SafeFileHandle(ourInput, ownsHandle: true), FileAccess.Read, BufferSize),
+                new StreamReader(new FileStream(new SafeFileHandle(ourErrors, ownsHandle: true), FileAccess.Read)),
                 feeding,
                 input
             );
@@ -60,12 +64,14 @@ internal sealed class FilterProcess : ReadOnlyStream
         {
             FileDescriptors.Close(ourOutput);
             FileDescriptors.Close(ourInput);
+            FileDescriptors.Close(ourErrors);
             throw;
         }
         finally
         {
             FileDescriptors.Close(childInput);
             FileDescriptors.Close(childOutput);
+            FileDescriptors.Close(childErrors);
         }
     }
 
@@ -81,8 +87,16 @@ internal sealed class FilterProcess : ReadOnlyStream
             _feeding.GetAwaiter().GetResult();
             if (status is not { ExitCode: 0 })
             {
-                var limit = _name == "xz" ? $", or needs more than the limit of {MaxMebibytes} MiB of memory" : "";
-                throw new InvalidDataException($"the archive is corrupt: {_name} could not decompress it{limit}");
+                // The exit status of xz is the same for all errors.
+                if (_errors.ReadToEnd().Contains("Memory usage limit reached", StringComparison.Ordinal))
+                {
+                    throw new InvalidDataException(
+                        $"the archive needs more than the limit of {MaxMebibytes} MiB of memory: compress it with a smaller xz dictionary",
+                        new InsufficientMemoryException()
+                    );
+                }
+
+                throw new InvalidDataException($"the archive is corrupt: {_name} could not decompress it");
             }
         }
 
@@ -94,6 +108,7 @@ internal sealed class FilterProcess : ReadOnlyStream
         if (disposing)
         {
             _output.Dispose();
+            _errors.Dispose();
             if (!_reaped)
             {
                 _reaped = true;

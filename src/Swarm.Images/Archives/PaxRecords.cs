@@ -92,7 +92,7 @@ internal sealed class PaxRecords(bool allowsSparse = false)
                 Attributes.Add(new TarAttribute(AttributeName(key), value.ToArray()));
                 break;
             case var _ when key.StartsWith("GNU.sparse.", StringComparison.Ordinal):
-                throw new InvalidDataException("sparse tar members are not supported: write the archive without --sparse");
+                throw TarLimits.Refusal("sparse tar members are not supported: write the archive without --sparse");
         }
     }
 

@@ -47,7 +47,7 @@ internal readonly struct TarHeader
             // Before ustar, a directory was a file with a trailing slash in its name.
             0 or (byte)'0' or (byte)'7' => name is [.., (byte)'/'] ? TarEntryType.Directory : TarEntryType.File,
             >= (byte)'1' and <= (byte)'6' => (TarEntryType)TypeFlag,
-            (byte)'S' => throw new InvalidDataException("sparse tar members are not supported: write the archive without --sparse"),
+            (byte)'S' => throw TarLimits.Refusal("sparse tar members are not supported: write the archive without --sparse"),
             _ => throw new InvalidDataException($"unhandled tar header type {TypeFlag}"),
         };
 

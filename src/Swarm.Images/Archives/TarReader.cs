@@ -14,6 +14,8 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     /// <summary>A member has at most a global header, a PAX header, a long name and a long link, each of which may be full.</summary>
     private const int FullHeaders = 4;
 
+    private static readonly string[] Endings = [".tar", ".tar.zst", ".tar.zstd", ".tzst", ".tar.xz", ".txz"];
+
     private readonly TarLimits _limits = limits ?? TarLimits.Default;
     private readonly byte[] _buffer = new byte[BufferSize];
     private int _start;
@@ -26,18 +28,26 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     /// <summary>Bytes of the extended headers since the last member.</summary>
     private long _extended;
 
-    /// <summary>Returns whether the file is a non-empty tar archive, compressed or not.</summary>
+    /// <summary>Returns whether the file is a non-empty tar archive, compressed or not. Reading it may still pass a limit.</summary>
     /// <param name="file">Read from the beginning and closed.</param>
-    public static bool IsArchive(Stream file)
+    public static bool IsArchive(Stream file) => IsArchive(file, name: "");
+
+    /// <inheritdoc cref="IsArchive(Stream)"/>
+    /// <param name="name">Decides if the content cannot be seen, because decompressing it needs too much memory.</param>
+    internal static bool IsArchive(Stream file, string name)
     {
         using var content = Decompression.Open(file);
         try
         {
             return new TarReader(content).Next() is not null;
         }
-        catch (InvalidDataException)
+        catch (InvalidDataException e) when (e.InnerException is InsufficientMemoryException)
         {
-            return false;
+            return Endings.Any(ending => name.EndsWith(ending, StringComparison.OrdinalIgnoreCase));
+        }
+        catch (InvalidDataException e)
+        {
+            return e.InnerException is NotSupportedException;
         }
     }
 
@@ -62,11 +72,6 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
             {
                 TryReadBlock(out _);
                 return null;
-            }
-
-            if (++_entries > _limits.Entries)
-            {
-                throw new InvalidDataException($"tar archive has more than {_limits.Entries} members");
             }
 
             var header = TarHeader.Parse(block);
@@ -147,12 +152,17 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
 
     private TarEntry Begin(TarHeader header, PaxRecords extended, byte[]? longName, byte[]? longLink)
     {
+        if (++_entries > _limits.Entries)
+        {
+            throw new InvalidDataException($"tar archive has more than {_limits.Entries} members");
+        }
+
         var name = extended.SparseName ?? extended.Path ?? longName ?? header.Name;
         var type = header.EntryType(name);
         var size = extended.Size ?? header.Size;
         if (size < 0 || size > _limits.TotalBytes - _total)
         {
-            throw new InvalidDataException($"tar archive exceeds {_limits.TotalBytes} bytes");
+            throw TarLimits.Refusal($"tar archive exceeds {_limits.TotalBytes} bytes");
         }
 
         // Some writers set a size on links although no content follows (POSIX: zero for symbolic links, ignored for
@@ -200,14 +210,14 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
     {
         if (size < 0 || size > _limits.HeaderBytes)
         {
-            throw new InvalidDataException($"tar archive: an extended header has {size} bytes; the limit is {_limits.HeaderBytes}");
+            throw TarLimits.Refusal($"tar archive: an extended header has {size} bytes; the limit is {_limits.HeaderBytes}");
         }
 
         // Their attributes add up, and a compressed header of any size takes a few bytes.
         var limit = FullHeaders * ((long)_limits.HeaderBytes + BlockSize);
         if ((_extended += size + BlockSize) > limit)
         {
-            throw new InvalidDataException($"tar archive: the extended headers of one member exceed the limit of {limit} bytes");
+            throw TarLimits.Refusal($"tar archive: the extended headers of one member exceed the limit of {limit} bytes");
         }
 
         _content = size;

@@ -31,7 +31,7 @@ public sealed class IgnoreList
     {
         if (Encoding.UTF8.GetByteCount(text) > MaxSize)
         {
-            throw EngineException.BadRequest($"the patterns of excluded files are longer than the limit of {MaxSize} characters");
+            throw EngineException.BadRequest($"the patterns of excluded files are longer than the limit of {MaxSize} bytes");
         }
 
         var list = new IgnoreList();

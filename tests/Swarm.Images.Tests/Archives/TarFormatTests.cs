@@ -209,6 +209,13 @@ public sealed class TarFormatTests
     }
 
     [Fact]
+    public void Extended_headers_are_not_counted_as_members()
+    {
+        var name = new string('a', 300);
+        Assert.Equal(name, new TarReader(Tar.Of(Tar.File(name)), new TarLimits { Entries = 1 }).Next()?.NameText);
+    }
+
+    [Fact]
     public void Random_bytes_only_cause_InvalidDataException() =>
         Gen
             .Byte.Array[0, 4096]
