@@ -48,7 +48,8 @@ internal sealed class StagedContent(string data)
     }
 
     /// <summary>Moves complete content to the volume and deletes incomplete content. Idempotent.</summary>
-    public void Finish()
+    /// <param name="writing">Called with the number of bytes about to be copied.</param>
+    public void Finish(Action<long>? writing = null)
     {
         if (File.Exists(Marker))
         {
@@ -56,7 +57,7 @@ internal sealed class StagedContent(string data)
             using var content = TryOpenRoot(Content);
             if (target is not null && content is not null)
             {
-                Move(content, target);
+                Move(content, target, writing);
             }
 
             File.Delete(Marker);
@@ -73,14 +74,24 @@ internal sealed class StagedContent(string data)
         RootedPath.Open(root, path.Length > 0 ? path : ".", FileDescriptors.ReadOnly | FileDescriptors.Directory);
 
     /// <summary>Copies the entries of a directory, and its own owner, mode, times and attributes.</summary>
-    public static void Copy(SafeFileHandle source, SafeFileHandle target, CancellationToken cancellation) =>
+    public static void Copy(SafeFileHandle source, SafeFileHandle target, CancellationToken cancellation, Action<long>? writing = null) =>
         ArchiveTransfer.Run(
             archive => TreeArchiver.WriteExact(source, archive),
-            archive => ArchiveExtractor.Extract(archive, DescriptorPath(target), new ExtractOptions { Sparse = true }),
+            archive =>
+                ArchiveExtractor.Extract(
+                    archive,
+                    DescriptorPath(target),
+                    new ExtractOptions
+                    {
+                        Sparse = true,
+                        Limits = VolumeArchives.Limits,
+                        Writing = writing,
+                    }
+                ),
             cancellation
         );
 
-    private void Move(SafeFileHandle content, SafeFileHandle target)
+    private void Move(SafeFileHandle content, SafeFileHandle target, Action<long>? writing)
     {
         // Volumes with driver options are separate file systems, to which nothing can be renamed.
         var isMounted = OverlayMount.IsMountPoint(data);
@@ -89,7 +100,7 @@ internal sealed class StagedContent(string data)
             Merge(content, target);
         }
 
-        Copy(content, target, CancellationToken.None);
+        Copy(content, target, CancellationToken.None, writing);
         if (isMounted)
         {
             SyncFileSystem(target);

@@ -1,6 +1,7 @@
 using Swarm.Engine.Archives;
 using Swarm.Engine.Layers;
 using Swarm.Engine.UserNamespaces;
+using Swarm.Engine.Volumes.Transfer;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
@@ -9,7 +10,7 @@ namespace Swarm.Engine.Volumes;
 public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, CopyUp copyUp, IdMap ids)
 {
     /// <summary>The size of a volume is limited only by its disk.</summary>
-    private static readonly TarLimits Limits = new()
+    internal static readonly TarLimits Limits = new()
     {
         Entries = long.MaxValue,
         TotalBytes = long.MaxValue,
@@ -47,8 +48,20 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
                 }
             }
 
-            staged.Stage(content => Extract(archive, DescriptorPath(content), data, name), subpath: "");
-            staged.Finish();
+            // A volume with driver options is on another disk than its staged content, so both need the room.
+            var reserve = new DiskReserve(data, DiskSpace.Of, $"volume {name}");
+            staged.Stage(
+                content =>
+                {
+                    Extract(archive, DescriptorPath(content), Path.GetDirectoryName(data)!, name);
+                    if (OverlayMount.IsMountPoint(data))
+                    {
+                        reserve.Require(TreeWalk.Measure(DescriptorPath(content), cancellation).Size);
+                    }
+                },
+                subpath: ""
+            );
+            staged.Finish(reserve.Take);
         });
 
     /// <summary>Makes a new incoming copy whole.</summary>
@@ -65,10 +78,11 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
     /// <inheritdoc cref="IncomingCopy.Receive"/>
     internal void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation) => copy.Receive(tree, ids, cancellation);
 
-    private void Extract(Stream archive, string into, string data, string name)
+    /// <param name="disk">A directory on the file system of <paramref name="into"/>.</param>
+    private void Extract(Stream archive, string into, string disk, string name)
     {
-        var reserve = new DiskReserve(data, DiskSpace.Of, $"volume {name}");
-        using var writeBack = new WriteBack(data);
+        var reserve = new DiskReserve(disk, DiskSpace.Of, $"volume {name}");
+        using var writeBack = new WriteBack(disk);
         var options = new ExtractOptions
         {
             Sparse = true,
