@@ -1,5 +1,6 @@
 using System.Net;
 using Swarm.Model;
+using Swarm.RegistryServer.Http;
 using static Swarm.RegistryServer.Tests.Requests;
 
 namespace Swarm.RegistryServer.Tests;
@@ -156,5 +157,57 @@ public sealed class UploadTests
         using var response = await client.SendAsync(request);
         Assert.Equal(HttpStatusCode.PartialContent, response.StatusCode);
         Assert.Equal("tent", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task Oldest_rested_upload_of_another_user_gives_way_when_the_manager_is_full()
+    {
+        await using var managers = await Managers.StartAsync();
+        using var uploads = new Content.Uploads(managers.Storage("m1"), managers.Time);
+        var oldest = uploads.Begin("app", "other 0");
+        managers.Time.Advance(TimeSpan.FromSeconds(1));
+        var others = Enumerable.Range(1, 989).Select(number => uploads.Begin("app", $"other {number / 100}")).ToList();
+        managers.Time.Advance(TimeSpan.FromMinutes(1));
+
+        for (var i = 0; i < 11; i++)
+        {
+            uploads.Begin("app", "ann");
+        }
+
+        Assert.Throws<RegistryError>(() => uploads.Find("app", oldest.Id));
+        Assert.All(others, upload => uploads.Find("app", upload.Id));
+    }
+
+    [Fact]
+    public async Task Uploads_that_begin_at_once_do_not_pass_the_limit()
+    {
+        await using var managers = await Managers.StartAsync();
+        using var uploads = new Content.Uploads(managers.Storage("m1"), managers.Time);
+        for (var i = 0; i < 99; i++)
+        {
+            uploads.Begin("app", "ann");
+        }
+
+        using var start = new Barrier(4);
+        for (var round = 0; round < 50; round++)
+        {
+            var attempts = Enumerable
+                .Range(0, start.ParticipantCount)
+                .Select(_ => Task.Factory.StartNew(TryBegin, default, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+            uploads.TryEnd(Assert.Single((await Task.WhenAll(attempts)).OfType<Content.Upload>()));
+        }
+
+        Content.Upload? TryBegin()
+        {
+            start.SignalAndWait();
+            try
+            {
+                return uploads.Begin("app", "ann");
+            }
+            catch (RegistryError)
+            {
+                return null;
+            }
+        }
     }
 }

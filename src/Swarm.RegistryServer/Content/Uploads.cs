@@ -21,28 +21,36 @@ internal sealed class Uploads(RegistryStorage storage, TimeProvider time) : IDis
     private const int IdBytes = 16;
 
     private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
+    private readonly Lock _beginning = new();
 
     /// <exception cref="RegistryError">429: the user has too many uploads.</exception>
     internal Upload Begin(string repository, string user)
     {
-        if (IsAtLimit(user))
+        lock (_beginning)
         {
-            EndIdle(Abandoned, upload => upload.User == user);
-        }
+            if (IsAtLimit(user))
+            {
+                EndIdle(Abandoned, upload => upload.User == user);
 
-        if (IsAtLimit(user))
-        {
-            throw new RegistryError(
-                429,
-                "TOOMANYREQUESTS",
-                $"too many uploads in progress on this manager (limit {MaxPerUser} for each user, {MaxUploads} for all), try again later"
-            );
-        }
+                // Other users lose only as many uploads as the limit for all requires.
+                EndIdle(Abandoned, _ => CountOf(user) < MaxPerUser && IsAtLimit(user));
+            }
 
-        var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
-        var upload = new Upload(id, repository, user, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
-        _uploads[id] = upload;
-        return upload;
+            if (IsAtLimit(user))
+            {
+                throw new RegistryError(
+                    429,
+                    "TOOMANYREQUESTS",
+                    $"too many uploads in progress on this manager (limit {MaxPerUser} for each user, {MaxUploads} for all), "
+                        + "try again later"
+                );
+            }
+
+            var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
+            var upload = new Upload(id, repository, user, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
+            _uploads[id] = upload;
+            return upload;
+        }
     }
 
     /// <summary>Ensures that the uploads to a repository may grow, together, by some bytes.</summary>
@@ -86,15 +94,19 @@ internal sealed class Uploads(RegistryStorage storage, TimeProvider time) : IDis
 
     public void Dispose() => EndIdle(TimeSpan.Zero, _ => true);
 
+    private int CountOf(string user) => _uploads.Count(one => one.Value.User == user);
+
     private bool IsAtLimit(string user)
     {
-        var own = _uploads.Count(one => one.Value.User == user);
+        var own = CountOf(user);
         return own >= MaxPerUser || (own >= Guaranteed && _uploads.Count >= MaxUploads);
     }
 
+    /// <param name="condition">Asked for each upload after those that have rested longer were ended.</param>
     private void EndIdle(TimeSpan idle, Func<Upload, bool> condition)
     {
-        foreach (var upload in _uploads.Values.Where(upload => condition(upload) && time.GetElapsedTime(upload.LastUsed) >= idle))
+        var oldestFirst = _uploads.Values.OrderBy(upload => upload.LastUsed);
+        foreach (var upload in oldestFirst.Where(upload => time.GetElapsedTime(upload.LastUsed) >= idle && condition(upload)))
         {
             TryEnd(upload);
         }
