@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Archives;
+using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.UserNamespaces;
 using static Swarm.Engine.Archives.DirectoryCalls;
 
@@ -71,6 +72,18 @@ public sealed class BuildFiles : IDisposable
         }
 
         return new FileStream(file, FileAccess.Read, bufferSize: 0);
+    }
+
+    /// <exception cref="EngineException">400: the file is too large.</exception>
+    internal async Task<string> ReadDockerfileAsync(string path, CancellationToken cancellation)
+    {
+        using var reader = new StreamReader(Open(path));
+        if (reader.BaseStream.Length is > DockerfileReader.MaxSize and var size)
+        {
+            throw EngineException.BadRequest($"{path} has {size} bytes; the limit is {DockerfileReader.MaxSize}");
+        }
+
+        return await reader.ReadToEndAsync(cancellation);
     }
 
     public void Dispose() => _owner?.Dispose();

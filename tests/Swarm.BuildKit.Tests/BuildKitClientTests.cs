@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -9,6 +11,7 @@ using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
+using Swarm.Engine;
 using Swarm.Engine.Build;
 
 namespace Swarm.BuildKit.Tests;
@@ -79,6 +82,49 @@ public sealed class BuildKitClientTests
         Assert.Equal((sent, isEncoded), (headers.GetValue("followpaths"), headers.GetValue("followpaths-encoded")));
     }
 
+    /// <summary>A client cannot tell the size of a pipe in advance, so it sends the secret.</summary>
+    [Fact]
+    public async Task Secret_of_more_than_500_KiB_is_refused()
+    {
+        using var folder = new TemporaryFolder();
+        await using var client = await GrpcServer.StartAsync(
+            routes => routes.MapGrpcService(Secrets.BindService(new SecretsOfAnySize())),
+            NullLoggerFactory.Instance
+        );
+        var (daemonEnd, clientEnd) = await ConnectAsync(folder["socket"]);
+        var serving = client.ServeAsync(clientEnd, CancellationToken.None);
+        using (var channel = GrpcLink.Over(daemonEnd))
+        {
+            var session = new ClientSession(channel);
+            Assert.Equal(512_000, (await session.SecretAsync("512000", CancellationToken.None))?.Length);
+            var error = await Assert.ThrowsAsync<EngineException>(() => session.SecretAsync("512001", CancellationToken.None));
+            Assert.EndsWith("the maximum is 500KB", error.Message);
+        }
+
+        await daemonEnd.DisposeAsync();
+        await serving;
+    }
+
+    [Fact]
+    public async Task Check_refuses_a_large_remote_Dockerfile_by_the_size_of_its_file()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        using var server = new GitServer().File("large", new byte[5 << 20]);
+        var build = new DockerfileBuild(
+            fixture.Builder(),
+            fixture.Images.Images,
+            new ClientSessions(TimeProvider.System),
+            TimeProvider.System
+        );
+        var job = new BuildJob("a", TimeProvider.System);
+        job.TryBegin(new SolveRequest());
+        var options = new Dictionary<string, string> { ["requestid"] = "frontend.lint", ["context"] = server.Url("large") };
+
+        var error = await Assert.ThrowsAsync<EngineException>(() => build.RunSubrequestAsync(job, options, CancellationToken.None));
+
+        Assert.Equal("Dockerfile has 5242880 bytes; the limit is 4194304", error.Message);
+    }
+
     /// <summary>Go's os.FileMode has these bits in other places than the kernel.</summary>
     [Theory]
     [InlineData(0b100_111_101_101, false, (1u << 23) | 0b111_101_101)]
@@ -99,6 +145,15 @@ public sealed class BuildKitClientTests
         var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await client.ConnectAsync(address);
         return (new NetworkStream(await listener.AcceptAsync(), ownsSocket: true), new NetworkStream(client, ownsSocket: true));
+    }
+
+    /// <summary>The id of a secret is its size.</summary>
+    private sealed class SecretsOfAnySize : Secrets.SecretsBase
+    {
+        public override Task<GetSecretResponse> GetSecret(GetSecretRequest request, ServerCallContext context) =>
+            Task.FromResult(
+                new GetSecretResponse { Data = ByteString.CopyFrom(new byte[int.Parse(request.Id, CultureInfo.InvariantCulture)]) }
+            );
     }
 
     private sealed class Logins : Auth.AuthBase

@@ -1,5 +1,8 @@
 using Swarm.Builder.Tests;
+using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
+using Swarm.BuildKit.Services;
+using Swarm.BuildKit.Sessions;
 using Swarm.Engine.Build;
 using Swarm.Engine.Images;
 using static Swarm.BuildKit.Tests.PlatformFixture;
@@ -88,6 +91,69 @@ public sealed class CacheImportTests
 
         var import = await ImportAsync(first, second, await first.BuildAsync(dockerfile));
         Assert.Equal("2", second.Run(await second.BuildAsync(dockerfile, new BuildOptions { CacheImports = [import] }), "cat /x"));
+    }
+
+    [Fact]
+    public async Task Local_source_provides_at_most_256_images()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var name = KeepIndex(fixture, await CommitAsync(fixture, count: 257, padding: 0));
+        Assert.Equal(256, CacheImport.OfLocal(fixture.Images.Images, name)?.Images.Count);
+    }
+
+    [Fact]
+    public async Task Local_source_with_too_large_configurations_is_not_used()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var name = KeepIndex(fixture, await CommitAsync(fixture, count: 5, padding: 7 << 20));
+        Assert.Contains("33554432", Assert.Throws<InvalidDataException>(() => CacheImport.OfLocal(fixture.Images.Images, name)).Message);
+    }
+
+    [Fact]
+    public async Task Exported_cache_has_no_more_images_than_the_built_in_registry_accepts()
+    {
+        using var fixture = await BuildFixture.OpenAsync();
+        var index = new MemoryStream();
+        using var registry = new ScriptedRegistry(
+            async (request, response) =>
+            {
+                await request.InputStream.CopyToAsync(request.Url!.AbsolutePath == "/v2/cache/manifests/1" ? index : Stream.Null);
+                await ScriptedRegistry.SendAsync(response, [], request.HttpMethod == "PUT" ? 201 : 200);
+            }
+        );
+        var (images, ids) = (fixture.Images.Images, await CommitAsync(fixture, count: 251, padding: 0));
+        var cache = ImageReference.Parse($"{registry.Host}/cache:1");
+        var export = new CacheEntry { Type = "registry", Attrs = { ["ref"] = cache.Canonical, ["mode"] = "max" } };
+
+        await new BuildOutputs(fixture.Builder(), images, new ClientSessions(TimeProvider.System)).WriteAsync(
+            new BuildJob("a", TimeProvider.System),
+            new SolveRequest { Cache = new CacheOptions { Exports = { export } } },
+            new BuildOutcome([new BuiltImage(ids[0], ImagePlatform.Own, ids, [])]),
+            default
+        );
+
+        Assert.Equal(250, Registry.Manifest.Parse(index.ToArray()).Manifests?.Count);
+    }
+
+    /// <summary>Returns the ids of different images without layers.</summary>
+    private static async Task<List<string>> CommitAsync(BuildFixture fixture, int count, int padding)
+    {
+        var ids = new List<string>();
+        while (ids.Count < count)
+        {
+            var commit = new ImageCommit { Config = new() { Cmd = [$"{ids.Count}", new string('x', padding)] } };
+            ids.Add((await fixture.Images.Images.CommitAsync(commit, default)).Id);
+        }
+
+        return ids;
+    }
+
+    private static ImageReference KeepIndex(BuildFixture fixture, List<string> ids)
+    {
+        var name = ImageReference.Parse("cache:1");
+        using var export = new ImageExport(fixture.Images.Images);
+        export.Keep(export.AddIndex(ids.Select(id => export.AddImage(id))), [name]);
+        return name;
     }
 
     private static Task<CacheImport> ImportAsync(BuildFixture from, BuildFixture to, Image image, string damaged = "") =>

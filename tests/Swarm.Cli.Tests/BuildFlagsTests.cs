@@ -1,5 +1,6 @@
 using System.Text;
 using Swarm.BuildKit.Client;
+using Swarm.Cli.Builds;
 using Swarm.Engine.Build;
 using Swarm.Engine.Build.Dockerfiles;
 
@@ -67,5 +68,15 @@ public sealed class BuildFlagsTests : IDisposable
         using var files = BuildFiles.OfFolder(_folder);
         var selection = new FileSelection(_folder, only.Length > 0 ? [only] : [], IgnoreList.Parse(ignored));
         Assert.Equal(expected, string.Join(' ', selection.Of(files).Select(file => file.Path)));
+    }
+
+    [Fact]
+    public async Task Secret_from_a_pipe_is_read_only_until_it_is_too_large()
+    {
+        var pipe = Path.Combine(_folder, "pipe");
+        Tar.Run("mkfifo", pipe);
+        var writing = Task.Run(() => Tar.Run("sh", "-c", $"head -c 1M /dev/zero >{pipe} || true"));
+        Assert.Equal((500 << 10) + 1, BuildSecrets.Parse([$"id=a,src={pipe}"])["a"]().Length);
+        await writing;
     }
 }

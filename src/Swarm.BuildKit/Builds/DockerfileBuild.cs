@@ -84,8 +84,7 @@ internal sealed class DockerfileBuild(ImageBuilder builder, ImageStore images, C
         async Task<string> ReadAsync(RemoteSource source)
         {
             using var files = await builder.FetchAsync(source, steps, cancellation);
-            using var reader = new StreamReader(files.Open(options.FileName));
-            return await reader.ReadToEndAsync(cancellation);
+            return await files.ReadDockerfileAsync(options.FileName, cancellation);
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed class CacheExports(ExportContext context)
     /// <summary>The descriptor of a local cache, which the client writes to the folder's index.json.</summary>
     public const string ManifestKey = "cache.manifest";
 
+    /// <summary>The built-in registry accepts no larger index, because its records must fit into one transaction.</summary>
+    private const int MaxImages = 250;
+
     public async Task WriteAsync(IReadOnlyList<CacheRequest> caches, CancellationToken cancellation)
     {
         // The response has room for one descriptor, so all folders get the same cache.
@@ -35,7 +38,7 @@ internal sealed class CacheExports(ExportContext context)
     {
         var images = context.Outcome.Images;
         var stages = hasAllStages ? images.SelectMany(image => image.Stages) : [];
-        var ids = images.Select(image => image.Id).Concat(stages).Distinct().Take(CacheImport.MaxImages);
+        var ids = images.Select(image => image.Id).Concat(stages).Distinct().Take(MaxImages);
         return context.Content.AddIndex(ids.Select(id => context.Content.AddImage(id)));
     }
 

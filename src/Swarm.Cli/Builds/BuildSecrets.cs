@@ -44,8 +44,22 @@ internal static class BuildSecrets
     private static Func<byte[]> Of(string id, string file)
     {
         var info = new FileInfo(file);
-        return !info.Exists ? throw new CommandException($"failed to stat {file}: no such file or directory")
-            : info.Length > MaxSize ? throw new CommandException($"secret {id} too big: the maximum is 500KB")
-            : () => File.ReadAllBytes(info.FullName);
+        if (!info.Exists)
+        {
+            throw new CommandException($"failed to stat {file}: no such file or directory");
+        }
+
+        if (info.Length > MaxSize)
+        {
+            throw new CommandException($"secret {id} too big: the maximum is 500KB");
+        }
+
+        return () =>
+        {
+            // A pipe has no length and may have no end. One byte too many makes the daemon refuse the secret.
+            using var input = File.OpenRead(info.FullName);
+            var content = new byte[MaxSize + 1];
+            return content[..input.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)];
+        };
     }
 }
