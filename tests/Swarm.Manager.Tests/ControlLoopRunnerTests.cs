@@ -50,6 +50,15 @@ public sealed class ControlLoopRunnerTests
         await running;
     }
 
+    [Fact]
+    public void First_group_of_changes_stays_whole_in_the_smallest_batch()
+    {
+        var batch = new ChangeBatch(limit: 1);
+
+        Assert.True(batch.HasRoom(2) && batch.Create(new Node { Id = "a" }) && batch.Create(new Node { Id = "b" }));
+        Assert.False(batch.Create(new Node { Id = "c" }));
+    }
+
     /// <summary>Creates three records, of which the second does not fit into a transaction.</summary>
     private sealed class CreatingLoop : ControlLoop
     {

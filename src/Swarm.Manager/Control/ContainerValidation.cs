@@ -107,11 +107,7 @@ internal static class ContainerValidation
                 );
             }
 
-            var options = mount.VolumeLabels.Remove(VolumeLabel.Name).Values.Concat(mount.VolumeDriver?.Options.Values ?? []);
-            foreach (var text in options.Where(_ => mount.Type == MountType.Volume).Prepend(mount.Target))
-            {
-                Expand("mounts", text);
-            }
+            Expand("mounts", mount.Target);
         }
 
         string Expand(string what, string text)

@@ -58,6 +58,7 @@ internal static class RollbackTarget
 
     internal static void Check(StoreView view, Service service, ServiceSpec target)
     {
+        ServiceValidation.CheckSize(target);
         References.Check(view, target, service.Id);
         VolumeSharing.Check(view, target, service);
         if (RollbackNeeds.MisfitOf(service.Spec, target) is { } misfit)

@@ -232,13 +232,18 @@ public sealed class ServiceControl(
     {
         try
         {
-            await CommitAsync(view => Remove(view, Remember(view)));
+            await CommitAsync(view => Removed(view).Aggregate(Remember(view), Mark));
         }
         catch (ControlException e) when (e.Status == 413)
         {
-            // The records of the service and of the cluster do not fit into one transaction.
+            // These records do not fit into one transaction. The service goes last, so that the request can be repeated.
             await CommitAsync(Remember);
-            await CommitAsync(view => Remove(view, new StoreTransaction()));
+            foreach (var id in Removed(store.View).SkipLast(1).Select(run => run.Id).ToList())
+            {
+                await CommitAsync(view => Removed(view).Where(run => run.Id == id).Aggregate(new StoreTransaction(), Mark));
+            }
+
+            await CommitAsync(view => Removed(view).Aggregate(new StoreTransaction(), Mark));
         }
 
         Task CommitAsync(Func<StoreView, StoreTransaction> decide) =>
@@ -246,19 +251,12 @@ public sealed class ServiceControl(
 
         StoreTransaction Remember(StoreView view) => RemovedServices.Record(view, view.Service(idOrName).Spec);
 
-        StoreTransaction Remove(StoreView view, StoreTransaction transaction)
-        {
-            var service = view.Service(idOrName);
+        // Its commands would keep its networks and secrets in use.
+        IEnumerable<Service> Removed(StoreView view) =>
+            view.RunsOf(view.Service(idOrName).Id).Where(run => !run.PendingDelete).Append(view.Service(idOrName));
+
+        static StoreTransaction Mark(StoreTransaction transaction, Service service) =>
             transaction.Update(service with { PendingDelete = true });
-
-            // Its commands would keep its networks and secrets in use.
-            foreach (var run in view.RunsOf(service.Id))
-            {
-                transaction.Update(run with { PendingDelete = true });
-            }
-
-            return transaction;
-        }
     }
 
     /// <summary>

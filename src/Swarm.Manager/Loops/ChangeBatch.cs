@@ -25,7 +25,8 @@ internal sealed class ChangeBatch(int limit, long? term = null)
     /// </summary>
     internal bool HasRoom(int changes)
     {
-        if (Transaction.Count + changes <= limit || IsEmpty)
+        limit = IsEmpty ? Math.Max(limit, changes) : limit;
+        if (Transaction.Count + changes <= limit)
         {
             return true;
         }

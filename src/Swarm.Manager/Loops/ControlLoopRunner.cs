@@ -61,14 +61,14 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
                 loop.Rejected();
                 rejections++;
                 LogRefused(loop.Name, result.Status, result.ObjectId);
-                if (result.Status == CommitStatus.TooLarge)
+                if (result.Status == CommitStatus.TooLarge && limit > 1)
                 {
-                    if (limit == 1)
-                    {
-                        SetAside(loop);
-                    }
-
                     limit = Math.Max(1, Math.Min(limit, batch.Transaction.Count) / 2);
+                }
+                else if (result.Status == CommitStatus.TooLarge)
+                {
+                    SetAside(loop);
+                    limit = StoreTransaction.MaxChanges;
                 }
 
                 if (result.Status is CommitStatus.NoLeader or CommitStatus.Unknown || rejections > MaxImmediateRetries)

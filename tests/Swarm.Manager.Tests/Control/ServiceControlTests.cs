@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Model;
@@ -28,11 +27,10 @@ public sealed class ServiceControlTests
     }
 
     [Theory]
-    [InlineData(770_000, "v", "", 1, "the limit is 750 KiB")]
-    [InlineData(1, "{{printf `%256d` 1}}", "", 1, "at most 255 characters")]
-    [InlineData(1, "v", "{{.Task.Slott}}", 1, "expanding mounts failed")]
-    [InlineData(1, "v", "", 5000, "not a valid repository/tag")]
-    public async Task Spec_with_which_no_task_could_run_is_refused(int variable, string volume, string label, int algorithm, string message)
+    [InlineData(770_000, "v", 1, "the limit is 750 KiB")]
+    [InlineData(1, "{{printf `%256d` 1}}", 1, "at most 255 characters")]
+    [InlineData(1, "v", 5000, "not a valid repository/tag")]
+    public async Task Spec_with_which_no_task_could_run_is_refused(int variable, string volume, int algorithm, string message)
     {
         var container = new ContainerSpec
         {
@@ -44,7 +42,6 @@ public sealed class ServiceControlTests
                 {
                     Type = MountType.Volume,
                     Source = volume,
-                    VolumeLabels = ImmutableSortedDictionary<string, string>.Empty.Add("slot", label),
                     Target = "/data",
                 },
             ],
@@ -80,10 +77,47 @@ public sealed class ServiceControlTests
         };
         Assert.True((await _memory.CommitAsync(new StoreTransaction().Create(service), None)).IsCommitted);
 
+        var run = new Service
+        {
+            Id = "run",
+            Spec = spec with { Annotations = new() { Name = "run" } },
+            Run = new() { ServiceId = "web" },
+        };
+        Assert.True((await _memory.CommitAsync(new StoreTransaction().Create(run), None)).IsCommitted);
+
         await _control.RemoveAsync("web", None);
 
-        Assert.True(_memory.View.Services.Find("web")!.PendingDelete);
+        Assert.Equal([true, true], _memory.View.Services.Select(one => one.PendingDelete));
         Assert.Equal("web", Assert.Single(_memory.View.Cluster!.RemovedServices).Annotations.Name);
+    }
+
+    [Fact]
+    public async Task Rollback_to_a_spec_past_the_limit_is_refused()
+    {
+        var large = Spec("web") with
+        {
+            Task = new()
+            {
+                Container = new() { Image = "busybox", Env = ["A=" + new string('a', 800_000)] },
+            },
+        };
+        await _memory.CommitAsync(
+            new StoreTransaction().Create(
+                new Service
+                {
+                    Id = "web",
+                    Spec = Spec("web"),
+                    PreviousSpec = large,
+                }
+            ),
+            None
+        );
+
+        var refusal = await Assert.ThrowsAsync<ControlException>(() =>
+            _control.RollbackAsync("web", _memory.View.Services.Find("web")!.Meta.Version, None)
+        );
+
+        Assert.Contains("the limit is 750 KiB", refusal.Message);
     }
 
     [Fact]
