@@ -139,7 +139,7 @@ public sealed class StackDeploymentTests : IAsyncLifetime
     [InlineData("ipam: {config: [{subnet: 10.8.0.0/24, ip_range: 10.8.0.0/25}]}", "ipam")]
     [InlineData("ipam: {config: [{subnet: 10.8.0.0/24, aux_addresses: {router: 10.8.0.9}}]}", "ipam")]
     [InlineData("ipam: {options: {a: b}}", "ipam.options.a")]
-    [InlineData("attachable: true", null, "open")]
+    [InlineData("", null, "shared")]
     [InlineData("attachable: false, enable_ipv6: false", "attachable, enable_ipv6", "open")]
     public async Task Settings_that_an_existing_network_lacks_get_a_warning(string settings, string? keys, string name = "old")
     {

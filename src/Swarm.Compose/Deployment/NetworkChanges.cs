@@ -12,22 +12,26 @@ internal static class NetworkChanges
         from network in stack.Networks
         where network.Request is not null
         join present in existing on network.Name equals present.Name
-        let keys = string.Join(", ", Differences(network.Request!, present))
+        let keys = string.Join(", ", Differences(network.Request!, present, Owns(stack, present)))
         where keys.Length > 0
         select $"network {network.Name} exists, so these settings have no effect: {keys}. To apply them, {Advice(stack, present)}";
 
+    private static bool Owns(Stack stack, NetworkResource present) =>
+        present.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack.Name;
+
     private static string Advice(Stack stack, NetworkResource present) =>
-        present.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack.Name
+        Owns(stack, present)
             ? $"run `swarm stack rm {stack.Name}`, which keeps the volumes, and deploy again"
             : "choose another name, because this stack has not created that network";
 
-    private static IEnumerable<string> Differences(NetworkCreateRequest wanted, NetworkResource present)
+    /// <param name="isOwn">Whether the stack has created the network. Another one may be attachable for its other users.</param>
+    private static IEnumerable<string> Differences(NetworkCreateRequest wanted, NetworkResource present, bool isOwn)
     {
         (string Key, bool Differs)[] settings =
         [
             ("driver", wanted.Driver != present.Driver),
             ("internal", wanted.Internal != present.Internal),
-            ("attachable", wanted.Attachable != present.Attachable),
+            ("attachable", wanted.Attachable != present.Attachable && (wanted.Attachable || isOwn)),
             ("enable_ipv6", wanted.EnableIPv6 is { } hasIPv6 && hasIPv6 != present.EnableIPv6),
             ("ipam", (wanted.IPAM?.Config ?? []).Any(pool => IsMissing(pool, present, wanted.EnableIPv6 == true))),
         ];
