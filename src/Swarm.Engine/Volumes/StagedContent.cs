@@ -48,8 +48,7 @@ internal sealed class StagedContent(string data)
     }
 
     /// <summary>Moves complete content to the volume and deletes incomplete content. Idempotent.</summary>
-    /// <param name="writing">Called with the number of bytes about to be copied.</param>
-    public void Finish(Action<long>? writing = null)
+    public void Finish()
     {
         if (File.Exists(Marker))
         {
@@ -57,7 +56,7 @@ internal sealed class StagedContent(string data)
             using var content = TryOpenRoot(Content);
             if (target is not null && content is not null)
             {
-                Move(content, target, writing);
+                Move(content, target);
             }
 
             File.Delete(Marker);
@@ -74,24 +73,19 @@ internal sealed class StagedContent(string data)
         RootedPath.Open(root, path.Length > 0 ? path : ".", FileDescriptors.ReadOnly | FileDescriptors.Directory);
 
     /// <summary>Copies the entries of a directory, and its own owner, mode, times and attributes.</summary>
-    public static void Copy(SafeFileHandle source, SafeFileHandle target, CancellationToken cancellation, Action<long>? writing = null) =>
+    public static void Copy(SafeFileHandle source, SafeFileHandle target, CancellationToken cancellation) =>
         ArchiveTransfer.Run(
             archive => TreeArchiver.WriteExact(source, archive),
             archive =>
                 ArchiveExtractor.Extract(
                     archive,
                     DescriptorPath(target),
-                    new ExtractOptions
-                    {
-                        Sparse = true,
-                        Limits = VolumeArchives.Limits,
-                        Writing = writing,
-                    }
+                    new ExtractOptions { Sparse = true, Limits = VolumeArchives.Limits }
                 ),
             cancellation
         );
 
-    private void Move(SafeFileHandle content, SafeFileHandle target, Action<long>? writing)
+    private void Move(SafeFileHandle content, SafeFileHandle target)
     {
         // Volumes with driver options are separate file systems, to which nothing can be renamed.
         var isMounted = OverlayMount.IsMountPoint(data);
@@ -100,7 +94,7 @@ internal sealed class StagedContent(string data)
             Merge(content, target);
         }
 
-        Copy(content, target, CancellationToken.None, writing);
+        Copy(content, target, CancellationToken.None);
         if (isMounted)
         {
             SyncFileSystem(target);

@@ -49,19 +49,19 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             }
 
             // A volume with driver options is on another disk than its staged content, so both need the room.
-            var reserve = new DiskReserve(data, DiskSpace.Of, $"volume {name}");
             staged.Stage(
                 content =>
                 {
                     Extract(archive, DescriptorPath(content), Path.GetDirectoryName(data)!, name);
                     if (OverlayMount.IsMountPoint(data))
                     {
-                        reserve.Require(TreeWalk.Measure(DescriptorPath(content), cancellation).Size);
+                        var size = TreeWalk.Measure(DescriptorPath(content), cancellation).Size;
+                        new DiskReserve(data, DiskSpace.Of, $"volume {name}").Require(size);
                     }
                 },
                 subpath: ""
             );
-            staged.Finish(reserve.Take);
+            staged.Finish();
         });
 
     /// <summary>Makes a new incoming copy whole.</summary>
