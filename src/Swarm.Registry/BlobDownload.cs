@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Swarm.Linux;
 
 namespace Swarm.Registry;
 
@@ -81,9 +82,15 @@ internal sealed class BlobDownload(
             // The receiver may refuse further bytes, which is no fault of the connection.
             progress?.Invoke(file.Position);
         }
-        catch (IOException)
+        catch (IOException e)
         {
             _writeFailed = true;
+            if (LinuxError.IsNoSpace(e))
+            {
+                // The part would keep the disk full for the next attempt, and for the downloads beside this one.
+                file.SetLength(0);
+            }
+
             throw;
         }
     }

@@ -69,7 +69,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
         _search = new SearchEndpoint(store, Settings, _tokens);
         _lists = new ListEndpoints(store, _gate);
         _blobs = new BlobEndpoints(store, catalog, _gate, reader, _mirrors);
-        _uploading = new UploadEndpoints(store, catalog, _gate, writer, _uploads, time);
+        _uploading = new UploadEndpoints(store, catalog, _gate, writer, _uploads);
         _manifests = new ManifestEndpoints(store, catalog, _gate, reader, writer, _mirrors);
 
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());

@@ -257,6 +257,19 @@ public sealed class MisbehavingRegistryTests : IDisposable
         Assert.Equal(RegistryFault.Invalid, error.Fault);
     }
 
+    [Fact]
+    public async Task Download_that_finds_no_room_gives_back_what_it_has_taken()
+    {
+        using var registry = new ScriptedRegistry((_, response) => ScriptedRegistry.SendAsync(response, Content));
+        var repository = _client.Repository(registry.Host, "a", null);
+
+        await Assert.ThrowsAsync<IOException>(() =>
+            repository.DownloadBlobAsync(Blob, Target, _ => throw new IOException("no room", Linux.LinuxError.NoSpace), default)
+        );
+
+        Assert.Empty(File.ReadAllBytes(Target));
+    }
+
     private Task Download(ScriptedRegistry registry) =>
         _client.Repository(registry.Host, "a", null).DownloadBlobAsync(Blob, Target, null, default);
 

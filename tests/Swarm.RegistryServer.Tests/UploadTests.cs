@@ -179,6 +179,19 @@ public sealed class UploadTests
     }
 
     [Fact]
+    public async Task Upload_rests_from_the_end_of_its_last_request()
+    {
+        await using var managers = await Managers.StartAsync();
+        using var uploads = new Content.Uploads(managers.Storage("m1"), managers.Time);
+        var upload = uploads.Begin("app", "ann");
+        using var body = new MemoryStream([1]);
+
+        await upload.AppendAsync(body, from: null, _ => managers.Time.Advance(TimeSpan.FromSeconds(1)), default);
+
+        Assert.Equal(managers.Time.GetTimestamp(), upload.LastUsed);
+    }
+
+    [Fact]
     public async Task Uploads_that_begin_at_once_do_not_pass_the_limit()
     {
         await using var managers = await Managers.StartAsync();

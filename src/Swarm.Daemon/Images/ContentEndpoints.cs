@@ -90,8 +90,8 @@ internal sealed class ContentEndpoints(ManagerAccess access, RegistryStorage sto
     {
         var (repository, cancellation) = (RepositoryOf(context), context.RequestAborted);
         var writer = new BlobWriter(access.Store, access.NodeId, access.RegistryCatalog, storage, time);
-        using var upload = new Upload("", repository, "", storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
-        await upload.AppendAsync(context.Request.Body, from: null, makeRoom: _ => { }, time.GetTimestamp(), cancellation);
+        using var upload = new Upload("", repository, "", storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time);
+        await upload.AppendAsync(context.Request.Body, from: null, makeRoom: _ => { }, cancellation);
         await writer.CommitAsync(upload, digest, cancellation);
         await context.SendEmptyAsync();
     }

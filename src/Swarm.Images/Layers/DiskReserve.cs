@@ -12,10 +12,7 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
 {
     private const long MaxReserve = 256L << 20;
 
-    /// <summary>
-    /// The disk is measured again after this fraction of the reserve. Others write to it as well, and each may pass the reserve by
-    /// that much, so the 32 downloads of a mirror take at most half of it.
-    /// </summary>
+    /// <summary>The disk is measured again after this fraction of the reserve, because a mirror has 32 writers at once.</summary>
     private const int MeasuresPerReserve = 64;
 
     private long _written;

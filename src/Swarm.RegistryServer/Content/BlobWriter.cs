@@ -34,13 +34,7 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
     /// <summary>Completes an upload.</summary>
     /// <exception cref="RegistryError">400: the content has another digest.</exception>
     internal Task CommitAsync(Upload upload, Digest digest, CancellationToken cancellation) =>
-        AddAsync(
-            upload.Repository,
-            digest,
-            upload.Count,
-            () => upload.CommitAsync(digest, time.GetTimestamp(), cancellation),
-            cancellation
-        );
+        AddAsync(upload.Repository, digest, upload.Count, () => upload.CommitAsync(digest, cancellation), cancellation);
 
     /// <param name="write">Writes the content to this manager's disk.</param>
     internal async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)

@@ -6,7 +6,8 @@ using Swarm.RegistryServer.Http;
 namespace Swarm.RegistryServer.Content;
 
 /// <summary>A blob that a client is sending, in one or more requests. Only one request at a time may write to it.</summary>
-internal sealed class Upload(string id, string repository, string user, BlobIngest blob, DiskReserve reserve, long started) : IDisposable
+internal sealed class Upload(string id, string repository, string user, BlobIngest blob, DiskReserve reserve, TimeProvider time)
+    : IDisposable
 {
     private const int BufferSize = 256 << 10;
 
@@ -25,8 +26,8 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
     /// <summary>Number of bytes received.</summary>
     internal long Count => blob.Count;
 
-    /// <summary>Timestamp of the last request.</summary>
-    internal long LastUsed { get; private set; } = started;
+    /// <summary>Timestamp of the end of the last request.</summary>
+    internal long LastUsed { get; private set; } = time.GetTimestamp();
 
     /// <summary>Location of the upload, for the client's next request.</summary>
     internal string Location => $"/v2/{repository}/blobs/uploads/{id}";
@@ -38,7 +39,7 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
     /// <param name="from">Offset of the first byte, or <c>null</c> if the client did not send it.</param>
     /// <param name="makeRoom">Called with the number of bytes about to be added. Throws if they do not fit.</param>
     /// <exception cref="RegistryError">416: the chunk does not follow the previous one.</exception>
-    internal Task AppendAsync(Stream body, long? from, Action<int> makeRoom, long now, CancellationToken cancellation) =>
+    internal Task AppendAsync(Stream body, long? from, Action<int> makeRoom, CancellationToken cancellation) =>
         ExclusiveAsync(
             async () =>
             {
@@ -60,13 +61,12 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
                     blob.Append(buffer.AsSpan(0, count));
                 }
             },
-            now,
             cancellation
         );
 
     /// <summary>Stores the blob durably under its digest.</summary>
     /// <exception cref="RegistryError">400: the content has another digest.</exception>
-    internal Task CommitAsync(Digest digest, long now, CancellationToken cancellation) =>
+    internal Task CommitAsync(Digest digest, CancellationToken cancellation) =>
         ExclusiveAsync(
             () =>
             {
@@ -74,7 +74,6 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
                 Check(_stored.Value, digest);
                 return Task.CompletedTask;
             },
-            now,
             cancellation
         );
 
@@ -91,7 +90,7 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
         }
     }
 
-    private async Task ExclusiveAsync(Func<Task> write, long now, CancellationToken cancellation)
+    private async Task ExclusiveAsync(Func<Task> write, CancellationToken cancellation)
     {
         if (!await _writing.WaitAsync(TimeSpan.Zero, cancellation))
         {
@@ -100,11 +99,11 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
 
         try
         {
-            LastUsed = now;
             await write();
         }
         finally
         {
+            LastUsed = time.GetTimestamp();
             _writing.Release();
         }
     }

@@ -31,9 +31,12 @@ internal sealed class Uploads(RegistryStorage storage, TimeProvider time) : IDis
             if (IsAtLimit(user))
             {
                 EndIdle(Abandoned, upload => upload.User == user);
+            }
 
+            if (IsAtLimit(user) && CountOf(user) < MaxPerUser)
+            {
                 // Other users lose only as many uploads as the limit for all requires.
-                EndIdle(Abandoned, _ => CountOf(user) < MaxPerUser && IsAtLimit(user));
+                EndIdle(Abandoned, _ => IsAtLimit(user));
             }
 
             if (IsAtLimit(user))
@@ -47,7 +50,7 @@ internal sealed class Uploads(RegistryStorage storage, TimeProvider time) : IDis
             }
 
             var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
-            var upload = new Upload(id, repository, user, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time.GetTimestamp());
+            var upload = new Upload(id, repository, user, storage.Blobs.Begin(long.MaxValue), storage.Reserve(), time);
             _uploads[id] = upload;
             return upload;
         }

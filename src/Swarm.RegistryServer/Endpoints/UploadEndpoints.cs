@@ -15,14 +15,7 @@ namespace Swarm.RegistryServer.Endpoints;
 /// /v2/NAME/blobs/uploads/: uploads in one request or in chunks, their status and cancellation, and mounts of blobs from
 /// other repositories.
 /// </summary>
-internal sealed class UploadEndpoints(
-    IObjectStore store,
-    RegistryCatalog catalog,
-    AccessGate gate,
-    BlobWriter writer,
-    Uploads uploads,
-    TimeProvider time
-)
+internal sealed class UploadEndpoints(IObjectStore store, RegistryCatalog catalog, AccessGate gate, BlobWriter writer, Uploads uploads)
 {
     /// <summary>POST /v2/NAME/blobs/uploads/.</summary>
     internal async Task BeginAsync(HttpContext context, RegistryPath path)
@@ -107,7 +100,6 @@ internal sealed class UploadEndpoints(
                 context.Request.Body,
                 FirstByte(context),
                 bytes => uploads.MakeRoom(upload.Repository, room, bytes),
-                time.GetTimestamp(),
                 context.RequestAborted
             );
         }
