@@ -237,6 +237,8 @@ public sealed class ServiceControl(
         catch (ControlException e) when (e.Status == 413)
         {
             // These records do not fit into one transaction. The service goes last, so that the request can be repeated.
+            // Its name may pass to another service meanwhile.
+            idOrName = store.View.Service(idOrName).Id;
             await CommitAsync(Remember);
             foreach (var id in Removed(store.View).SkipLast(1).Select(run => run.Id).ToList())
             {

@@ -70,7 +70,7 @@ internal sealed class ServicePass(
     /// <summary>Gives a slot a new holder, in one transaction. A successor then follows the new one.</summary>
     internal void Replace(Slot slot, string reason, TaskState desired, SwarmTask? model)
     {
-        if (!Batch.HasRoom(3) || !_touched.Add(slot.Holder!.Id))
+        if (!Batch.HasRoom(slot.Successor is null ? 2 : 3) || !_touched.Add(slot.Holder!.Id))
         {
             return;
         }
