@@ -6,13 +6,13 @@ namespace Swarm.Engine;
 /// <summary>Parses durations in Go's format: 1m30s, 1.5h, 300ms.</summary>
 public static partial class GoDuration
 {
-    /// <summary>Parses a duration in a compose, lab or chaos file. Zero needs no unit.</summary>
+    /// <summary>Parses a duration in a compose, lab or chaos file.</summary>
     /// <returns>Nanoseconds, or <c>null</c> if the text is not a duration.</returns>
     public static long? ParseOrNull(string text)
     {
         try
         {
-            return text == "0" ? 0 : Parse(text);
+            return Parse(text);
         }
         catch (EngineException)
         {
@@ -20,7 +20,7 @@ public static partial class GoDuration
         }
     }
 
-    /// <summary>Parses a duration to nanoseconds.</summary>
+    /// <summary>Parses a duration to nanoseconds. Zero needs no unit.</summary>
     /// <exception cref="EngineException">400: the text is not a duration.</exception>
     public static long Parse(string text)
     {
@@ -61,6 +61,6 @@ public static partial class GoDuration
         return total <= long.MaxValue ? (long)total : throw EngineException.BadRequest($"time: invalid duration \"{text}\"");
     }
 
-    [GeneratedRegex(@"^((\d{1,15}(?:\.\d{0,20})?|\.\d{1,20})(ns|us|µs|ms|s|m|h))+\z")]
+    [GeneratedRegex(@"^(?:0|((\d{1,15}(?:\.\d{0,20})?|\.\d{1,20})(ns|us|µs|ms|s|m|h))+)\z")]
     private static partial Regex Grammar();
 }

@@ -80,5 +80,6 @@ public sealed class ExpansionTests
     [InlineData("1m30s", 90_000_000_000)]
     [InlineData("1.5h", 5_400_000_000_000)]
     [InlineData("300ms", 300_000_000)]
+    [InlineData("0", 0)]
     public void Go_durations_are_parsed(string text, long nanoseconds) => Assert.Equal(nanoseconds, GoDuration.Parse(text));
 }

@@ -10,7 +10,7 @@ internal static class HealthFlags
     /// <summary>Returns a duration in nanoseconds.</summary>
     /// <exception cref="EngineException">400: malformed or too short.</exception>
     public static long? Interval(IReadOnlyDictionary<string, string> flags, string name) =>
-        flags.GetValueOrDefault(name, "") is not ("" or "0") and var text
+        flags.GetValueOrDefault(name, "") is not "" and var text
             ? GoDuration.Parse(text) switch
             {
                 0 => null,
