@@ -61,7 +61,8 @@ public sealed class NoLeaderException(string? fault)
         fault is null
             ? "The swarm does not have a leader. It's possible that too few managers are online. Make sure more than half of "
                 + "the managers are online."
-            : $"The swarm does not have a leader. This manager cannot write its log: {fault}"
+            : "The swarm does not have a leader that this manager can follow, so try another manager. "
+                + $"This manager cannot write its log: {fault}"
     )
 {
     public NoLeaderException()

@@ -267,6 +267,19 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_standby_on_a_lost_node_is_offered_only_with_that_node()
+    {
+        Run(Guarded);
+        Until(() => View.Volumes.All(volume => volume.Standby?.TakenAt is not null));
+        var (map, volume) = (new VolumeMap(View), View.Volumes.First());
+
+        var lost = volume with { Standby = volume.Standby! with { NodeId = "gone" } };
+
+        Assert.Contains(", or continue from the standby", VolumeTexts.Recovery(map, volume));
+        Assert.Contains(", or bring node gone back and continue from the standby", VolumeTexts.Recovery(map, lost));
+    }
+
+    [Fact]
     public void A_standby_that_cannot_be_refreshed_is_kept_and_reported_as_late()
     {
         Run(Guarded);

@@ -52,9 +52,12 @@ internal static class VolumeTexts
             );
         }
 
-        if (volume is { Doubt: not VolumeDoubt.Outdated, Standby.TakenAt: { } taken })
+        if (volume is { Doubt: not VolumeDoubt.Outdated, Standby: { TakenAt: { } taken } standby })
         {
-            ways.Add($"continue from the standby of {map.View.TimeOfDay(taken):u} with {recover} --standby`");
+            var first = AbsenceOf(map.View.Nodes.Find(standby.NodeId)) is null
+                ? ""
+                : $"bring node {map.NameOfNode(standby.NodeId)} back and ";
+            ways.Add($"{first}continue from the standby of {map.View.TimeOfDay(taken):u} with {recover} --standby`");
         }
 
         if (!volume.Others.IsEmpty)
