@@ -82,6 +82,17 @@ public sealed class SlotClassifierTests
         Assert.Equal("rebalance in progress", _cluster.Service.UpdateStatus!.Message);
     }
 
+    [Fact]
+    public void Replacement_leaves_no_room_for_a_third_task_in_the_smallest_batch()
+    {
+        _cluster.Create(new ServiceSpec());
+        var pass = new ServicePass(_cluster.Loops.View, _cluster.Service, new ChangeBatch(1), new(new Random(1)), new(), default, Now);
+
+        pass.Replace(pass.Slots.Values.Single(), "", TaskState.Ready, model: null);
+
+        Assert.Equal((2, 0), (pass.Batch.Transaction.Count, pass.Batch.Room));
+    }
+
     private DateTimeOffset Now => _cluster.Loops.View.Now;
 
     private SlotState After(ServiceMode mode, string events)
