@@ -148,8 +148,17 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
     public Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation) =>
         Task.FromResult(images.Find(request.Reference));
 
-    public Task<PruneNodeResponse> PruneAsync(NodeIdentity caller, PruneNodeRequest request, CancellationToken cancellation) =>
-        prune.RunAsync(request, cancellation);
+    public async Task<PruneNodeResponse> PruneAsync(NodeIdentity caller, PruneNodeRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await prune.RunAsync(request, cancellation);
+        }
+        catch (Exception e) when (e is EngineException or IOException or UnauthorizedAccessException)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, DiskFull.Text(e), inner: e);
+        }
+    }
 
     public Task<NodeLoad> LoadAsync(NodeIdentity caller, NodeLoadRequest request, CancellationToken cancellation) =>
         Task.FromResult(meter.Read(request));

@@ -29,4 +29,7 @@ public sealed partial class ImageStore
 
     [LoggerMessage(6, LogLevel.Warning, "Layer is unreadable; it will be extracted again for its images")]
     private partial void LayerUnreadable(Exception e);
+
+    [LoggerMessage(8, LogLevel.Warning, "The prune left the additional tags of images in use, because the disk is full")]
+    private partial void TagsKept();
 }

@@ -34,21 +34,39 @@ public sealed partial class ImageStore
         {
             var before = Layers.All.Values.Sum(layer => layer.Size);
             var deleted = DeleteAll(PlanPrune(all, matches, inUse));
-            foreach (var image in all ? List().Where(image => image.RepoTags.Length > 1 && !image.HasChildren && IsTrimmed(image)) : [])
+            if (all)
             {
-                var stored = _state.Images[Digest.Parse(image.Id)];
-                deleted.AddRange(
-                    image
-                        .RepoTags.Order(StringComparer.Ordinal)
-                        .SkipLast(1)
-                        .SelectMany(tag => Apply(new ImageRemoval(_state, stored, tag, force: false, prune: false, inUse).Plan(), image.Id))
-                );
+                deleted.AddRange(TrimTags(matches, inUse));
             }
 
             return (deleted, before - Layers.All.Values.Sum(layer => layer.Size));
         }
+    }
 
-        bool IsTrimmed(Image image) => matches(image) && !inUse.ReservedIds.Contains(image.Id);
+    /// <summary>Leaves each image its last tag. That frees nothing, so a disk that is too full for it does not fail the prune.</summary>
+    private List<ImageDeletion> TrimTags(Func<Image, bool> matches, UsersAndPins inUse)
+    {
+        List<ImageDeletion> untagged = [];
+        try
+        {
+            foreach (var image in List().Where(IsTrimmed))
+            {
+                var stored = _state.Images[Digest.Parse(image.Id)];
+                foreach (var tag in image.RepoTags.Order(StringComparer.Ordinal).SkipLast(1))
+                {
+                    untagged.AddRange(Apply(new ImageRemoval(_state, stored, tag, force: false, prune: false, inUse).Plan(), image.Id));
+                }
+            }
+        }
+        catch (IOException e) when (LinuxError.IsNoSpace(e))
+        {
+            TagsKept();
+        }
+
+        return untagged;
+
+        bool IsTrimmed(Image image) =>
+            image.RepoTags.Length > 1 && !image.HasChildren && matches(image) && !inUse.ReservedIds.Contains(image.Id);
     }
 
     /// <summary>Returns the images to prune, children before parents, including unnamed parents.</summary>

@@ -74,6 +74,17 @@ public sealed class RefusedWriteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Prune_works_on_a_full_disk_and_names_what_else_stops_it()
+    {
+        await _lab.RunAsync("swarm tag busybox used:1; swarm run -d used:1 sleep 9000; within m1 'chattr +i images'");
+        Assert.Contains("m1: Access to the path", (await _lab.TryAsync("swarm system prune --cluster --all --force")).Output);
+
+        await _lab.RunAsync("within m1 'chattr -i images'; lab fill m1; swarm system prune --all --force");
+        await _lab.RunAsync("lab free m1; swarm system prune --all --force");
+        Assert.Equal("used:1", (await _lab.RunAsync("swarm images --format '{{.Repository}}:{{.Tag}}'")).Trim());
+    }
+
+    [Fact]
     public async Task Setting_that_a_worker_gets_on_a_full_disk_is_stored_later()
     {
         const string Stored = "within w1 'cat swarm/task-images.json' | tr A-Z a-z";
