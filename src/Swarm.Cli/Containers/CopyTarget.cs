@@ -58,6 +58,8 @@ internal sealed record CopyTarget(string Route)
         }
         catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.ServiceUnavailable)
         {
+            await ClusterLookup.RequireAnswerAsync(call.Session.Engine, name, e, call.Cancellation);
+
             // It is no service either, or the engine is no manager. The copy then reports the missing container.
             return [];
         }

@@ -107,6 +107,7 @@ internal static class ExecCommand
             }
             catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.ServiceUnavailable)
             {
+                await ClusterLookup.RequireAnswerAsync(engine, name, e, cancellation);
                 throw missing;
             }
         }

@@ -47,6 +47,7 @@ internal static class InspectCommand
     private static async Task<Inspected> FindAsync(Invocation call, string name, List<Kind> kinds, bool withSize)
     {
         Inspected? byPrefix = null;
+        EngineClientException? lastRefusal = null;
         foreach (var kind in kinds)
         {
             var query = new QueryString().Add("size", withSize && kind.Name == "container");
@@ -63,8 +64,14 @@ internal static class InspectCommand
             }
             catch (EngineClientException e) when (kinds.Count > 1 && IsElsewhere(e.Status))
             {
-                // Not an object of this kind.
+                lastRefusal = e;
             }
+        }
+
+        // The kinds of the cluster come last.
+        if (byPrefix is null && lastRefusal is not null)
+        {
+            await ClusterLookup.RequireAnswerAsync(call.Session.Engine, name, lastRefusal, call.Cancellation);
         }
 
         return byPrefix ?? throw new CommandException($"Error: No such object: {name}");

@@ -85,6 +85,20 @@ public sealed class RefusedWriteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Manager_without_a_leader_does_not_deny_that_a_service_exists()
+    {
+        await _lab.RunAsync($"{Create} --name web busybox sleep 9000; lab add");
+        Assert.Contains("No such container: web", (await _lab.TryAsync("on w1 exec web true")).Output);
+
+        await _lab.RunAsync("lab fill m1");
+        await _lab.ExpectAsync("head -c 100000 /dev/urandom | swarm config create c$$ -", "no space left on device");
+        foreach (var command in new[] { "exec web true", "cp web:/etc/hosts .", "inspect web" })
+        {
+            await _lab.ExpectAsync($"swarm {command}", "cannot look up web in the cluster", "leader");
+        }
+    }
+
+    [Fact]
     public async Task Setting_that_a_worker_gets_on_a_full_disk_is_stored_later()
     {
         const string Stored = "within w1 'cat swarm/task-images.json' | tr A-Z a-z";
