@@ -33,7 +33,7 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
         using var m1 = Probe("m1");
         using var w1 = Probe("w1");
         await Lab.CutAsync([("m1", "w1")], CancellationToken.None);
-        Send(m1, "w1", "lost");
+        Deliver(m1, "w1", "lost");
         Send(w1, "m1", "heard");
         Assert.Equal("heard", Receive(m1));
 
@@ -51,7 +51,7 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
         await Lab.RestartAsync(["w1"], CancellationToken.None);
         using var m1 = Probe("m1");
         using var w1 = Probe("w1");
-        Send(m1, "w1", "lost");
+        Deliver(m1, "w1", "lost");
         await Lab.HealAsync(CancellationToken.None);
         Send(m1, "w1", "after");
         Assert.Equal("after", Receive(w1));
@@ -70,6 +70,8 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
             Send(w1, "m1", "packet");
         }
 
+        Deliver(m1, "w1", "last");
+        Deliver(w1, "m1", "last");
         await Lab.HealAsync(CancellationToken.None);
         Send(m1, "w1", "end");
         Send(w1, "m1", "end");
@@ -85,7 +87,7 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
         using var m1 = Probe("m1");
         using var w1 = Probe("w1");
         await Lab.LossAsync(1, ["w1"], CancellationToken.None);
-        Send(m1, "w1", "lost");
+        Deliver(m1, "w1", "lost");
         await Lab.HealAsync(CancellationToken.None);
         Send(m1, "w1", "after");
         Assert.Equal("after", Receive(w1));
@@ -310,6 +312,25 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
     }
 
     private void Send(Socket from, string to, string text) => from.SendTo(Encoding.ASCII.GetBytes(text), _probes[to]);
+
+    /// <summary>
+    /// Returns when the packet has reached the rules of the other node. Until ARP has answered, it waits at the sender, where it would
+    /// outlast a fault.
+    /// </summary>
+    private void Deliver(Socket from, string to, string text)
+    {
+        const short EtherTypeIp = 0x0800;
+        using var space = NetworkNamespace.Open(Path.Combine(MountTable.NamespaceFolder, Lab.Paths(to).Namespace));
+        using var wire = space.Run(() =>
+            new Socket(AddressFamily.Packet, SocketType.Dgram, (ProtocolType)IPAddress.HostToNetworkOrder(EtherTypeIp))
+        );
+        wire.ReceiveTimeout = ReceiveLimitMilliseconds;
+        Send(from, to, text);
+        while (!Receive(wire).EndsWith(text, StringComparison.Ordinal))
+        {
+            // The daemons talk too.
+        }
+    }
 
     /// <summary>Sends a packet from m1 to w1 and back.</summary>
     private TimeSpan RoundTrip()
