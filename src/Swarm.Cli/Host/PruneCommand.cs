@@ -65,7 +65,7 @@ internal static class PruneCommand
 
     private static string Warning(bool all, bool volumes, IReadOnlyList<string> filters, bool cluster)
     {
-        List<string> lines = ["all stopped containers"];
+        List<string> lines = [cluster ? "all stopped containers, except those of tasks" : "all stopped containers"];
         if (!cluster)
         {
             lines.Add("all networks not used by at least one container");

@@ -34,7 +34,11 @@ public sealed record FloatingStatus(string Address, IReadOnlyList<(Node Node, Fl
                 $"{string.Join(", ", Holders)} all hold {Address}, because they do not hear each other",
                 "let VRRP (IP protocol 112, multicast) pass between the nodes"
             ),
-            _ when IsShared => Finding.Failure(Topic, $"{Holders[0]} holds {Address}, and another machine has it too", FreeIt),
+            _ when IsShared => Finding.Failure(
+                Topic,
+                $"{Holders[0]} holds {Address}, and another machine has it too",
+                $"if that is a node which is cut off from the cluster, repair its network; otherwise {FreeIt}"
+            ),
             (0, 0) => Finding.Failure(Topic, $"no node can hold {Address}{Reasons}", Advice),
             (0, _) => Finding.Warning(Topic, $"no node holds {Address} yet", "if this lasts, another machine holds it by VRRP"),
             (_, 0) => Finding.Warning(Topic, $"only {Holders[0]} can hold {Address}{Reasons}", Advice),

@@ -71,7 +71,9 @@ internal static class VolumeTexts
             ways.Add($"give up its data with {recover} --empty`");
         }
 
-        return string.Join(", or ", ways);
+        // A node that has only lost its network still runs the task.
+        var mayRun = ways.Count > 1 && map.View.Nodes.Find(volume.NodeId)?.Status.State == NodeState.Down;
+        return string.Join(", or ", ways) + (mayRun ? "; before you give up the node, make sure that it is off" : "");
     }
 
     internal static string ShortId(OtherVolumeCopy copy) => string.Concat(copy.CopyId.Take(6));

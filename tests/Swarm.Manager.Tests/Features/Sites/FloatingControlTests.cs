@@ -104,7 +104,7 @@ public sealed class FloatingControlTests : IAsyncLifetime
         await RefusedAsync("192.0.2.101", "another machine has 192.0.2.101");
         _nodes.Floating = node => new FloatingState { Role = node == "a" ? FloatingRole.Holder : FloatingRole.Standby, IsElsewhere = true };
         var status = await new FloatingControl(_store, _nodes, TimeProvider.System).StatusAsync(_store.View, default);
-        Assert.Contains("another machine has it too", status[0].Problem);
+        Assert.Contains("another machine has it too: if that is a node which is cut off", status[0].Problem);
     }
 
     /// <summary>A node without a role does not answer.</summary>
