@@ -105,7 +105,14 @@ internal sealed class SegmentedLog : IDisposable
     /// <exception cref="BrokenDiskException">The disk's contents are unknown.</exception>
     internal void Append(IReadOnlyList<LogItem> items)
     {
-        if (_segments.Count == 0 || _segments[^1].Size >= Thresholds.Current.SegmentBytes || _segments[^1].Count >= _segmentEntries())
+        // A snapshot removes old segments from the list on another thread, but never the tail.
+        LogSegment? tail;
+        lock (_lock)
+        {
+            tail = _segments.LastOrDefault();
+        }
+
+        if (tail is null || tail.Size >= Thresholds.Current.SegmentBytes || tail.Count >= _segmentEntries())
         {
             Roll();
         }
