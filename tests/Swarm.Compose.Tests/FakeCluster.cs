@@ -71,7 +71,8 @@ internal sealed class FakeCluster : IAsyncDisposable
                 [{"Name":"none","Id":"n"},
                  {"Name":"old","Id":"o","Driver":"overlay","Labels":{"team":"a"},
                   "IPAM":{"Config":[{"Subnet":"fd00:0:0:1::/64"},{"Subnet":"10.8.0.0/24","Gateway":"10.8.0.1"}]}},
-                 {"Name":"open","Id":"p","Driver":"overlay","Attachable":true,"EnableIPv6":true,"Labels":{"com.docker.stack.namespace":"shop"}},
+                 {"Name":"open","Id":"p","Driver":"overlay","Attachable":true,"EnableIPv6":true,
+                  "Labels":{"com.docker.stack.namespace":"shop"}},
                  {"Name":"shared","Id":"s","Driver":"overlay","Attachable":true}]
                 """
             ));
