@@ -276,13 +276,16 @@ internal sealed class DispatcherTerm
                         DataPathAddress = request.DataPathAddress,
                         Conditions = Checked(request.Conditions),
                         Since = node.Status.State == NodeState.Down ? _store.View.Now : node.Status.Since,
-                        IsFlapping = node.Status.IsFlapping,
+                        IsFlapping = node.Status.IsFlapping && !HadOnlyToReconnect(node),
                         WasAwaited = node.Status.State == NodeState.Down ? node.Status.IsAwaited : node.Status.WasAwaited,
                         EndedContainers = EndedContainers(node, request),
                     },
                 },
             cancellation
         );
+
+    private bool HadOnlyToReconnect(Node node) =>
+        node.Status.State == NodeState.Down && _store.View.Now - node.Status.Since < NodeHealth.ReconnectTime;
 
     /// <summary>These are stored with the node's return, so that no decision in between takes a dead task for a live one.</summary>
     private ImmutableArray<string> EndedContainers(Node node, SessionRequest request)

@@ -9,6 +9,12 @@ internal static class NodeHealth
     /// <summary>How long the tasks of a node that is Down are left alone if replacing them would probably do harm.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
 
+    /// <summary>
+    /// A node that was cut off for only two seconds can be down already, because heartbeats are a second apart. It needs up to another
+    /// second to connect again, which is when TCP repeats its SYN.
+    /// </summary>
+    internal static readonly TimeSpan ReconnectTime = TimeSpan.FromMilliseconds(1250);
+
     /// <summary>Returns whether the node was removed or is Down, so that its tasks cannot be reached.</summary>
     internal static bool IsLost(Node? node) => node is null || node.Status.State == NodeState.Down;
 

@@ -18,12 +18,6 @@ internal static class Handover
     /// <summary>Nodes that fell silent together return within this time of each other.</summary>
     private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// A node that was cut off for only two seconds can be down already, because heartbeats are a second apart. It needs up to another
-    /// second to connect again, which is when TCP repeats its SYN.
-    /// </summary>
-    private static readonly TimeSpan ReconnectTime = TimeSpan.FromMilliseconds(1250);
-
     internal static void Begin(ServicePass pass, SlotState state, SwarmTask? model, bool isFallback = false)
     {
         var desired = StartsFirst(pass, state) ? TaskState.Running : TaskState.Ready;
@@ -72,7 +66,7 @@ internal static class Handover
     private static bool MayBeReconnecting(ServicePass pass, SwarmTask holder) =>
         holder is { Status.State: TaskState.Running, Networks.IsEmpty: false }
         && pass.View.Nodes.Find(holder.NodeId)?.Status is { State: NodeState.Down, Since: { } since }
-        && !pass.HasPassed(since, ReconnectTime);
+        && !pass.HasPassed(since, NodeHealth.ReconnectTime);
 
     /// <summary>Returns whether the slot's own revision does not start on another node, and the current one might.</summary>
     private static bool NeedsFallback(ServicePass pass, SlotState state, SwarmTask next) =>

@@ -19,6 +19,20 @@ public sealed class ReturningNodeTests : MishapTest
     }
 
     [Fact]
+    public void A_node_that_is_down_for_a_moment_soon_after_an_outage_keeps_its_task()
+    {
+        Deploy(Web with { Replicas = 1 });
+        var home = Home;
+        Interrupt(Outage.Cut, 7, home);
+        Begin(Outage.Daemon, home);
+        Assert.True(World.Run(TimeSpan.FromSeconds(20), () => World.Store.View.Nodes.Find(home.Id)!.Status.State == NodeState.Down));
+        Run(0.5);
+        Heal(home);
+        Run(30);
+        AssertUntouched();
+    }
+
+    [Fact]
     public void A_node_that_falls_silent_once_in_a_while_keeps_its_task()
     {
         Deploy(Web with { Replicas = 1 });
