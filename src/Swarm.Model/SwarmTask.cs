@@ -164,6 +164,14 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(31)]
     public bool IsOvertaken { get; init; }
 
+    /// <summary>The room that the task's slot had, and keeps until the task has a node. It means nothing afterwards.</summary>
+    [Key(32)]
+    public KeptPlace? KeptPlace { get; init; }
+
+    /// <summary>Whether a task that <see cref="IsRelocating"/> leaves for another one. It moves by its service's update order.</summary>
+    [Key(33)]
+    public bool MakesRoom { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => null;
 
@@ -171,6 +179,27 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     public TableKind Table => TableKind.Task;
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
+}
+
+[MessagePackObject]
+public sealed record KeptPlace : VersionedRecord
+{
+    [Key(0), Shared]
+    public string NodeId { get; init; } = "";
+
+    /// <summary>The task that had the room. It may still be stopping, and its record may be deleted as soon as it has ended.</summary>
+    [Key(1)]
+    public string TaskId { get; init; } = "";
+
+    /// <summary>The <see cref="SwarmTask.AssignedGeneric"/> of that task.</summary>
+    [Key(2)]
+    public ImmutableArray<GenericResource> Generic { get; init; } = [];
+
+    [Key(3)]
+    public Resources? Reservations { get; init; }
+
+    [Key(4)]
+    public ImmutableArray<PortConfig> HostPorts { get; init; } = [];
 }
 
 [MessagePackObject]

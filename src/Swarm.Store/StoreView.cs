@@ -44,6 +44,8 @@ public sealed partial record StoreView
 
     public IEnumerable<SwarmTask> TasksOfService(string serviceId) => ByService[serviceId].Select(id => Tasks.Find(id)!);
 
+    internal int CountTasksOfService(string serviceId) => ByService[serviceId].Count;
+
     public IEnumerable<SwarmTask> TasksOnNode(string nodeId) => ByNode[nodeId].Select(id => Tasks.Find(id)!);
 
     public IStoreObject? Find(TableKind table, string id) =>

@@ -48,6 +48,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
     ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),
     ["store"] = () => StoreBenchmark.MeasureAsync(runs, results),
+    ["doctor"] = () => Task.Run(() => DoctorBenchmark.Measure(results, runs)),
     ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),
     ["inventory"] = () => InventoryBenchmark.MeasureAsync(results),
     ["revisions"] = () => MemoryBenchmark.MeasureRevisionsAsync(binary, results),

@@ -141,7 +141,7 @@ internal static class SchedulerBenchmark
         }
     }
 
-    private static void Commit(MemoryStore store, StoreTransaction transaction)
+    internal static void Commit(MemoryStore store, StoreTransaction transaction)
     {
         if (!store.CommitAsync(transaction, CancellationToken.None).Result.IsCommitted)
         {

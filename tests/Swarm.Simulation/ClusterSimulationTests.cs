@@ -18,6 +18,8 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     private const int Mishaps = 10;
     private const int Pairs = 4;
     private const int Releases = 12;
+    private const int Scalings = 4;
+    private const int Breaks = 2;
     private static readonly TimeSpan MaxConvergence = TimeSpan.FromMinutes(3);
 
     /// <summary>A drain may take five minutes.</summary>
@@ -65,6 +67,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// <summary>Laws 19 and 20, with changes of settings and releases in any order.</summary>
     [Fact]
     public void Settings_outlast_rollbacks_and_the_last_task_keeps_serving() => SimulateAll(Scenario.Releases);
+
+    /// <summary>Laws 21 to 23, with reservations, host ports, zones and volumes.</summary>
+    [Fact]
+    public void What_ran_before_a_fault_runs_after_it() => SimulateAll(Scenario.Room, FullRuns / 2);
 
     /// <summary>
     /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
@@ -186,6 +192,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
             return SimulateReleases(world);
         }
 
+        if (scenario == Scenario.Room)
+        {
+            return SimulateRoom(world);
+        }
+
         if (scenario == Scenario.Operators)
         {
             return SimulateOperator(world);
@@ -288,6 +299,28 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
 
             Converge(world, MaxConvergence, () => [.. Aftermath.Differences(world.Store.View)]);
             Assert.Equal(Model.UpdateState.Completed, world.Store.View.Services.Single().UpdateStatus?.State);
+        }
+        catch (Exception error)
+        {
+            throw new InvalidOperationException($"{error.Message}\n{string.Join('\n', workload.Log)}", error);
+        }
+
+        return workload.Log;
+    }
+
+    private static List<string> SimulateRoom(SimulatedCluster world)
+    {
+        var workload = new RoomWorkload(world);
+        List<Action> steps =
+        [
+            workload.Deploy,
+            .. Enumerable.Repeat(workload.Scale, Scalings),
+            .. Enumerable.Repeat(workload.Break, Breaks),
+            workload.Resize,
+        ];
+        try
+        {
+            steps.ForEach(step => step());
         }
         catch (Exception error)
         {

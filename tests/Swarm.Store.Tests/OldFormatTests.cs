@@ -102,6 +102,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("losses.snapshot"))), GoldenLosses.All);
 
     [Fact]
+    public void Records_of_the_first_kept_places_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("places.snapshot"))), GoldenPlaces.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

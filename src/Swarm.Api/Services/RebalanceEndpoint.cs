@@ -12,7 +12,7 @@ namespace Swarm.Api.Services;
 
 /// <summary>
 /// POST /services/{id}/rebalance?budget=N&amp;dryRun=true&amp;volumes=true, an extension of Docker's API: spreads the tasks evenly
-/// over the nodes and returns the moves.
+/// over the nodes, or makes room for a waiting one, and returns the moves.
 /// </summary>
 internal static class RebalanceEndpoint
 {
@@ -40,6 +40,7 @@ internal static class RebalanceEndpoint
                         Slot = move.Task.Slot,
                         From = move.Task.NodeId,
                         To = move.ToNodeId,
+                        ServiceName = move.Task.MakesRoom ? move.Task.ServiceName : null,
                     }),
                 ],
             },

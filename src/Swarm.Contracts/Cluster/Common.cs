@@ -57,6 +57,9 @@ public sealed record TaskMove
     public ulong Slot { get; init; }
     public string From { get; init; } = "";
     public string To { get; init; } = "";
+
+    /// <summary>Is set if the task makes room for another one, because it can then belong to any service.</summary>
+    public string? ServiceName { get; init; }
 }
 
 public sealed record ServiceUpdateResponse

@@ -165,11 +165,11 @@ public sealed class ServiceControl(
     /// <summary>
     /// Determines which running tasks to move for an even distribution over the nodes. Unless <paramref name="dryRun"/>
     /// is set, it also marks them, and the orchestrator replaces them start-first with the parallelism of the service's
-    /// update configuration.
+    /// update configuration. If moves can make room for a task that waits for its only node, it makes those instead.
     /// </summary>
     /// <param name="budget">Maximum number of tasks to move, from 1 to <see cref="MaxMoves"/>.</param>
     /// <exception cref="ControlException">
-    /// The service is not replicated or is being updated, or the budget is out of range.
+    /// The service is not replicated or is being updated, no room can be made for its task, or the budget is out of range.
     /// </exception>
     public Task<IReadOnlyList<TaskMove>> RebalanceAsync(string idOrName, int budget, bool dryRun, CancellationToken cancellation) =>
         RebalanceAsync(idOrName, budget, dryRun, withVolumes: false, cancellation);
@@ -192,23 +192,7 @@ public sealed class ServiceControl(
         return store.CommitAsync(
             view =>
             {
-                var service = view.Service(idOrName);
-                if (service.Spec.Mode != ServiceMode.Replicated)
-                {
-                    throw ControlException.Invalid($"service {service.Id} is not replicated: only replicated services can be rebalanced");
-                }
-
-                if (service.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted)
-                {
-                    throw ControlException.FailedPrecondition($"service {service.Id} is being updated: rebalance it after the update");
-                }
-
-                if (!dryRun && RollingUpdate.Unfinished(service) is { } pause)
-                {
-                    throw ControlException.FailedPrecondition($"service {service.Id} must be updated or rolled back first: {pause}");
-                }
-
-                var moves = RebalancePlan.Of(view, service, budget, store.View.Now, withVolumes);
+                var moves = PlanMoves(view, view.Service(idOrName), budget, dryRun, withVolumes);
                 var transaction = new StoreTransaction();
                 var volumes = new VolumeMap(view);
                 foreach (var record in moves.Where(_ => !dryRun).SelectMany(move => Begin(move, volumes)).DistinctBy(record => record.Id))
@@ -273,6 +257,44 @@ public sealed class ServiceControl(
                 IsHeld = false,
             }
             : service.Job;
+
+    private static IReadOnlyList<TaskMove> PlanMoves(StoreView view, Service service, int budget, bool dryRun, bool withVolumes)
+    {
+        var room = new RoomPlan(view, service, budget);
+        if (room.Moves.Count > 0)
+        {
+            return room.Moves;
+        }
+
+        var refusal = RefusalToSpread(service, dryRun);
+        var moves = refusal is null ? RebalancePlan.Of(view, service, budget, view.Now, withVolumes) : [];
+        if (moves.Count == 0 && room.Obstacle is { } obstacle)
+        {
+            throw ControlException.FailedPrecondition(obstacle);
+        }
+
+        if (refusal is not null)
+        {
+            throw refusal;
+        }
+
+        return moves;
+    }
+
+    private static ControlException? RefusalToSpread(Service service, bool dryRun) =>
+        service switch
+        {
+            { Spec.Mode: not ServiceMode.Replicated } => ControlException.Invalid(
+                $"service {service.Id} is not replicated: only replicated services can be rebalanced"
+            ),
+            { UpdateStatus.State: UpdateState.Updating or UpdateState.RollbackStarted } => ControlException.FailedPrecondition(
+                $"service {service.Id} is being updated: rebalance it after the update"
+            ),
+            _ when !dryRun && RollingUpdate.Unfinished(service) is { } pause => ControlException.FailedPrecondition(
+                $"service {service.Id} must be updated or rolled back first: {pause}"
+            ),
+            _ => null,
+        };
 
     private IEnumerable<IStoreObject> Begin(TaskMove move, VolumeMap volumes) =>
         volumes.Of(move.Task) is [var volume, ..]

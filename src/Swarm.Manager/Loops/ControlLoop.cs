@@ -71,6 +71,7 @@ internal abstract class ControlLoop
 
         _decided.Clear();
         _firstChanged = null;
+        Prepare();
         while (_marked.Min is { } key && !batch.Overflowed)
         {
             _marked.Remove(key);
@@ -112,6 +113,10 @@ internal abstract class ControlLoop
     /// <summary>Called before decisions that are made this long after their deadline.</summary>
     protected virtual void Overslept(TimeSpan delay) { }
 
+    /// <summary>Called before the decisions of each batch.</summary>
+    protected virtual void Prepare() { }
+
+    /// <summary>Called for the marked keys in ordinal order, also for those that it marks itself.</summary>
     protected abstract void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now);
 
     /// <summary>Called after all marked keys have been decided, for changes that concern all of them.</summary>

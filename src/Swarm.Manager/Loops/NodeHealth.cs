@@ -33,6 +33,13 @@ internal static class NodeHealth
     internal static bool HasLost(Node node, SwarmTask task) =>
         task.Status.Container is { } container && node.Status.EndedContainers.Contains(container.ContainerId);
 
+    /// <summary>Returns whether the task runs or is about to, on a node that is alive and keeps it.</summary>
+    internal static bool Stays(SwarmTask task, Node? node) =>
+        task is { DesiredState: <= TaskState.Running, Status.State: >= TaskState.Assigned and <= TaskState.Running }
+        && !IsLost(node)
+        && !IsDrained(node!)
+        && !HasLost(node!, task);
+
     /// <summary>Returns whether the task ended without being told to.</summary>
     internal static bool EndedByItself(SwarmTask task) => task.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected;
 

@@ -126,8 +126,8 @@ internal static class Handover
         {
             SlotCondition.Outdated when pass.HasDrifted(holder) => isAsked,
 
-            // A rebalance starts first, unless it only follows a power cut.
-            SlotCondition.Outdated => isAsked || !holder.IsProvisional,
+            // A rebalance starts first, unless it only follows a power cut or makes room for another task.
+            SlotCondition.Outdated => isAsked || holder is { IsProvisional: false, MakesRoom: false },
             SlotCondition.Leaving => isAsked,
             _ => false,
         };
@@ -146,7 +146,7 @@ internal static class Handover
         var holder = state.Slot.Holder!;
         if (!pass.IsLast(holder) || ServingTasks.StopTogether(pass.View, pass.Service))
         {
-            pass.Stop(holder, state.Reason);
+            pass.HandOver(state.Slot, state.Reason);
         }
         else if (MayRunBeside(pass, holder, next))
         {

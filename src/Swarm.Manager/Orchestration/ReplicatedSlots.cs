@@ -1,8 +1,5 @@
-using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes;
-using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;
 
@@ -15,7 +12,7 @@ internal static class ReplicatedSlots
         var occupied = pass.Slots.Values.Where(slot => slot.Live.Count > 0 || SlotRules.IsExhausted(pass, slot)).ToList();
         if ((ulong)occupied.Count > wanted)
         {
-            foreach (var slot in InRemovalOrder(pass, occupied).Take(occupied.Count - (int)wanted))
+            foreach (var slot in InRemovalOrder(pass, occupied).Take(occupied.Count - (int)wanted).TakeWhile(_ => !pass.Batch.Overflowed))
             {
                 pass.Remove(slot);
                 occupied.Remove(slot);
@@ -26,35 +23,15 @@ internal static class ReplicatedSlots
         Fill(pass, occupied, wanted);
     }
 
-    /// <summary>
-    /// Orders slots for removal: by their rank, then those on drained nodes, then those on the nodes with the most tasks of the service,
-    /// then the newest. The slot on the node with the service's data stays, and so do waiting canaries. Slots with data of their own go by
-    /// number alone.
-    /// </summary>
+    /// <summary>Slots with data of their own go by number alone.</summary>
     private static IEnumerable<Slot> InRemovalOrder(ServicePass pass, List<Slot> occupied)
     {
-        if (HasDataPerSlot(pass))
+        if (pass.Service.Spec.Replicas == 0 || HasDataPerSlot(pass))
         {
             return occupied.OrderByDescending(slot => slot.Key);
         }
 
-        var onNode = new Dictionary<string, int>(StringComparer.Ordinal);
-        return occupied
-            .Select(slot =>
-            {
-                var node = slot.Live.FirstOrDefault(pass.Serves)?.NodeId;
-                // The third task on a node has position 3, so it is removed before the second task of another node.
-                var position = node is null ? 0 : onNode[node] = onNode.GetValueOrDefault(node) + 1;
-                return (Slot: slot, Stays: pass.View.Nodes.Find(node ?? "") is { } home && !NodeHealth.IsDrained(home), Position: position);
-            })
-            .OrderBy(one => one.Slot.Live.Any(task => IsWithData(pass.Volumes, task)))
-            .ThenBy(one => pass.KeepingSlots.Contains(one.Slot.Key.Number))
-            .ThenBy(one => Canary.Stays(pass, one.Slot))
-            .ThenBy(one => pass.RankOf(one.Slot))
-            .ThenBy(one => one.Stays)
-            .ThenByDescending(one => one.Position)
-            .ThenByDescending(one => one.Slot.Key)
-            .Select(one => one.Slot);
+        return SurplusSlots.InRemovalOrder(pass, occupied);
     }
 
     private static void Fill(ServicePass pass, List<Slot> occupied, ulong wanted)
@@ -84,9 +61,6 @@ internal static class ReplicatedSlots
             pass.Add(new SlotKey(number, ""), model);
         }
     }
-
-    private static bool IsWithData(VolumeMap map, SwarmTask task) =>
-        map.ClaimsOf(task).SelectMany(claim => map.Named(claim.Name)).Any(volume => volume.NodeId == task.NodeId);
 
     private static bool HasDataPerSlot(ServicePass pass) =>
         pass.Volumes.ClaimsOf(VolumeMap.Prototype(pass.Service, 1)).Any(claim => claim.IsPerSlot);

@@ -60,7 +60,7 @@ internal static class SlotRules
                 pass.Stop(holder, state.Reason);
                 break;
             case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):
-                pass.Write(holder with { IsRelocating = false, IsProvisional = false });
+                pass.Write(holder with { IsRelocating = false, IsProvisional = false, MakesRoom = false });
                 break;
         }
     }
@@ -78,7 +78,7 @@ internal static class SlotRules
         var hasTakenOver = next.Status.State == TaskState.Running || MoveGate.HasFailedOver(holder, next);
         if (hasTakenOver || (isAllowed && hasSpec && !next.Status.State.IsTerminal()))
         {
-            pass.Stop(holder, state.Reason);
+            pass.HandOver(state.Slot, state.Reason);
         }
         else if (state.Condition == SlotCondition.Ended && isAllowed && !hasSpec && SlotRevision.Allows(pass, state, next))
         {

@@ -33,9 +33,8 @@ internal sealed class Predecessors : IDisposable
             return NodeHealth.AwaitedPredecessorOf(view, task);
         }
 
-        // One that is rebalanced keeps counting, so that its successor goes elsewhere.
         var predecessor = view.Tasks.Find(task.PredecessorId);
-        return predecessor is { IsRelocating: false, Status.State: >= TaskState.Assigned and <= TaskState.Running } ? predecessor : null;
+        return predecessor is { Status.State: >= TaskState.Assigned and <= TaskState.Running } ? predecessor : null;
     }
 
     internal void MakeRoomFor(SwarmTask successor)

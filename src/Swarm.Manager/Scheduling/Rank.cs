@@ -1,27 +1,71 @@
+using System.Globalization;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Ranks the nodes for a task; lower is better. Prefers nodes that can probably run it, then those with the
-/// fewest tasks of the service, the most free resources of the kinds the task reserves, the fewest tasks overall, and
-/// the lowest id.
+/// Measures how crowded a node is for a task; lower is better. A task is added where the rank is lowest, removed where it is highest, and
+/// moved only if that <see cref="SpreadsBetterThan">spreads</see> its service better. The parts count in the order of the parameters.
 /// </summary>
+/// <param name="OfBranches">Number of tasks of the service in each branch of its preferences that has the node, outermost first.</param>
 /// <param name="OfService">Number of tasks of the service on the node.</param>
+/// <param name="Seeded">The node's position in the order that a chaos run has drawn, or 0.</param>
 /// <param name="Load">
 /// Reserved share of the node's CPUs or memory in tenths, whichever is higher; 0 for a task that reserves neither.
 /// </param>
 /// <param name="Active">Number of tasks of all services on the node.</param>
-internal readonly record struct Rank(Doubt Doubt, int OfService, int Load, int Active, string NodeId) : IComparable<Rank>
+internal readonly record struct Rank(Doubt Doubt, int[] OfBranches, int OfService, int Seeded, int Load, int Active, string NodeId)
+    : IComparable<Rank>
 {
+    /// <summary>A chaos run adds a last preference for such a label, so that its seed decides the layout, and not the timing.</summary>
+    private const string SeededPreference = "node.labels.swarm.chaos.rank.";
+
+    /// <summary>Returns the rank among the nodes of the same innermost branch.</summary>
     internal static Rank Of(NodeInfo node, SwarmTask task, DateTimeOffset now) =>
-        new(node.DoubtAbout(task, now), node.ActiveOf(task.ServiceId), LoadKind.Of(task.Spec.Reservations).Of(node), node.Active, node.Id);
+        new(
+            node.DoubtAbout(task, now),
+            [],
+            node.ActiveOf(task.ServiceId),
+            SeededOf(node, task),
+            LoadKind.Of(task.Spec.Reservations).Of(node),
+            node.Active,
+            node.Id
+        );
+
+    /// <summary>Returns the rank one level further out, for a branch with that many tasks of the service.</summary>
+    internal Rank Within(int tasks) => this with { OfBranches = [tasks, .. OfBranches] };
+
+    internal bool SpreadsBetterThan(Rank other) => CompareSpread(other) < 0;
 
     public int CompareTo(Rank other) =>
-        Doubt != other.Doubt ? Doubt - other.Doubt
-        : OfService != other.OfService ? OfService.CompareTo(other.OfService)
-        : Load != other.Load ? Load.CompareTo(other.Load)
-        : Active != other.Active ? Active.CompareTo(other.Active)
-        : string.CompareOrdinal(NodeId, other.NodeId);
+        CompareSpread(other) switch
+        {
+            _ when Doubt != other.Doubt => Doubt - other.Doubt,
+            not 0 and var spread => spread,
+            _ when Seeded != other.Seeded => Seeded - other.Seeded,
+            _ when Load != other.Load => Load.CompareTo(other.Load),
+            _ when Active != other.Active => Active - other.Active,
+            _ => string.CompareOrdinal(NodeId, other.NodeId),
+        };
+
+    private int CompareSpread(in Rank other)
+    {
+        for (var level = 0; level < OfBranches.Length; level++)
+        {
+            if (OfBranches[level] != other.OfBranches[level])
+            {
+                return OfBranches[level] - other.OfBranches[level];
+            }
+        }
+
+        return OfService - other.OfService;
+    }
+
+    private static int SeededOf(NodeInfo node, SwarmTask task) =>
+        task.Spec.Placement.SpreadOver is { IsDefault: false } and [.., var last]
+        && last.StartsWith(SeededPreference, StringComparison.Ordinal)
+        && int.TryParse(NodeBranches.ValueOf(last, node.Node), NumberStyles.None, CultureInfo.InvariantCulture, out var position)
+            ? position
+            : 0;
 }

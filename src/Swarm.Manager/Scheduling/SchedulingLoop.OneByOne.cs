@@ -7,7 +7,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling;
 
-/// <summary>Places tasks one by one if their nodes differ: each may be bound by a volume, or take the room of its predecessor.</summary>
+/// <summary>Places tasks one by one if their nodes differ: each may be tied to a node, or take the room of its predecessor.</summary>
 internal sealed partial class SchedulingLoop
 {
     /// <summary>Such groups whose tasks had to wait, each with the filters that select its nodes whatever runs on them.</summary>
@@ -16,47 +16,123 @@ internal sealed partial class SchedulingLoop
     /// <summary>The volumes that the current batch writes. A transaction can write an object only once.</summary>
     private readonly HashSet<string> _boundVolumes = new(StringComparer.Ordinal);
 
-    private void PlaceOneByOne(WaitingGroup group, StoreView view, FilterPipeline filters, ChangeBatch batch, DateTimeOffset now)
+    private static bool GoesOneByOne(WaitingGroup group, SwarmTask first, StoreView view) =>
+        group.HasReplacements
+        || group.Nodes?.OnlyOneOf(view, first) is not null
+        || NamedVolume.MayBeIn(first.Spec)
+        || (first.NodeId.Length == 0 && (BindHome.MayBeIn(first.Spec) || BindHome.Of(view, first) is not null))
+        || AnonymousVolumesOf(view, first).Count > 0
+        || !TaskNeeds.AwaitedBy(view, first).IsEmpty;
+
+    private void PlaceOneByOne(
+        WaitingGroup group,
+        IEnumerable<SwarmTask> due,
+        Turn turn,
+        StoreView view,
+        FilterPipeline filters,
+        ChangeBatch batch,
+        DateTimeOffset now
+    )
     {
         var common = new VolumePlacement(view, _nodes, filters, now);
         using var predecessors = new Predecessors(view, _nodes, group.Tasks.First());
-        var service = view.Services.Find(group.Key.ServiceId);
-        var (map, kept) = (new VolumeMap(view), AnonymousVolumesOf(view, group.Tasks.First()));
-        foreach (var task in group.Tasks.TakeWhile(_ => !batch.Overflowed))
+        var kept = AnonymousVolumesOf(view, group.Tasks.First());
+        foreach (var task in due.TakeWhile(_ => !batch.Overflowed))
         {
             predecessors.MakeRoomFor(task);
+            var only = _nodes.Find(group.Nodes?.OnlyOneOf(view, task) ?? "");
+            var opened = _kept.Open(view, task, filters, isTied: only is not null);
             var anonymous = kept.FindAll(volume => volume.Mount.Slot == task.Slot);
             var isFree = BindHome.Of(view, task) is null && TaskNeeds.AwaitedBy(view, task).IsEmpty;
             var placement = isFree ? common : new(view, _nodes, new(TaskNeeds.Of(view, task)), now);
             var hasVolumes = anonymous.Count > 0 || NamedVolume.MayBeIn(task.Spec);
             var (node, reason) = hasVolumes ? placement.Choose(task, anonymous) : placement.Best(task, _nodes.CandidatesFor(task));
             var volumes = node is null ? [] : placement.Bind(task, node);
+            var hasReturned = false;
             if (node is null || volumes.Exists(volume => _boundVolumes.Contains(volume.Id)))
             {
+                var explained = Explained(task, reason, only, view);
+                if (!ReferenceEquals(explained, task))
+                {
+                    batch.Update(explained);
+                }
+
+                Claim(task, only ?? node, reason, placement, view);
                 _postponed[group] = _postponed.GetValueOrDefault(group) ?? FilterPipeline.OfPlacement(task);
-                if (reason.IsNewTo(task))
-                {
-                    batch.Update(reason.ApplyTo(task));
-                }
+                NoteWait(group, task);
             }
-            else if (batch.HasRoom(1 + volumes.Count))
+            else if ((turn != Turn.Return || node == _kept.NodeOf(task)) && batch.HasRoom(1 + volumes.Count))
             {
-                var present = volumes.FindAll(volume => volume.NodeId == node.Id);
-                var inherited = map.ClaimsOf(task).Where(claim => claim.IsAnonymous).Select(claim => (claim.Name, claim.Mount.Target));
-                var bound = task with
-                {
-                    ExclusiveVolumes = [.. present.Select(volume => volume.Name)],
-                    VolumeCopyIds = [.. present.Select(volume => volume.Identity?.CopyId ?? "")],
-                    InheritedVolumes = KeptVolumes.Format(inherited),
-                    NeedsItsFiles = service?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
-                };
-                Assign(bound, node, batch, view.TimeOfDay(now));
-                foreach (var volume in volumes)
-                {
-                    batch.Transaction.Update(volume);
-                    _boundVolumes.Add(volume.Id);
-                }
+                AssignWithVolumes(task, node, volumes, view, batch, now);
+                hasReturned = node == _kept.NodeOf(task);
             }
+
+            _kept.Close(opened, hasReturned);
+        }
+    }
+
+    private void AssignWithVolumes(
+        SwarmTask task,
+        NodeInfo node,
+        List<ServiceVolume> volumes,
+        StoreView view,
+        ChangeBatch batch,
+        DateTimeOffset now
+    )
+    {
+        var present = volumes.FindAll(volume => volume.NodeId == node.Id);
+        var inherited = new VolumeMap(view)
+            .ClaimsOf(task)
+            .Where(claim => claim.IsAnonymous)
+            .Select(claim => (claim.Name, claim.Mount.Target));
+        var bound = task with
+        {
+            ExclusiveVolumes = [.. present.Select(volume => volume.Name)],
+            VolumeCopyIds = [.. present.Select(volume => volume.Identity?.CopyId ?? "")],
+            InheritedVolumes = KeptVolumes.Format(inherited),
+            NeedsItsFiles = view.Services.Find(task.ServiceId)?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
+        };
+        Assign(bound, node, batch, view.TimeOfDay(now));
+        foreach (var volume in volumes)
+        {
+            batch.Transaction.Update(volume);
+            _boundVolumes.Add(volume.Id);
+        }
+    }
+
+    /// <summary>Returns the task with the reason for its wait, and without a kept place to which it cannot return.</summary>
+    private SwarmTask Explained(SwarmTask task, WaitReason reason, NodeInfo? only, StoreView view)
+    {
+        if (only is not null && _nodes.All.Count > 1 && reason.Obstacle == TaskObstacle.NoNode && PossibleNodes.LacksRoom(task, only))
+        {
+            var name = only.Node.Description.Hostname;
+            reason = WaitReason.NoNode($"{reason.Text}; `swarm rebalance {task.ServiceName}` moves other tasks off node {name}");
+        }
+
+        if (_kept.NodeOf(task) is { } kept && ((only ?? kept) != kept || !_kept.IsUsable(view, task)))
+        {
+            return reason.ApplyTo(task) with { KeptPlace = null };
+        }
+
+        return reason.IsNewTo(task) ? reason.ApplyTo(task) : task;
+    }
+
+    /// <summary>A task does not lose its turn while the nodes are asked for its volumes. It claims the node that it would get.</summary>
+    private void Claim(SwarmTask task, NodeInfo? node, WaitReason reason, VolumePlacement placement, StoreView view)
+    {
+        if (!KeptPlaces.NeedsRoom(task))
+        {
+            return;
+        }
+
+        if (node is null && reason.Obstacle is TaskObstacle.None or TaskObstacle.VolumeSearch)
+        {
+            (node, _) = placement.Best(task, _nodes.All);
+        }
+
+        if (node is not null && !(node == _kept.NodeOf(task) && KeptPlaces.Covers(task.KeptPlace!, task)))
+        {
+            _claims.Add(view, task, node);
         }
     }
 

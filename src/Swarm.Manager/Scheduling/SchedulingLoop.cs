@@ -1,9 +1,7 @@
 using Swarm.Manager.Dependencies;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
 using Swarm.Model;
-using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling;
@@ -19,26 +17,37 @@ internal sealed partial class SchedulingLoop : ControlLoop
     private readonly Dictionary<string, WaitingGroup> _groupsByMark = new(StringComparer.Ordinal);
     private readonly HashSet<NodeInfo> _freed = [];
     private readonly List<SwarmTask> _placed = [];
+    private readonly KeptRoom _kept;
+
+    public SchedulingLoop() => _kept = new(_nodes, _freed);
 
     internal override string Name => "scheduler";
 
     internal override void Rejected()
     {
         base.Rejected();
+        TakeBack();
+    }
+
+    private void TakeBack()
+    {
         foreach (var task in _placed)
         {
             _nodes.Find(task.NodeId)?.Remove(task.Id);
+            _kept.Restore(task.Id);
         }
     }
 
     protected override void Begin(StoreView view)
     {
+        _claims.Release();
         _nodes.Clear();
         _groups.Clear();
         _groupsByMark.Clear();
         _postponed.Clear();
         _freed.Clear();
         _placed.Clear();
+        _kept.Clear();
         foreach (var node in view.Nodes)
         {
             _nodes.Set(node);
@@ -47,6 +56,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         foreach (var task in view.Tasks)
         {
             Follow(null, task);
+            _kept.Follow(view, null, task);
         }
     }
 
@@ -62,6 +72,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
                     break;
                 case SwarmTask:
                     Follow(change.Old as SwarmTask, change.New as SwarmTask);
+                    _kept.Follow(commit.View, change.Old as SwarmTask, change.New as SwarmTask);
                     break;
             }
 
@@ -76,62 +87,29 @@ internal sealed partial class SchedulingLoop : ControlLoop
         MarkPostponed(commit);
     }
 
-    protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
+    /// <param name="due">Those of the group's tasks whose turn it is.</param>
+    private void Place(WaitingGroup group, IEnumerable<SwarmTask> due, Turn turn, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        if (batch.IsEmpty)
+        // Within a group, host ports differ only if the node chooses them, so the first task represents all.
+        if (due.FirstOrDefault() is not { } first)
         {
-            _placed.Clear();
-            _boundVolumes.Clear();
-        }
-
-        if (_groupsByMark.TryGetValue(key, out var group))
-        {
-            Place(group, view, batch, now);
-        }
-    }
-
-    private void Place(WaitingGroup group, StoreView view, ChangeBatch batch, DateTimeOffset now)
-    {
-        group.UnmetFilters = null;
-        if (
-            view.Services.Find(group.Key.ServiceId) is { } service
-            && DependencyGate.Reason(view, service) is { } dependency
-            && !new SpecDrift(view, service).HasDrifted(group.Tasks.First())
-        )
-        {
-            var reason = new WaitReason(TaskObstacle.Dependency, dependency);
-            foreach (var task in group.Tasks.TakeWhile(_ => batch.HasRoom(1)).Where(reason.IsNewTo))
-            {
-                batch.Update(reason.ApplyTo(task));
-            }
-
             return;
         }
 
-        // Within a group, host ports differ only if the node chooses them, so the first task represents all.
-        var first = group.Tasks.First();
         var filters = new FilterPipeline(new TaskNeeds(first));
-        if (
-            NamedVolume.MayBeIn(first.Spec)
-            || (first.NodeId.Length == 0 && (BindHome.MayBeIn(first.Spec) || BindHome.Of(view, first) is not null))
-            || AnonymousVolumesOf(view, first).Count > 0
-            || !TaskNeeds.AwaitedBy(view, first).IsEmpty
-            || group.Tasks.Any(task =>
-                task is { DesiredState: TaskState.Ready, PredecessorId.Length: > 0 } || Predecessors.Of(view, task) is not null
-            )
-        )
+        if (GoesOneByOne(group, first, view))
         {
-            PlaceOneByOne(group, view, filters, batch, now);
+            PlaceOneByOne(group, due, turn, view, filters, batch, now);
             return;
         }
 
         var nodes = _nodes.CandidatesFor(first);
-        var unused = UnusedNodes(first, filters, Math.Min(group.Tasks.Count, batch.Room), now);
+        var unused = UnusedNodes(first, filters, turn == Turn.First ? 1 : Math.Min(group.Tasks.Count, batch.Room), now);
         var spread = unused.Count == 0 && group.Plan is { } plan && plan.NodesVersion == _nodes.Version ? plan.Spread : null;
         group.Plan = null;
         WaitReason? explanation = null;
         var placed = 0;
-        foreach (var task in group.Tasks)
+        foreach (var task in due)
         {
             if (!batch.HasRoom(1))
             {
@@ -152,6 +130,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
             }
 
             group.UnmetFilters = filters;
+            NoteWait(group, task);
             explanation ??= WaitReason.NoNode(filters.Explain(nodes));
             if (explanation.IsNewTo(task))
             {
@@ -197,6 +176,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         var assigned = task with
         {
             NodeId = node.Id,
+            KeptPlace = null,
             AssignedGeneric = node.ChooseGeneric(task.Spec.Reservations?.Generic ?? [])!.Value,
             Status = task.Status with
             {
@@ -209,6 +189,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
         };
         batch.Update(assigned);
         _placed.Add(assigned);
+        _handled.Add(task.Id);
         node.Set(assigned);
     }
 
@@ -226,7 +207,7 @@ internal sealed partial class SchedulingLoop : ControlLoop
 
         if (now is not null && IsUnassigned(now))
         {
-            AddWaiting(now, isNew: old is null || !IsUnassigned(old));
+            AddWaiting(now, isNew: old is null || !IsUnassigned(old) || old.KeptPlace?.TaskId != now.KeptPlace?.TaskId);
             return;
         }
 
@@ -247,7 +228,11 @@ internal sealed partial class SchedulingLoop : ControlLoop
             node.Set(now);
         }
 
-        if (now.Status.State.IsTerminal() || (now.DesiredState > TaskState.Running && old?.DesiredState <= TaskState.Running))
+        if (
+            now.Status.State.IsTerminal()
+            || now.IsRelocating
+            || (now.DesiredState > TaskState.Running && old?.DesiredState <= TaskState.Running)
+        )
         {
             _freed.Add(node);
         }

@@ -4,8 +4,7 @@ using Swarm.Model;
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Chooses among the nodes that accept a task: at each placement preference the branch with the fewest tasks of the
-/// service, and within the last branch the node with the best <see cref="Rank"/>. Deterministic for the same store.
+/// Finds the node with the best <see cref="Rank"/> among those that accept a task. Deterministic for the same store.
 /// Each placement takes logarithmic time in the number of nodes.
 /// </summary>
 internal sealed class Spread
@@ -40,14 +39,13 @@ internal sealed class Spread
         private readonly SwarmTask _task;
         private readonly DateTimeOffset _now;
         private readonly PriorityQueue<NodeInfo, Rank> _nodes = new();
-        private readonly PriorityQueue<Branch, BranchOrder> _branches = new();
+        private readonly PriorityQueue<Branch, Rank> _branches = new();
         private int _tasks;
 
         internal Branch(NodeBranches of, SwarmTask task, FilterPipeline filters, DateTimeOffset now)
         {
             _task = task;
             _now = now;
-            Value = of.Value;
             foreach (var inner in of.Branches)
             {
                 var branch = new Branch(inner, task, filters, now);
@@ -77,9 +75,8 @@ internal sealed class Spread
             : _branches.TryPeek(out var branch, out _) ? branch.Best
             : null;
 
-        private string Value { get; }
-
-        private BranchOrder Order => new(Best?.DoubtAbout(_task, _now) ?? Doubt.None, _tasks, Value);
+        /// <summary>The rank of the best node, among those of this branch and its siblings.</summary>
+        private Rank Order => _nodes.TryPeek(out _, out var rank) || _branches.TryPeek(out _, out rank) ? rank.Within(_tasks) : default;
 
         internal void Take(Action<NodeInfo> place)
         {
@@ -113,11 +110,5 @@ internal sealed class Spread
         }
 
         private Rank RankOf(NodeInfo node) => Rank.Of(node, _task, _now);
-    }
-
-    private readonly record struct BranchOrder(Doubt Doubt, int Tasks, string Value) : IComparable<BranchOrder>
-    {
-        public int CompareTo(BranchOrder other) =>
-            (Doubt, Tasks).CompareTo((other.Doubt, other.Tasks)) is not 0 and var order ? order : string.CompareOrdinal(Value, other.Value);
     }
 }

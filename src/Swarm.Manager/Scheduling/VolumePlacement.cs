@@ -192,11 +192,18 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
             return null;
         }
 
-        return node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, now) && filters.Accepts(node) ? node : null;
+        return node.ActiveOf(task.ServiceId) == 0 && IsSoundFor(task, node) ? node : null;
     }
+
+    private bool IsSoundFor(SwarmTask task, NodeInfo node) => !node.IsFaulty(task, now) && filters.Accepts(node);
 
     internal (NodeInfo?, WaitReason) Best(SwarmTask task, IReadOnlyList<NodeInfo> candidates)
     {
+        if (task.KeptPlace is { } place && nodes.Find(place.NodeId) is { } kept && candidates.Contains(kept) && IsSoundFor(task, kept))
+        {
+            return (kept, WaitReason.None);
+        }
+
         var best = new Spread(task, NodeBranches.Of(candidates, task.Spec.Placement.SpreadOver), filters, now).Best;
         return (best, best is null ? WaitReason.NoNode(filters.Explain(candidates)) : WaitReason.None);
     }

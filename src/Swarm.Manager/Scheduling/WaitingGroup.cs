@@ -28,6 +28,12 @@ internal sealed class WaitingGroup(GroupKey key)
     /// <summary>The filters that no node passed in the last attempt, or <c>null</c> if all tasks got a node.</summary>
     internal FilterPipeline? UnmetFilters { get; set; }
 
+    /// <summary>Is set when the group queues for its turns.</summary>
+    internal PossibleNodes? Nodes { get; set; }
+
+    /// <summary>Whether a task may take the room of an earlier one of its slot. Is set whenever the group has been marked.</summary>
+    internal bool HasReplacements { get; set; }
+
     /// <summary>The plan for the remaining tasks after a batch was full. Valid while the nodes are unchanged.</summary>
     internal (Spread Spread, long NodesVersion)? Plan { get; set; }
 

@@ -27,6 +27,8 @@ public sealed class Invariants(SimulatedCluster world)
 
     public VolumeLaws Volumes { get; } = new(world);
 
+    internal RoomLaws? Room { get; init; }
+
     /// <summary>A container takes an order at the first and at the last moment of its life.</summary>
     public void OnOrder(string nodeId, SwarmTask task) => _violations.AddRange(Volumes.OnOrder(nodeId, task));
 
@@ -45,6 +47,7 @@ public sealed class Invariants(SimulatedCluster world)
             _violations.AddRange(_rollouts.OnCommit(commit));
             _violations.AddRange(_serving.OnCommit(commit));
             _violations.AddRange(_attempts.OnCommit(commit));
+            _violations.AddRange(Room?.OnCommit(commit) ?? []);
             foreach (var change in commit.Changes)
             {
                 Trace?.Invoke($"{world.Time.Elapsed} {Describe(change)}");

@@ -82,6 +82,8 @@ internal sealed class RolloutLaws(SimulatedCluster world)
                     || task.Meta.UpdatedAt + Unseen > now
                 )
             )
+            && !slot.Exists(task => task.Restarts > 0 && task.SpecVersion == service.SpecVersion)
+            && !slot.Exists(task => task is { Status.Obstacle: TaskObstacle.NoNode, IsWithdrawn: false })
             && !slot.Exists(task => task.DesiredState <= TaskState.Running && HasJustLackedRoom(task, now))
             && slot.TrueForAll(task => task.Status.State.IsTerminal() || IsOnAvailableNode(view, task))
             && (slot.Count > 1 || slot[0].Meta.CreatedAt + Unseen <= now);

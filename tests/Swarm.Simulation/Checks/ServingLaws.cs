@@ -116,7 +116,11 @@ internal sealed class ServingLaws(SimulatedCluster world)
 
     private bool MayStop(StoreView view, SwarmTask task)
     {
-        if (view.Services.Find(task.ServiceId) is not { } service || view.Nodes.Find(task.NodeId) is not { } node || DataLeaves(view, task))
+        if (
+            view.Services.Find(task.ServiceId) is not { } service
+            || view.Nodes.Find(task.NodeId) is not { Status.State: not NodeState.Disconnected } node
+            || DataLeaves(view, task)
+        )
         {
             return true;
         }

@@ -23,6 +23,8 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
     /// <summary>How long after its return the node sends heartbeats, but no reports on its tasks, as a busy machine does.</summary>
     public TimeSpan ReportLag { get; set; }
 
+    public bool AnnouncesShutdown { get; set; }
+
     public void Cut()
     {
         IsCut = true;
@@ -55,7 +57,7 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
     {
         await PassAsync(cancellation);
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _cut.Token);
-        var messages = world.LeadingDispatcher.SessionAsync(Identity(), request, call.Token);
+        var messages = world.LeadingDispatcher.SessionAsync(Identity(), request with { IsShuttingDown = AnnouncesShutdown }, call.Token);
         await foreach (var message in messages)
         {
             await PassAsync(call.Token);

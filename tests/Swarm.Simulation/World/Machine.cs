@@ -71,6 +71,17 @@ public sealed class Machine
         _daemon = null;
     }
 
+    /// <summary>Tells the managers in a new session that the machine shuts down, and switches it off some seconds later.</summary>
+    public void ShutDown()
+    {
+        Link.AnnouncesShutdown = true;
+        _world.Call(Link.Cut);
+        _world.Call(Link.Heal);
+        _world.Run(TimeSpan.FromSeconds(3));
+        _world.Call(() => PowerCut(losesUnsynced: false));
+        Link.AnnouncesShutdown = false;
+    }
+
     public void Suffer(Outage outage)
     {
         Action begin = outage switch

@@ -83,6 +83,17 @@ internal sealed class Operator(SimulatedCluster world)
 
     internal void Set(Machine machine, NodeAvailability availability) => Change(machine, spec => spec with { Availability = availability });
 
+    internal void Label(Machine machine, string name, string value) =>
+        Change(machine, spec =>
+            spec with
+            {
+                Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.SetItem(name, value) },
+            }
+        );
+
+    internal void Rebalance(string name, int budget = ServiceControl.MaxMoves) =>
+        Request(() => _services.RebalanceAsync(name, budget, dryRun: false, default));
+
     internal void Change(Machine machine, Func<NodeSpec, NodeSpec> change) =>
         Request(() =>
         {

@@ -37,4 +37,7 @@ public enum Scenario
 
     /// <summary>The workload of <see cref="ReleaseWorkload"/>.</summary>
     Releases,
+
+    /// <summary>The workload of <see cref="RoomWorkload"/>.</summary>
+    Room,
 }

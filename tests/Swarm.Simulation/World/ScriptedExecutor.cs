@@ -20,6 +20,8 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     /// <summary>Number of containers that have been started.</summary>
     public int Starts { get; private set; }
 
+    public long MemoryBytes { get; set; } = 8L << 30;
+
     public bool IsDiskFull { get; set; }
 
     /// <summary>Whether preparations never end.</summary>
@@ -70,7 +72,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             {
                 Hostname = Machine.Hostname,
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
-                Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },
+                Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = MemoryBytes },
             }
         );
 

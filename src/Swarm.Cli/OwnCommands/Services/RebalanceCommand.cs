@@ -18,7 +18,7 @@ internal static class RebalanceCommand
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the planned moves without executing them" };
         var volumes = new Option<bool>("--volumes") { Description = "Also move tasks that have volumes to themselves, with their data" };
-        var command = new Command("rebalance", "Spread a service's tasks evenly over the nodes, starting each replacement first")
+        var command = new Command("rebalance", "Spread a service's tasks evenly over the nodes, or make room for one that waits")
         {
             name,
             budget,
@@ -59,7 +59,7 @@ internal static class RebalanceCommand
             foreach (var move in result.Moves)
             {
                 table.Add(
-                    move.Slot.ToString(),
+                    move.ServiceName is { } service ? $"{service}.{move.Slot}" : $"{move.Slot}",
                     Units.ShortId(move.TaskID),
                     nodes.GetValueOrDefault(move.From, move.From),
                     nodes.GetValueOrDefault(move.To, move.To)

@@ -12,38 +12,13 @@ namespace Swarm.Manager.Rebalancing;
 /// <param name="ToNodeId">The node that the scheduler would currently choose for its replacement.</param>
 public sealed record TaskMove(SwarmTask Task, string ToNodeId);
 
-/// <summary>
-/// Determines which running tasks of a service to move until it is balanced: no node has at least two tasks more than
-/// another one that could take one of them. The same applies to each branch of the placement preferences. Simulates the
-/// scheduler's choices on a copy of its counters.
-/// </summary>
-internal sealed class RebalancePlan
+/// <summary>Determines which running tasks of a service to move, until no move would spread it better by its <see cref="Rank"/>.</summary>
+internal static class RebalancePlan
 {
-    private readonly Dictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Stack<SwarmTask>> _movable;
-    private readonly Dictionary<string, int> _branches = new(StringComparer.Ordinal);
-    private readonly SwarmTask _sample;
-    private readonly DateTimeOffset _now;
-
-    private RebalancePlan(StoreView view, Service service, IEnumerable<SwarmTask> running, DateTimeOffset now)
-    {
-        _now = now;
-        foreach (var node in view.Nodes)
-        {
-            _nodes[node.Id] = NodeInfo.Of(node, view.TasksOnNode(node.Id));
-        }
-
-        // Move the newest tasks of a node first, since they have done the least work.
-        _movable = running
-            .GroupBy(task => task.NodeId)
-            .ToDictionary(
-                group => group.Key,
-                group => new Stack<SwarmTask>(group.OrderBy(task => task.Meta.CreatedAt).ThenBy(task => task.Slot))
-            );
-
-        // A running task keeps its old constraints as long as it also meets the new ones.
-        _sample = _movable.Values.First().Peek() with { NodeId = "", Spec = service.Spec.Task };
-    }
+    private static readonly TableIndex<SwarmTask> Waiting = TableIndex<SwarmTask>.Where(task =>
+        task is { DesiredState: <= TaskState.Running, Status: { State: TaskState.Pending, Obstacle: not TaskObstacle.Dependency } }
+        && KeptPlaces.NeedsRoom(task)
+    );
 
     /// <param name="limit">Maximum number of moves, greater than 0.</param>
     /// <param name="withVolumes">Whether tasks that a volume binds to their node may move.</param>
@@ -57,96 +32,85 @@ internal sealed class RebalancePlan
         Func<SwarmTask, bool>? mayMove = null
     )
     {
-        var volumes = new VolumeMap(view);
-        var running = view.TasksOfService(service.Id)
-            .Where(task =>
-                task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
-                && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
-                && (withVolumes || volumes.Of(task).Count == 0)
-                && BindHome.Of(view, task) is null
-                && mayMove?.Invoke(task) != false
-            )
+        var movable = view.TasksOfService(service.Id)
+            .Where(task => IsMovable(view, task, withVolumes) && mayMove?.Invoke(task) != false)
             .ToList();
-        return running.Count == 0 ? [] : [.. new RebalancePlan(view, service, running, now).Moves().Take(limit)];
+        if (movable.Count == 0)
+        {
+            return [];
+        }
+
+        return [.. Moves(NextOf(view, service), movable, NodesOf(view), now).Take(limit)];
     }
 
-    private IEnumerable<TaskMove> Moves()
+    /// <summary>Returns the nodes with the scheduler's claims, because it would send no replacement into claimed room.</summary>
+    internal static Dictionary<string, NodeInfo> NodesOf(StoreView view)
     {
-        var filters = new FilterPipeline(new TaskNeeds(_sample));
-        var nodes = NodeBranches.Of([.. _nodes.Values], _sample.Spec.Placement.SpreadOver);
-        while (true)
+        var (nodes, claims) = (view.Nodes.ToDictionary(node => node.Id, node => NodeInfo.Of(view, node)), new RoomClaims());
+        var claimants = ExpectedTasks.On(view, nodes.Values).Concat(TiedTasks(view, nodes).Where(task => task.KeptPlace is null));
+        foreach (var task in claimants.Where(task => nodes.ContainsKey(task.NodeId)))
         {
-            CountBranches();
-            var spread = new Spread(_sample, nodes, filters, _now);
-            if (spread.Best is not { } target || FullestFirst().FirstOrDefault(node => Improves(node, target)) is not { } source)
+            claims.Add(view, task, nodes[task.NodeId]);
+        }
+
+        return nodes;
+    }
+
+    /// <summary>Returns the tasks that wait for their only node, with its id.</summary>
+    internal static List<SwarmTask> TiedTasks(StoreView view, Dictionary<string, NodeInfo> nodes) =>
+        [
+            .. from task in view.Tasks.In(Waiting)
+            let only = new PossibleNodes(task, nodes.Values).OnlyOneOf(view, task)
+            where only is not null && nodes.ContainsKey(only)
+            select task with
             {
-                yield break;
-            }
+                NodeId = only,
+            },
+        ];
 
-            var task = _movable[source.Node.Id].Pop();
-            source.Remove(task.Id);
-            target.Set(task with { NodeId = target.Node.Id });
-            yield return new TaskMove(task, target.Node.Id);
-        }
-    }
-
-    /// <summary>Returns the nodes with movable tasks, those in the fullest branches first.</summary>
-    private IEnumerable<NodeInfo> FullestFirst() =>
-        _nodes
-            .Values.Where(node => _movable.TryGetValue(node.Node.Id, out var tasks) && tasks.Count > 0)
-            .OrderByDescending(node => Counts(node).ToArray(), CountOrder.Instance)
-            .ThenBy(node => node.Node.Id, StringComparer.Ordinal);
-
-    /// <summary>
-    /// Returns whether a move improves the balance: where the paths of both nodes diverge, the source must have at
-    /// least two more tasks, or the move would only swap them.
-    /// </summary>
-    private bool Improves(NodeInfo source, NodeInfo target)
+    /// <summary>Applies each move to <paramref name="nodes"/> only when the next one is asked for.</summary>
+    internal static IEnumerable<TaskMove> Moves(
+        SwarmTask next,
+        IEnumerable<SwarmTask> movable,
+        Dictionary<string, NodeInfo> nodes,
+        DateTimeOffset now
+    )
     {
-        var (from, to) = (Path(source).ToList(), Path(target).ToList());
-        for (var level = 0; level < from.Count; level++)
+        // Move the newest tasks of a node first, since they have done the least work.
+        var byNode = movable
+            .OrderBy(task => (task.Meta.CreatedAt, task.Slot))
+            .GroupBy(task => nodes[task.NodeId])
+            .ToDictionary(tasks => tasks.Key, tasks => new Stack<SwarmTask>(tasks));
+        var (layout, filters) = (new Layout(next, [.. nodes.Values], now), new FilterPipeline(new(next)));
+        while (
+            layout.Fullest(byNode.Keys.Where(node => byNode[node].Count > 0)).Select(MoveFrom).OfType<TaskMove>().FirstOrDefault()
+                is { } move
+        )
         {
-            if (from[level] != to[level])
-            {
-                return _branches[from[level]] >= _branches[to[level]] + 2;
-            }
+            yield return move;
+            var (source, target) = (nodes[move.Task.NodeId], nodes[move.ToNodeId]);
+            layout.Remove(source, byNode[source].Pop());
+            layout.Add(target, target.Assigned(next with { Id = move.Task.Id }));
         }
 
-        return source.ActiveOf(_sample.ServiceId) >= target.ActiveOf(_sample.ServiceId) + 2;
-    }
-
-    private IEnumerable<int> Counts(NodeInfo node) =>
-        Path(node).Select(branch => _branches[branch]).Append(node.ActiveOf(_sample.ServiceId));
-
-    private void CountBranches()
-    {
-        _branches.Clear();
-        foreach (var node in _nodes.Values)
+        TaskMove? MoveFrom(NodeInfo source)
         {
-            foreach (var branch in Path(node))
-            {
-                _branches[branch] = _branches.GetValueOrDefault(branch) + node.ActiveOf(_sample.ServiceId);
-            }
+            var task = byNode[source].Peek();
+            return layout.BetterThan(source, task, filters) is { } target ? new(task, target.Id) : null;
         }
     }
 
-    /// <summary>
-    /// Returns the branches that contain a node, outermost first. Each name includes the names of the enclosing
-    /// branches.
-    /// </summary>
-    private IEnumerable<string> Path(NodeInfo node)
-    {
-        var path = "";
-        foreach (var value in NodeBranches.PathOf(_sample.Spec.Placement.SpreadOver, node.Node))
-        {
-            yield return path += "\0" + value;
-        }
-    }
+    /// <summary>Returns a task of the service as the scheduler would get it. A running one may still have earlier constraints.</summary>
+    internal static SwarmTask NextOf(StoreView view, Service service) =>
+        KeptPlaces.WithPorts(view, VolumeMap.Prototype(service, 0) with { DesiredState = TaskState.Running });
 
-    private sealed class CountOrder : IComparer<int[]>
-    {
-        internal static readonly CountOrder Instance = new();
+    internal static bool IsMovable(StoreView view, SwarmTask task, bool withVolumes) =>
+        task is { DesiredState: TaskState.Running, Status.State: TaskState.Running, IsRelocating: false }
+        && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
+        && (withVolumes || new VolumeMap(view).Of(task).Count == 0)
+        && BindHome.Of(view, task) is null;
 
-        public int Compare(int[]? x, int[]? y) => x.AsSpan().SequenceCompareTo(y);
-    }
+    internal static bool IsAtRest(Service service) =>
+        service.UpdateStatus?.State
+            is not (UpdateState.Updating or UpdateState.RollbackStarted or UpdateState.Paused or UpdateState.RollbackPaused);
 }

@@ -63,7 +63,7 @@ internal sealed class RebalancingLoop : ControlLoop
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         _scheduled.Remove(key);
-        if (view.Services.Find(key) is not { } service || !IsConcerned(service) || !MayMove(service))
+        if (view.Services.Find(key) is not { } service || !IsConcerned(service) || !RebalancePlan.IsAtRest(service))
         {
             return;
         }
@@ -90,10 +90,6 @@ internal sealed class RebalancingLoop : ControlLoop
         service.Spec.Annotations.Labels.ContainsKey(RebalanceLabel.Name)
             ? BudgetOf(service) is not null
             : _provisional.Contains(service.Id);
-
-    private static bool MayMove(Service service) =>
-        service.UpdateStatus?.State
-            is not (UpdateState.Updating or UpdateState.RollbackStarted or UpdateState.Paused or UpdateState.RollbackPaused);
 
     private static int? BudgetOf(Service service) =>
         service is { Spec.Mode: ServiceMode.Replicated, PendingDelete: false }

@@ -60,7 +60,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var ofServices = SiteConsent
             .Warnings(view)
             .Select(text => Finding.Warning("sites", text, "add the label, or change the service"))
-            .Concat(KeptTasks.Crowded(view, view.Now))
+            .Concat(new PlacementRisks(view).Find())
             .ToList();
         var now = store.View;
         var sightings = new TaskSightings(now, answers.ToDictionary(answer => answer.Node.Id, answer => answer.Response), HasLeader);

@@ -1,8 +1,6 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Slots;
 using Swarm.Model;
-using Swarm.Rpc.Work;
 using Swarm.Store;
 
 namespace Swarm.Manager.Checkups;
@@ -22,20 +20,6 @@ internal static class KeptTasks
         var waiting = view.Tasks.In(Awaited).Keys.Select(view.Tasks.Find).OfType<SwarmTask>().ToLookup(task => task.NodeId);
         return view.Nodes.Select(node => ConditionOf(view, node, waiting[node.Id])).OfType<Condition>();
     }
-
-    /// <summary>Finds the services that one lost node would take down, although other nodes could run some of their replicas.</summary>
-    internal static IEnumerable<Finding> Crowded(StoreView view, DateTimeOffset now) =>
-        from service in view.Services
-        where service is { PendingDelete: false, Spec: { Mode: ServiceMode.Replicated, Replicas: > 1 } }
-        where
-            view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).DistinctBy(task => task.NodeId).Count()
-            == 1
-        from move in RebalancePlan.Of(view, service, limit: 1, now)
-        select Finding.Warning(
-            "placement",
-            $"all replicas of service {service.UniqueName} run on node {view.Nodes.Find(move.Task.NodeId)!.Description.Hostname}",
-            $"spread them: swarm rebalance {service.UniqueName}"
-        );
 
     private static Condition? ConditionOf(StoreView view, Node node, IEnumerable<SwarmTask> waiting)
     {

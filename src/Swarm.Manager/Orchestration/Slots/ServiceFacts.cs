@@ -76,7 +76,7 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
     internal IEnumerable<Node> NodesFor(SwarmTask task)
     {
         var filters = new FilterPipeline(TaskNeeds.Of(View, task));
-        return View.Nodes.Where(node => filters.Accepts(NodeInfo.Of(node, View.TasksOnNode(node.Id))));
+        return View.Nodes.Where(node => filters.Accepts(NodeInfo.Of(View, node)));
     }
 
     /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>

@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -39,7 +40,24 @@ internal sealed class ServicePass(
     /// <inheritdoc cref="ServingTasks.IsLast"/>
     internal bool IsLast(SwarmTask task) => ServingTasks.IsLast(View, Service, task, isLeaving: IsTouched);
 
-    internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null) => Batch.Create(NewTask(slot, desired, model));
+    internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null)
+    {
+        var task = NewTask(slot, desired, model);
+
+        // A global service has no task on a node that shuts down or is drained, and takes its place again when the node returns.
+        if (
+            View.Nodes.Find(slot.NodeId) is { } node
+            && Slots.GetValueOrDefault(slot)?.LastHolder is { } last
+            && last.JobIteration == task.JobIteration
+        )
+        {
+            var heir = KeptPlaces.Inherit(View, task, last);
+            var isFree = heir.KeptPlace is not null && new FilterPipeline(new(last)).Accepts(NodeInfo.Of(View, node));
+            task = isFree ? heir : task;
+        }
+
+        Batch.Create(task);
+    }
 
     internal void Add(SlotKey slot, SwarmTask? model) => Start(slot, Update.IsAllAtOnce ? TaskState.Ready : TaskState.Running, model);
 
@@ -60,6 +78,24 @@ internal sealed class ServicePass(
 
     internal void Stop(SwarmTask task, string reason) => Write(task.Stopped(reason));
 
+    /// <summary>Stops the holder in favour of its successor, which keeps the place until it has a node, unless it is to move.</summary>
+    internal void HandOver(Slot slot, string reason)
+    {
+        var heir = KeptPlaces.Inherit(View, slot.Successor!, slot.Holder!);
+        if (
+            heir is not { Status.State: < TaskState.Assigned, KeptPlace: not null }
+            || slot.Holder is { IsRelocating: true, Status.IsUp: true }
+        )
+        {
+            Stop(slot.Holder!, reason);
+        }
+        else if (Batch.HasRoom(2))
+        {
+            Stop(slot.Holder!, reason);
+            Write(heir);
+        }
+    }
+
     /// <summary>Stops a successor. One that has neither started nor failed has nothing to show, and leaves no history.</summary>
     internal void Withdraw(SwarmTask successor, string reason)
     {
@@ -75,7 +111,7 @@ internal sealed class ServicePass(
             return;
         }
 
-        var replacement = NewTask(slot.Key, desired, model);
+        var replacement = KeptPlaces.Inherit(View, NewTask(slot.Key, desired, model), slot.Holder);
         Batch.Replace(slot.Holder.Stopped(reason), replacement);
         if (slot.Successor is { } next)
         {

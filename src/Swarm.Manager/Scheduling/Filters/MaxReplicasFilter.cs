@@ -8,7 +8,7 @@ internal sealed class MaxReplicasFilter : INodeFilter
     public bool Accepts(TaskNeeds needs, NodeInfo node)
     {
         var limit = needs.Task.Spec.Placement.MaxReplicasPerNode;
-        return limit == 0 || (ulong)(node.ActiveOf(needs.Task.ServiceId) + node.Leaving.Count) < limit;
+        return limit == 0 || (ulong)(node.PlacesOf(needs.Task.ServiceId) + node.Leaving.Count) < limit;
     }
 
     public string Explain(int nodes) => "max replicas per node limit exceed";

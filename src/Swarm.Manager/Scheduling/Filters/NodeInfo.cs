@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling.Filters;
 
@@ -13,6 +14,7 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
 {
     private readonly Dictionary<string, SwarmTask> _tasks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _activeByService = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _placeholdersByService = new(StringComparer.Ordinal);
     private readonly Dictionary<(PortProtocol, int), int> _ports = [];
     private readonly GenericResourceUsage _generic = new();
     private readonly RecentFailures _failures = new();
@@ -45,7 +47,43 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
         return info;
     }
 
+    /// <summary>Returns a node as the scheduler sees it, with its tasks and the room that slots keep on it.</summary>
+    internal static NodeInfo Of(StoreView view, Node node)
+    {
+        var info = Of(node, view.TasksOnNode(node.Id));
+        foreach (var placeholder in KeptPlaces.On(view, node.Id))
+        {
+            info.Set(placeholder);
+        }
+
+        return info;
+    }
+
+    /// <summary>Returns a copy for a plan.</summary>
+    internal NodeInfo Without(Func<SwarmTask, bool> isLeftOut)
+    {
+        var copy = new NodeInfo(Node);
+        foreach (var task in Tasks.Where(task => !isLeftOut(task)))
+        {
+            copy.Set(task);
+        }
+
+        return copy;
+    }
+
+    /// <summary>Returns a task that fits as it would be on this node, for a plan.</summary>
+    internal SwarmTask Assigned(SwarmTask task) =>
+        task with
+        {
+            NodeId = Id,
+            AssignedGeneric = ChooseGeneric(task.Spec.Reservations?.Generic ?? [])!.Value,
+            Status = task.Status with { State = TaskState.Assigned },
+        };
+
     internal int ActiveOf(string serviceId) => _activeByService.GetValueOrDefault(serviceId);
+
+    /// <summary>Counts the active tasks of the service, and those for which room is set aside.</summary>
+    internal int PlacesOf(string serviceId) => ActiveOf(serviceId) + _placeholdersByService.GetValueOrDefault(serviceId);
 
     internal bool HoldsPort(PortConfig port) => port.PublishedPort != 0 && _ports.ContainsKey((port.Protocol, port.PublishedPort));
 
@@ -124,6 +162,10 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
         {
             Active += by;
             Add(_activeByService, task.ServiceId, by);
+        }
+        else if (KeptPlaces.IsPlaceholder(task))
+        {
+            Add(_placeholdersByService, task.ServiceId, by);
         }
 
         changed?.Invoke(this);

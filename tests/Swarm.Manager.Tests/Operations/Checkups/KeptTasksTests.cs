@@ -52,8 +52,8 @@ public sealed class KeptTasksTests
     [Fact]
     public void Replicas_on_one_node_are_reported_only_if_another_could_take_some()
     {
-        Assert.Empty(KeptTasks.Crowded(_cluster.Loops.View, Now));
+        Assert.Empty(new PlacementRisks(_cluster.Loops.View).Find());
         _cluster.Loops.Node("node1");
-        Assert.Equal("spread them: swarm rebalance web", Assert.Single(KeptTasks.Crowded(_cluster.Loops.View, Now)).Advice);
+        Assert.Equal("spread them: swarm rebalance web", Assert.Single(new PlacementRisks(_cluster.Loops.View).Find()).Advice);
     }
 }

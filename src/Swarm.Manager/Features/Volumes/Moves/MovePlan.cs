@@ -16,7 +16,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         {
             if (_nodes is null)
             {
-                _nodes = map.View.Nodes.ToDictionary(node => node.Id, node => NodeInfo.Of(node, map.View.TasksOnNode(node.Id)));
+                _nodes = map.View.Nodes.ToDictionary(node => node.Id, node => NodeInfo.Of(map.View, node));
                 foreach (var volume in map.View.Volumes.Where(volume => volume.Move is not null))
                 {
                     Reserve(map.UsersOf(volume), volume.Move!.TargetNodeId);
@@ -90,8 +90,8 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         }
 
         // The tasks are added one by one to a copy of the node, so that they must fit together.
-        var others = node.Tasks.Where(task => !group.Users.Any(user => (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)));
-        var trial = NodeInfo.Of(node.Node with { Status = node.Node.Status with { State = NodeState.Ready } }, others);
+        var trial = node.Without(task => group.Users.Any(user => (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)));
+        trial.Node = node.Node with { Status = node.Node.Status with { State = NodeState.Ready } };
         foreach (var user in group.Users.Select(AsAssigned))
         {
             var filters = new FilterPipeline(TaskNeeds.Of(map.View, user).WithoutLostData());
