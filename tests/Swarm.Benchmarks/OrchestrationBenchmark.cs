@@ -18,16 +18,15 @@ internal static class OrchestrationBenchmark
         LogTasks = 3;
     private static readonly CancellationToken None = CancellationToken.None;
 
-    public static Task MeasureAsync(Contender contender, int runs, Results results) => contender.InLabAsync("bench-orch", 1, 2, async lab =>
+    public static Task MeasureAsync(Contender contender, Results results) => contender.InLabAsync("bench-orch", 1, 2, async lab =>
         {
             using var client = lab.Connect("m1");
-            await AddAsync("a killed task replaced, without a restart delay", "s", run => KilledAsync(lab, client, $"killed-{run}"));
-            await AddAsync($"rolling update of {Updated} tasks, one at a time", "s", run => UpdatedAsync(client, $"updated-{run}"));
-            await AddAsync($"drain of a node with a third of {Replicas} tasks", "s", run => DrainedAsync(lab, client, $"drained-{run}"));
-            await AddAsync($"`docker service logs` of {LogTasks} tasks", "lines/s", run => LoggedAsync(lab, client, $"logged-{run}"));
+            Add("a killed task replaced, without a restart delay", "s", await KilledAsync(lab, client, "killed"));
+            Add($"rolling update of {Updated} tasks, one at a time", "s", await UpdatedAsync(client, "updated"));
+            Add($"drain of a node with a third of {Replicas} tasks", "s", await DrainedAsync(lab, client, "drained"));
+            Add($"`docker service logs` of {LogTasks} tasks", "lines/s", await LoggedAsync(lab, client, "logged"));
 
-            async Task AddAsync(string what, string unit, Func<int, Task<double>> measure) =>
-                results.Add(what, await Bench.RepeatAsync(runs, measure), unit, contender.Name);
+            void Add(string what, string unit, double value) => results.Add(what, [value], unit, contender.Name);
         });
 
     private static async Task<double> KilledAsync(LabApi lab, EngineClient client, string name)

@@ -5,28 +5,41 @@ namespace Swarm.Benchmarks;
 
 /// <summary>
 /// Measures small requests to one task of nginx through the proxy, Traefik and Caddy, in turns. The peers run on the node, and reach the
-/// task at a port that it publishes in host mode.
+/// task at a port that it publishes in host mode. An earlier Swarm takes its turns in a lab of its own.
 /// </summary>
-internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
+internal sealed class ProxyBenchmark(LabApi lab, Contender contender, string folder)
 {
     private const string Nginx = """
         daemon off; master_process off; user root root; pid /tmp/pid; events {}
         http { access_log off; keepalive_requests 100000000; server { listen 80; return 200 "Hello, world!"; } }
         """;
 
-    private static readonly (string Name, int Http, int Https)[] Proxies =
-    [
-        ("Swarm", 80, 443),
-        ("Traefik", 1080, 1443),
-        ("Caddy", 2080, 2443),
-    ];
+    private Proxy Own => new(contender.Name, this, 80, 443);
 
-    public static Task MeasureAsync(string binary, int runs, Results results) =>
-        Bench.InLabAsync("bench-proxy", 1, 0, binary, lab => new ProxyBenchmark(lab, binary, Bench.Folder(lab)).RunAsync(runs, results));
-
-    private async Task RunAsync(int runs, Results results)
+    public static Task MeasureAsync(IReadOnlyList<Contender> contenders, int runs, Results results)
     {
-        await ConfigureAsync($"{lab.Address("m1")}:8000");
+        return AddLabAsync([]);
+
+        Task AddLabAsync(List<ProxyBenchmark> labs)
+        {
+            if (labs.Count == contenders.Count)
+            {
+                return labs[0].RunAsync(labs.Select(one => one.Own), runs, results);
+            }
+
+            var next = contenders[labs.Count];
+            return next.InLabAsync($"bench-proxy{labs.Count}", 1, 0, async started =>
+            {
+                var added = new ProxyBenchmark(started, next, Bench.Folder(started));
+                await added.ConfigureAsync($"{started.Address("m1")}:8000");
+                await AddLabAsync([.. labs, added]);
+            });
+        }
+    }
+
+    private async Task RunAsync(IEnumerable<Proxy> ours, int runs, Results results)
+    {
+        Proxy[] proxies = [.. ours, new("Traefik", this, 1080, 1443), new("Caddy", this, 2080, 2443)];
         using var traefik = new PeerProcess(
             lab,
             folder,
@@ -36,12 +49,13 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
         using var caddy = new PeerProcess(lab, folder, "caddy run");
         foreach (var scheme in (string[])["http://plain.test", "https://secure.test"])
         {
-            var rates = Proxies.ToDictionary(proxy => proxy.Name, _ => new List<double>());
+            var rates = proxies.ToDictionary(proxy => proxy.Name, _ => new List<double>());
             for (var run = 0; run <= runs; run++)
             {
-                foreach (var (name, http, https) in Proxies)
+                foreach (var (name, host, http, https) in proxies)
                 {
-                    rates[name].Add(await RateAsync($"{scheme}:{(scheme.StartsWith("https", StringComparison.Ordinal) ? https : http)}/"));
+                    var port = scheme.StartsWith("https", StringComparison.Ordinal) ? https : http;
+                    rates[name].Add(await host.RateAsync($"{scheme}:{port}/"));
                 }
             }
 
@@ -56,7 +70,7 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
     private Task ConfigureAsync(string task) =>
         Bench.ShellAsync(
             lab,
-            binary,
+            contender.Client,
             folder,
             $$"""
             exec >/dev/null
@@ -83,7 +97,7 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
     {
         await Bench.ShellAsync(
             lab,
-            binary,
+            contender.Client,
             folder,
             $"""
             {PeerProcess.In(lab, "m1")} unshare --mount sh -ec 'mount --bind hosts /etc/hosts
@@ -95,4 +109,6 @@ internal sealed class ProxyBenchmark(LabApi lab, string binary, string folder)
         var line = File.ReadLines(Path.Combine(folder, "wrk.txt")).Single(one => one.StartsWith("Requests/sec:", StringComparison.Ordinal));
         return double.Parse(line.Split(':')[1], CultureInfo.InvariantCulture);
     }
+
+    private sealed record Proxy(string Name, ProxyBenchmark Host, int Http, int Https);
 }
