@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Swarm.Benchmarks.Application;
 
 /// <summary>
-/// Measures what the <see cref="Events"/> cost the customers of the shop in tests/application. SWARM_APPLICATION_ONLY is a regular
-/// expression that selects events by name.
+/// Measures what the <see cref="Events"/> and each <see cref="PowerCut"/> cost the customers of the shop in tests/application.
+/// SWARM_APPLICATION_ONLY is a regular expression that selects them by name.
 /// </summary>
 internal static class ApplicationBenchmark
 {
@@ -12,11 +12,11 @@ internal static class ApplicationBenchmark
     {
         var only = Environment.GetEnvironmentVariable("SWARM_APPLICATION_ONLY") ?? "";
         var events = Events.All.Where(one => Regex.IsMatch(one.Name, only)).ToList();
-        if (events.Count == 0)
+        var cuts = PowerCut.All.Where(one => Regex.IsMatch(one.Name, only)).ToList();
+        if (events.Count + cuts.Count == 0)
         {
-            throw new InvalidOperationException(
-                $"SWARM_APPLICATION_ONLY matches none of: {string.Join("; ", Events.All.Select(one => one.Name))}"
-            );
+            var names = Events.All.Select(one => one.Name).Concat(PowerCut.All.Select(one => one.Name));
+            throw new InvalidOperationException($"SWARM_APPLICATION_ONLY matches none of: {string.Join("; ", names)}");
         }
 
         events.RemoveAll(one => one.NeedsSwarm && !contender.IsSwarm);
@@ -25,15 +25,24 @@ internal static class ApplicationBenchmark
             await contender.InLabAsync("bench-shop", 3, 2, async lab =>
             {
                 var shop = new Shop(new Cluster(lab, contender));
-                await shop.DeployAsync();
+                await shop.DeployAsync(databaseNode: "w1");
                 foreach (var one in events)
                 {
-                    foreach (var figure in await Trial.RunAsync(shop, one))
-                    {
-                        results.Add($"{one.Name}: {figure.What}", [figure.Value], figure.Unit, contender.Name, figure.Limit);
-                    }
+                    Add(one.Name, await Trial.RunAsync(shop, one));
                 }
             });
         }
+
+        // Docker would start the database on another node, without its data.
+        for (var run = 0; run < runs && contender.IsSwarm; run++)
+        {
+            foreach (var cut in cuts)
+            {
+                await contender.InLabAsync("bench-cut", 3, 0, async lab => Add(cut.Name, await cut.RunAsync(new Cluster(lab, contender))));
+            }
+        }
+
+        void Add(string name, List<Figure> figures) =>
+            figures.ForEach(figure => results.Add($"{name}: {figure.What}", [figure.Value], figure.Unit, contender.Name, figure.Limit));
     }
 }

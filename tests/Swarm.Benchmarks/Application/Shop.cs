@@ -24,8 +24,8 @@ internal sealed class Shop(Cluster cluster)
 
     public long NextOrderNumber() => ++_lastOrder;
 
-    /// <summary>Each node gets all images, because Docker's nodes cannot fetch them from each other. The database begins on w1.</summary>
-    public async Task DeployAsync()
+    /// <summary>Each node gets all images, because Docker's nodes cannot fetch them from each other.</summary>
+    public async Task DeployAsync(string databaseNode)
     {
         var folder = Bench.Folder(cluster.Lab);
         await cluster.RunAsync(
@@ -33,7 +33,7 @@ internal sealed class Shop(Cluster cluster)
         );
         var load = $"for image in {folder}/shop.tar artifacts/images/{{postgres,redis}}.tar; do $0 load -i $image; done";
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.RunAsync(load, node)));
-        await cluster.OpenOnlyAsync(["w1"]);
+        await cluster.OpenOnlyAsync([databaseNode]);
 
         // Docker refuses the conditions of depends_on, so its job is repeated until the database answers.
         var swarm = $"$0 proxy update --floating-address {FloatingAddress}; $0 stack deploy --detach -c {Source}/compose.yaml shop";

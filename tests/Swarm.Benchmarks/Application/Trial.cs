@@ -121,7 +121,7 @@ internal sealed class Trial(Shop shop, Layout layout, Customers customers)
     }
 
     /// <summary>Looks only at orders that are sent from now on. A request that is still open breaks the row.</summary>
-    private static async Task<bool> BecomesSoundAsync(Shop shop, Customers customers, int orders = SoundOrders)
+    public static async Task<bool> BecomesSoundAsync(Shop shop, Customers customers, int orders = SoundOrders)
     {
         var start = Now;
         using var timer = new PeriodicTimer(PollInterval);
