@@ -27,8 +27,8 @@ public sealed class OverviewTests
     public void Tables_mark_missing_figures_and_pass_no_control_characters() =>
         Assert.Equal(
             [
-                "NODE  ROLE    STATE         TASKS  CPU           MEMORY       NOTE",
-                "m1    leader  ready, drain  30     50.0% / 200%  1MiB / 1GiB",
+                "NODE  ROLE    STATE         TASKS  CPU           MEMORY       RESERVED  NOTE",
+                "m1    leader  ready, drain  30     50.0% / 200%  1MiB / 1GiB  -",
                 "",
                 "SERVICE  REPLICAS      CPU  MEMORY  REQ/S  RESTARTS  NOTE",
                 "web      29/30 (2-40)  -    -       1.3    3         bad [2J news",

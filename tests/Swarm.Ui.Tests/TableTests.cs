@@ -9,7 +9,13 @@ public sealed class TableTests
 {
     private static readonly ClusterOverview Cluster = new(
         HasLeader: true,
-        [new NodeOverview("n", "<m1>", "leader", "ready", "drain", 3, 0.5, 2, 1000, 8000, "a & b")],
+        [
+            new NodeOverview("n", "<m1>", "leader", "ready", "drain", 3, 0.5, 2, 1000, 8000, "a & b")
+            {
+                ReservedCpus = 1,
+                ReservedMemory = 6000,
+            },
+        ],
         [new ServiceOverview("s", "web", 1, 2, "", 1.5, null, 12.34, 4, "waits")],
         []
     );
@@ -17,7 +23,8 @@ public sealed class TableTests
     [Fact]
     public void Nodes_have_the_columns_of_top_and_their_own() =>
         Assert.Equal(
-            "Node=<m1>|Role=leader|State=ready|Availability=drain|=|Address=|Version=|Tasks=3|CPU=25 %|Memory=1kB of 8kB|Note=a & b",
+            "Node=<m1>|Role=leader|State=ready|Availability=drain|=|Address=|Version=|Tasks=3|CPU=25 %|Memory=1kB of 8kB"
+                + "|Reserved=50 % CPU, 75 % memory|Note=a & b",
             Cells(ClusterPages.Nodes(isReadOnly: true))
         );
 

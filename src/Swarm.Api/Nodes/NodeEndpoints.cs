@@ -6,6 +6,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Engine;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Load;
 using Swarm.Manager.Requests;
 
 namespace Swarm.Api.Nodes;
@@ -79,8 +80,16 @@ public static class NodeEndpoints
     {
         var view = await access.ReadAsync(context.RequestAborted);
         var managers = await access.Store.MembersAsync(context.RequestAborted);
-        var node = NodeMapping.Write(view, view.Node(context.RouteString("id")), access.Store.Leadership, managers);
-        await context.WriteJsonAsync(node, SwarmJson.Default.Node);
+        var found = view.Node(context.RouteString("id"));
+        var node = NodeMapping.Write(view, found, access.Store.Leadership, managers);
+
+        // The list leaves this out, because it would read all tasks of the cluster.
+        var (cpus, memory) = NodeReservations.Of(view, found);
+        var status = node.Status! with
+        {
+            Reserved = new Resources { NanoCPUs = cpus, MemoryBytes = memory },
+        };
+        await context.WriteJsonAsync(node with { Status = status }, SwarmJson.Default.Node);
     }
 
     private static async Task RemoveAsync(HttpContext context, ManagerAccess access)

@@ -52,6 +52,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     private Wire.NodeOverview Write(Node node)
     {
         var usage = load.Nodes.GetValueOrDefault(node.Id);
+        var reserved = NodeReservations.Of(view, node);
         return new Wire.NodeOverview(
             node.Id,
             node.Description.Hostname,
@@ -64,7 +65,11 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             usage?.MemoryBytes,
             node.Description.Resources.MemoryBytes,
             load.Errors.TryGetValue(node.Id, out var error) ? $"no figures: {error}" : NodeMapping.MessageOf(node.Status)
-        );
+        )
+        {
+            ReservedCpus = reserved.NanoCpus / 1e9,
+            ReservedMemory = reserved.MemoryBytes,
+        };
     }
 
     private Wire.ServiceOverview Write(Service service, List<(SwarmTask Task, Wire.TaskOverview Row)> tasks)

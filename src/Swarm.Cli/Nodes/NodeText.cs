@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using static System.FormattableString;
 
 namespace Swarm.Cli.Nodes;
 
@@ -37,6 +38,12 @@ internal static class NodeText
             $"Resources:\n CPUs:\t\t\t{(description.Resources?.NanoCPUs ?? 0) / 1_000_000_000}\n"
                 + $" Memory:\t\t{Units.BinarySize(description.Resources?.MemoryBytes ?? 0)}\n"
         );
+        if (node.Status?.Reserved is { NanoCPUs: { } cpus, MemoryBytes: { } memory })
+        {
+            text.Append(Invariant($"Reserved:\n CPUs:\t\t\t{cpus / 1e9:0.###}{Share(cpus, description.Resources?.NanoCPUs)}\n"));
+            text.Append($" Memory:\t\t{Units.BinarySize(memory)}{Share(memory, description.Resources?.MemoryBytes)}\n");
+        }
+
         if (engine?.Plugins is { Count: > 0 } plugins)
         {
             text.Append("Plugins:\n");
@@ -59,4 +66,6 @@ internal static class NodeText
     }
 
     public static string Capitalize(string? word) => string.IsNullOrEmpty(word) ? "" : char.ToUpperInvariant(word[0]) + word[1..];
+
+    private static string Share(long part, long? total) => total > 0 ? Invariant($" ({100.0 * part / total:0.0}%)") : "";
 }

@@ -32,7 +32,14 @@ public sealed record NodeOverview(
     long? Memory,
     long TotalMemory,
     string Note
-);
+)
+{
+    /// <summary>The part of <see cref="TotalCpus"/> that tasks have reserved. Older managers leave it out.</summary>
+    public double? ReservedCpus { get; init; }
+
+    /// <summary>The part of <see cref="TotalMemory"/> that tasks have reserved. Older managers leave it out.</summary>
+    public long? ReservedMemory { get; init; }
+}
 
 /// <param name="Scale">The bounds of autoscaling, such as 2-10. Otherwise empty.</param>
 /// <param name="Requests">Requests per second through the HTTP proxy.</param>

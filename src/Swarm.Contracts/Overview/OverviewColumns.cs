@@ -6,7 +6,7 @@ internal sealed record OverviewColumn<TRow>(string Name, Func<TRow, string> Text
 
 /// <summary>The columns of both `swarm top` and the web page. OverviewWriter in Swarm.Api computes their values.</summary>
 /// <param name="size">Formats bytes.</param>
-/// <param name="percent">Formats a number of busy CPUs.</param>
+/// <param name="percent">Formats a share, or a number of busy CPUs.</param>
 /// <param name="unknown">Stands for a figure that was not measured.</param>
 internal sealed class OverviewColumns(Func<long, string> size, Func<double, string> percent, string unknown)
 {
@@ -18,6 +18,7 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
             new("Tasks", node => Invariant($"{node.Tasks}")),
             new("CPU", node => Invariant($"{Percent(node.Cpus)} / {node.TotalCpus * 100:0}%")),
             new("Memory", node => $"{Size(node.Memory)} / {Size(node.TotalMemory)}"),
+            new("Reserved", Reserved),
             new("Note", node => node.Note),
         ];
 
@@ -56,4 +57,9 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
     internal string Percent(double? cpus) => cpus is { } value ? percent(value) : unknown;
 
     internal string Size(long? bytes) => bytes is { } value ? size(value) : unknown;
+
+    private string Reserved(NodeOverview node) =>
+        node is { ReservedCpus: { } cpus, ReservedMemory: { } memory, TotalCpus: > 0, TotalMemory: > 0 }
+            ? $"{percent(cpus / node.TotalCpus)} CPU, {percent((double)memory / node.TotalMemory)} memory"
+            : unknown;
 }

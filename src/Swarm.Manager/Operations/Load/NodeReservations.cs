@@ -1,0 +1,21 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Load;
+
+/// <summary>Tells users how much of a node is reserved, as the scheduler counts it.</summary>
+internal static class NodeReservations
+{
+    /// <summary>Reads all tasks of the node.</summary>
+    internal static (long NanoCpus, long MemoryBytes) Of(StoreView view, Node node)
+    {
+        var info = NodeInfo.Of(node, view.TasksOnNode(node.Id));
+
+        // A task that waits for its predecessor to stop will use that one's room.
+        var successors = info.Tasks.Where(task => NodeHealth.AwaitedPredecessorOf(view, task)?.NodeId == node.Id).ToList();
+        successors.ForEach(task => info.Remove(task.Id));
+        return (info.ReservedNanoCpus, info.ReservedMemory);
+    }
+}
