@@ -17,6 +17,16 @@ public sealed class NodeTextTests
     public void Daemon_that_tells_no_reservations_is_not_said_to_have_none() =>
         Assert.DoesNotContain("Reserved", Describe(reserved: null), StringComparison.Ordinal);
 
+    [Fact]
+    public async Task Inspect_of_any_kind_does_not_call_an_ambiguous_node_missing()
+    {
+        await using var engine = await FakeEngine.AnsweringAsync(400, """{"message": "node web is ambiguous"}""");
+
+        var run = await ClientRun.OfAsync("swarm", ["--host", engine.Client.Endpoint.Text, "inspect", "web"]);
+
+        Assert.Contains("node web is ambiguous", run.Error, StringComparison.Ordinal);
+    }
+
     private static string Describe(Resources? reserved)
     {
         var capacity = new Resources { NanoCPUs = 2_000_000_000, MemoryBytes = 1 << 30 };

@@ -48,6 +48,7 @@ internal static class InspectCommand
     {
         Inspected? byPrefix = null;
         EngineClientException? lastRefusal = null;
+        EngineClientException? ambiguity = null;
         foreach (var kind in kinds)
         {
             var query = new QueryString().Add("size", withSize && kind.Name == "container");
@@ -65,7 +66,16 @@ internal static class InspectCommand
             catch (EngineClientException e) when (kinds.Count > 1 && IsElsewhere(e.Status))
             {
                 lastRefusal = e;
+                if (kind.Name == "node" && (int)e.Status == 400)
+                {
+                    ambiguity = e;
+                }
             }
+        }
+
+        if (byPrefix is null && ambiguity is not null)
+        {
+            throw ambiguity;
         }
 
         // The kinds of the cluster come last.

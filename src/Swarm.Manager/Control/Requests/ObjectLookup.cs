@@ -24,6 +24,11 @@ public static class ObjectLookup
         }
 
         var named = view.Nodes.Where(one => one.Description.Hostname == input).ToList();
+        if (named.Count > 1)
+        {
+            throw new ControlException(400, $"node {input} is ambiguous ({named.Count} matches found): {Namesakes.Describe(named)}");
+        }
+
         return Only("node", input, named.Count > 0 ? named : view.Nodes.Where(one => one.Id.StartsWith(input, StringComparison.Ordinal)));
     }
 

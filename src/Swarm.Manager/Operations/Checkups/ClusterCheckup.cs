@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Swarm.Manager.Exec;
+using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -227,8 +228,13 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             ];
         }
 
-        return isAlone ? [] : [paths.Silence(node, answer.Fault!, HasLeader)];
+        return isAlone ? [] : [.. MissingLabels(node), paths.Silence(node, answer.Fault!, HasLeader)];
     }
+
+    private Finding[] MissingLabels(Node silent) =>
+        Namesakes.MissingLabels(silent, store.View.Nodes) is var (labels, command)
+            ? [Finding.Warning("labels", $"the new node of this name lacks labels of its old record: {labels}", command)]
+            : [];
 
     private sealed record Answer(Node Node, CheckupResponse? Response, RpcFault? Fault)
     {

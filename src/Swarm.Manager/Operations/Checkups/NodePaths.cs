@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Exec;
+using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
@@ -60,13 +61,14 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
     internal Finding Silence(Node node, RpcFault fault, bool hasLeader)
     {
         var address = TaskExecs.AddressOf(node);
+        var command = Namesakes.Removal(node, answers.Select(answer => answer.Node));
         if (
             answers.Any(answer =>
                 answer.Node.Description.Hostname == node.Description.Hostname && TaskExecs.AddressOf(answer.Node) == address
             )
         )
         {
-            return Finding.Failure("daemon", $"its machine has joined again as a new node at {address}", $"swarm node rm {node.Id}");
+            return Finding.Failure("daemon", $"its machine has joined again as a new node at {address}", command);
         }
 
         if (fault.Message.Contains("certificate was rejected", StringComparison.Ordinal))
@@ -102,8 +104,7 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
             return Finding.Failure("daemon", text, $"let the other nodes connect to {address} by TCP");
         }
 
-        var demotion = node.Role == NodeRole.Manager ? $"swarm node demote {node.Id}, " : "";
-        var removal = hasLeader ? $"; if it is lost for good, recover its volumes, and run: {demotion}swarm node rm {node.Id}" : "";
+        var removal = hasLeader ? $"; if it is lost for good, recover its volumes, and run: {command}" : "";
         return Finding.Failure("daemon", text, $"start the machine and its daemon (systemctl start swarm), or repair its network{removal}");
     }
 
