@@ -89,6 +89,7 @@ internal sealed partial class SwarmMembership
 
             NodeRecord.Delete(directory);
             await CleanUpAfterLeaveAsync(cancellation);
+            await EndLockNoticeAsync();
             _locked = null;
             return;
         }

@@ -1,8 +1,11 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Api.Membership;
 using Swarm.Engine;
+using Swarm.Rpc;
 using Swarm.Security;
 using Swarm.Store.Consensus.Raft;
 
@@ -11,6 +14,8 @@ namespace Swarm.Daemon;
 /// <summary>Resuming cluster membership with the node's keys, which an operator may have to unlock first.</summary>
 internal sealed partial class SwarmMembership
 {
+    private LockNotice? _lockNotice;
+
     public async Task UnlockAsync(string key, CancellationToken cancellation)
     {
         using var changeLock = await BeginChangeAsync(cancellation);
@@ -22,6 +27,7 @@ internal sealed partial class SwarmMembership
         }
 
         locked.Open(key);
+        await EndLockNoticeAsync();
         try
         {
             await ResumeMembershipAsync(locked.Record, OpenKeys(locked.Lock), cancellation);
@@ -35,6 +41,34 @@ internal sealed partial class SwarmMembership
         {
             // After a cancellation, the node still counts as locked although the key was accepted, so that a retry works.
             _locked = _member is not null || _error.Length > 0 ? null : locked;
+            AnnounceIfLocked();
+        }
+    }
+
+    private void AnnounceIfLocked()
+    {
+        if (_locked is not { Record: var record })
+        {
+            return;
+        }
+
+        try
+        {
+            _lockNotice = new LockNotice(NodeAddresses.OfBothFamilies(IPEndPoint.Parse(record.ListenAddress)), record.NodeId, time);
+        }
+        catch (SocketException failure)
+        {
+            // The machine may have a new address, which unlocking finds.
+            LogLockNotAnnounced(failure.Message);
+        }
+    }
+
+    private async Task EndLockNoticeAsync()
+    {
+        if (_lockNotice is { } notice)
+        {
+            _lockNotice = null;
+            await notice.DisposeAsync();
         }
     }
 
@@ -112,6 +146,9 @@ internal sealed partial class SwarmMembership
 
     [LoggerMessage(132, LogLevel.Warning, "Could not save this node's record: {Reason}")]
     private partial void LogNotSaved(string reason);
+
+    [LoggerMessage(133, LogLevel.Warning, "Other nodes cannot see that this manager is locked: {Reason}")]
+    private partial void LogLockNotAnnounced(string reason);
 
     [LoggerMessage(126, LogLevel.Warning, "This manager is locked; run `swarm unlock` to let it rejoin its swarm")]
     private partial void LogLocked();

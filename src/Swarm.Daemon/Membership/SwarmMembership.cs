@@ -119,6 +119,7 @@ internal sealed partial class SwarmMembership(
             {
                 LogLocked();
                 _locked = new LockedSwarm(record, nodeLock);
+                AnnounceIfLocked();
                 return;
             }
 
@@ -181,6 +182,7 @@ internal sealed partial class SwarmMembership(
     public async ValueTask DisposeAsync()
     {
         await _change.WaitAsync();
+        await EndLockNoticeAsync();
         if (_member is { } member)
         {
             await member.HandOverAsync();

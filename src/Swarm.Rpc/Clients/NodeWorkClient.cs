@@ -35,6 +35,10 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
         channels.CallNodeAsync(address, nodeId, RpcMethods.Checkup, request, RpcLimits.CheckupTimeout, cancellation);
 
     /// <inheritdoc/>
+    public Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) =>
+        LockNotice.IsAtAsync(address, nodeId, cancellation);
+
+    /// <inheritdoc/>
     public Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, RpcMethods.Audit, query, RpcLimits.CheckupTimeout, cancellation);
 

@@ -97,6 +97,9 @@ public interface INodeWorkClient
     Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to check their machines");
 
+    /// <summary>Asks a manager that answers no call whether it waits for its unlock key. The answer is not authenticated.</summary>
+    Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) => Task.FromResult(false);
+
     /// <inheritdoc cref="INodeWork.AuditAsync"/>
     Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot read the audit trails of nodes");

@@ -14,7 +14,7 @@ internal sealed class ScriptedStore(MemoryStore inner) : IObjectStore
 
     public StoreView View => inner.View;
 
-    public Leadership Leadership => inner.Leadership;
+    public Leadership Leadership { get; init; } = inner.Leadership;
 
     internal void Script(params CommitStatus[] statuses) => Array.ForEach(statuses, _next.Enqueue);
 

@@ -69,7 +69,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .Services.Where(service => !service.PendingDelete)
             .OrderBy(service => service.UniqueName, StringComparer.Ordinal)
             .SelectMany(service => ServiceTrouble.AllOf(now, service, now.Now).Concat(sightings.Of(service)));
-        var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld);
+        var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld || answer.IsLocked);
         var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, view.Cluster?.DataPathPort ?? 0);
         var ofPaths = paths.Judge();
         var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
@@ -157,7 +157,11 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         }
         catch (RpcFault fault)
         {
-            return new Answer(node, null, fault);
+            // Neither the role nor the cluster's setting tells, because both may have changed since the node was locked.
+            return new Answer(node, null, fault)
+            {
+                IsLocked = await client.IsLockedAsync(TaskExecs.AddressOf(node), node.Id, cancellation),
+            };
         }
     }
 
@@ -197,7 +201,13 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             answering > managers.Count / 2
                 ? "repair the managers' other failures, or ask again after the election; journalctl -u swarm shows it"
                 : "bring back more than half of the managers; only if they are lost for good, run swarm recover";
-        if (answers.Count(answer => answer.Response is not null) == 1 && answers.Length > 1)
+        var locked = managers.Where(answer => answer.IsLocked).Select(answer => answer.Node.Description.Hostname).ToList();
+        if (locked.Count > 0)
+        {
+            var unlock = $"run swarm unlock on {string.Join(", ", locked)}";
+            advice = answering + locked.Count > managers.Count / 2 ? unlock : $"{unlock}, and {advice}";
+        }
+        else if (answers.Count(answer => answer.Response is not null) == 1 && answers.Length > 1)
         {
             advice += "; but first ask another manager, because this one reaches no node and may itself be cut off";
         }
@@ -220,6 +230,11 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     private Finding[] Silence(Answer answer, NodePaths paths, bool isAlone)
     {
         var node = store.View.Nodes.Find(answer.Node.Id) ?? answer.Node;
+        if (answer.IsLocked)
+        {
+            return [Finding.Failure("daemon", "runs, but is locked", $"run swarm unlock on {node.Description.Hostname}")];
+        }
+
         if (answer.IsTooOld)
         {
             return
@@ -240,6 +255,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     {
         public TimeSpan Offset { get; init; }
         public TimeSpan Uncertainty { get; init; }
+        public bool IsLocked { get; init; }
 
         public bool IsTooOld => Fault is RpcFault { IsUnknownCall: true };
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Checkups;
+using Swarm.Manager.Tests.Control;
 using Swarm.Manager.Tests.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
@@ -125,6 +126,53 @@ public sealed class ClusterCheckupTests
 
         Assert.Empty(await FindAsync("daemon", "a", "b", "down"));
         Assert.StartsWith("reaches no other node (b, down)", (await FindAsync("network", "a", "b", "down"))["a"].Text);
+    }
+
+    [Fact]
+    public async Task Locked_manager_is_told_from_a_dead_one()
+    {
+        _nodes.Locked.Add("b");
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "a" => Answer(),
+                _ => throw new RpcFault(RpcStatus.Unavailable, "no handshake"),
+            };
+
+        var findings = await FindAsync("daemon", "a", "b", "down");
+
+        Assert.Equal("run swarm unlock on b", findings["b"].Advice);
+        Assert.StartsWith("start the machine", findings["down"].Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(3, "^run swarm unlock on m2$")]
+    [InlineData(5, "^run swarm unlock on m2, and bring back more than half")]
+    public async Task Missing_leader_is_first_brought_back_by_unlocking(int managers, string advice)
+    {
+        var store = new ScriptedStore(new MemoryStore(_time)) { Leadership = new(null, 1, false) };
+        foreach (var name in Enumerable.Range(1, managers).Select(number => $"m{number}"))
+        {
+            var manager = new Node
+            {
+                Id = name,
+                Role = NodeRole.Manager,
+                Description = new() { Hostname = name },
+            };
+            await store.CommitAsync(new StoreTransaction().Create(manager), default);
+        }
+
+        _nodes.Locked.Add("m2");
+        _nodes.Checkup = (node, _) =>
+            node switch
+            {
+                "m1" => Answer(),
+                _ => throw new RpcFault(RpcStatus.Unavailable, "no handshake"),
+            };
+
+        var nodes = await new ClusterCheckup(store, _nodes, _time).RunAsync(default);
+
+        Assert.Matches(advice, nodes[0].Findings.Single(finding => finding.Topic == "leader").Advice);
     }
 
     [Fact]

@@ -21,6 +21,11 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         Task.FromResult(Checkup(nodeId, request));
 
+    internal HashSet<string> Locked { get; } = [];
+
+    public Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) =>
+        Task.FromResult(Locked.Contains(nodeId));
+
     /// <summary>The state of all floating addresses by node id.</summary>
     internal Func<string, Model.FloatingState> Floating { get; set; } = _ => new();
 
