@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Manager.Loops;
 
 namespace Swarm.Benchmarks.Application;
 
@@ -38,7 +39,7 @@ internal sealed class PowerCut(string first, string second, string last)
         await cluster.Lab.KillAsync(Nodes, daemonOnly: false, default);
         await cluster.Lab.RestartAsync([first], default);
         await cluster.Lab.RestartAsync([second], default);
-        await AwaitEndOfPatienceAsync(cluster, before);
+        await AwaitEndOfPatienceAsync(cluster);
         var returnedAt = Trial.Now;
         Console.Error.WriteLine($"{returnedAt:HH:mm:ss.f} {last} returns");
         await cluster.Lab.RestartAsync([last], default);
@@ -110,14 +111,9 @@ internal sealed class PowerCut(string first, string second, string last)
     private static bool Succeeds(TaskInspect task, TaskInspect old) =>
         task.ServiceID == old.ServiceID && task.Slot == old.Slot && task.CreatedAt > old.CreatedAt;
 
-    /// <summary>The fillers of the missing node get successors when the leader has stopped waiting for it.</summary>
-    private Task AwaitEndOfPatienceAsync(Cluster cluster, List<TaskInspect> before) =>
+    /// <summary>The tasks do not tell, because their successors exist from the start of the wait, and have no room after it.</summary>
+    private Task AwaitEndOfPatienceAsync(Cluster cluster) =>
         cluster.UntilAsync($"the tasks of {last} are given up", async (manager, cancellation) =>
-        {
-            var (node, filler) = (await manager.NodeAsync(last, cancellation), await manager.ServiceAsync(Filler, cancellation));
-            var tasks = await manager.TasksAsync(cancellation);
-            return before
-                .Where(old => old.NodeID == node.ID && old.ServiceID == filler.ID)
-                .All(old => tasks.Any(task => Succeeds(task, old)));
-        });
+            await manager.NodeAsync(last, cancellation) is { Status.State: "down" } node && Trial.Now - node.UpdatedAt > NodeHealth.Patience
+        );
 }
