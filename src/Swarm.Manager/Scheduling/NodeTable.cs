@@ -9,7 +9,7 @@ namespace Swarm.Manager.Scheduling;
 /// </summary>
 internal sealed class NodeTable
 {
-    private readonly SortedDictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<LoadKind, NodeOrder> _orders = [];
     private readonly Dictionary<string, NodeBranches> _branches = new(StringComparer.Ordinal);
 
@@ -23,7 +23,7 @@ internal sealed class NodeTable
     internal long Version { get; private set; }
 
     /// <summary>All nodes, ordered by id.</summary>
-    internal IReadOnlyList<NodeInfo> All => _all ??= [.. _nodes.Values];
+    internal IReadOnlyList<NodeInfo> All => _all ??= [.. _nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal)];
 
     internal void Clear()
     {
