@@ -11,7 +11,7 @@ internal static class NodeReservations
     /// <summary>Reads all tasks of the node.</summary>
     internal static (long NanoCpus, long MemoryBytes) Of(StoreView view, Node node)
     {
-        var info = NodeInfo.Of(node, view.TasksOnNode(node.Id));
+        var info = NodeInfo.Of(view, node);
 
         // A task that waits for its predecessor to stop will use that one's room.
         var successors = info.Tasks.Where(task => NodeHealth.AwaitedPredecessorOf(view, task)?.NodeId == node.Id).ToList();
