@@ -56,18 +56,16 @@ internal sealed class Spread
                 }
             }
 
-            var ranked = new List<(NodeInfo, Rank)>(of.Nodes.Count);
+            _nodes.EnsureCapacity(of.Nodes.Count);
             foreach (var node in of.Nodes)
             {
                 // Nodes that reject the task count too: their tasks belong to the branch.
                 _tasks += node.ActiveOf(task.ServiceId);
                 if (filters.Accepts(node))
                 {
-                    ranked.Add((node, RankOf(node)));
+                    _nodes.Enqueue(node, RankOf(node));
                 }
             }
-
-            _nodes.EnqueueRange(ranked);
         }
 
         internal NodeInfo? Best =>

@@ -40,8 +40,11 @@ internal sealed class WaitingGroup(GroupKey key)
     /// <summary>Adds or updates a task.</summary>
     internal void Set(SwarmTask task)
     {
-        _tasks.Remove(task);
-        _tasks.Add(task);
+        if (!_tasks.Add(task))
+        {
+            _tasks.Remove(task);
+            _tasks.Add(task);
+        }
     }
 
     /// <summary>Removes a task. Returns whether it was the last one.</summary>
