@@ -106,6 +106,31 @@ public sealed class DispatcherClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Session_after_an_unanswered_heartbeat_does_not_wait_for_the_stalled_connection()
+    {
+        var (leader, address) = await ManagerAsync("leader");
+        leader.FirstMessage = new SessionMessage { SessionId = "s" };
+        await using var cable = new FreezableProxy(address);
+
+        // With this clock, no attempt times out and no second one begins.
+        var stopped = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(TimeProvider.System.GetUtcNow().AddMinutes(1));
+        using var channels = new RpcChannels(_cluster.Node("w1", NodeRole.Worker), stopped);
+        var client = new DispatcherClient(channels, _cluster.Book(("leader", cable.Address)), new Random(1), stopped);
+        await using (var session = client.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator())
+        {
+            Assert.True(await session.MoveNextAsync());
+            cable.Freeze();
+            using var patience = new CancellationTokenSource();
+            var heartbeat = client.HeartbeatAsync(new HeartbeatRequest(), patience.Token);
+            await patience.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => heartbeat);
+        }
+
+        cable.Reopen();
+        Assert.Equal("s", await OpenSessionAsync(client));
+    }
+
+    [Fact]
     public async Task Heartbeat_without_a_session_fails()
     {
         var fault = await Assert.ThrowsAsync<RpcFault>(() =>

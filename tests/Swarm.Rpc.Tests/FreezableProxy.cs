@@ -10,7 +10,7 @@ namespace Swarm.Rpc.Tests;
 internal sealed class FreezableProxy : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
-    private readonly TaskCompletionSource _frozen = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _frozen = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly List<TcpClient> _clients = [];
     private readonly Task _accepting;
@@ -24,6 +24,9 @@ internal sealed class FreezableProxy : IAsyncDisposable
     internal string Address => _listener.LocalEndpoint.ToString()!;
 
     internal void Freeze() => _frozen.TrySetResult();
+
+    /// <summary>Lets new connections pass. The earlier ones stay frozen.</summary>
+    internal void Reopen() => _frozen = new();
 
     public async ValueTask DisposeAsync()
     {
@@ -49,12 +52,12 @@ internal sealed class FreezableProxy : IAsyncDisposable
 
     private async Task PumpAsync(TcpClient from, TcpClient to)
     {
-        var buffer = new byte[16 << 10];
+        var (buffer, frozen) = (new byte[16 << 10], _frozen.Task);
         try
         {
             while (await from.GetStream().ReadAsync(buffer, _stop.Token) is var read and > 0)
             {
-                if (_frozen.Task.IsCompleted)
+                if (frozen.IsCompleted)
                 {
                     return;
                 }

@@ -51,8 +51,20 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         }
     }
 
-    public Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation) =>
-        channels.CallAsync(SessionAddress(), RpcMethods.Heartbeat, request, RpcLimits.CallTimeout, cancellation);
+    public async Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await channels.CallAsync(SessionAddress(), RpcMethods.Heartbeat, request, RpcLimits.CallTimeout, cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            // TCP doubles its pause after each lost packet (RFC 6298, section 5.5). So connections stay silent for up to as long again
+            // as a partition has lasted, and the node's tasks would be given up before the next session gets through.
+            channels.ReconnectToManagers();
+            throw;
+        }
+    }
 
     public Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation) =>
         channels.CallAsync(SessionAddress(), RpcMethods.UpdateTaskStatus, request, RpcLimits.CommitTimeout, cancellation);

@@ -322,6 +322,19 @@ public sealed class RpcChannels : IDisposable
     /// </summary>
     public void Reconnect() => ReleaseAll();
 
+    /// <summary>Makes new calls to managers use new connections, except for those of the consensus.</summary>
+    internal void ReconnectToManagers()
+    {
+        lock (_lock)
+        {
+            foreach (var (key, channel) in _channels.Where(one => !one.Key.Consensus).ToList())
+            {
+                _channels.Remove(key);
+                channel.Release();
+            }
+        }
+    }
+
     private void OnReplaced(NodeCertificate certificate) => ReleaseAll();
 
     private void ReleaseAll()
