@@ -53,19 +53,24 @@ internal static class ExpectedTasks
                 .OrderBy(task => task.Meta.CreatedAt)
                 .ToLookup(task => task.NodeId);
             var earlier = slots[node.Id].LastOrDefault(task => task.Status.State >= TaskState.Assigned);
-            if ((current ?? earlier) is { } task && GetsTask(slots[node.Id]) && VolumeMap.Suits(task, node.Node))
+            if ((current ?? earlier) is { } task && GetsTask(service, slots[node.Id]) && VolumeMap.Suits(task, node.Node))
             {
                 yield return (task with { NodeId = node.Id }, earlier is not null);
             }
         }
     }
 
-    private static bool GetsTask(IEnumerable<SwarmTask> slot) =>
+    private static bool GetsTask(Service service, IEnumerable<SwarmTask> slot) =>
         slot.LastOrDefault() switch
         {
             null => true,
             { JobIteration: not null, Status.State: TaskState.Complete } => false,
             { DesiredState: <= TaskState.Running } live => live.Status is { State: TaskState.New, Obstacle: TaskObstacle.None },
+            { JobIteration: not null } last when NodeHealth.EndedByItself(last) => RestartRules.Allows(
+                service.Spec.Task.Restart,
+                last,
+                slot
+            ),
             var last => !NodeHealth.EndedByItself(last) || RestartRules.Allows(last.Spec.Restart, last, slot),
         };
 }

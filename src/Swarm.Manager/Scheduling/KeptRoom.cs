@@ -79,10 +79,11 @@ internal sealed class KeptRoom(NodeTable nodes, HashSet<NodeInfo> freed)
     }
 
     /// <summary>Returns whether an opened place still exists for the task. Its node may have lost a label or some memory.</summary>
-    internal bool IsUsable(StoreView view, SwarmTask task)
+    /// <param name="isTied">A task whose data is still there may need the place for a rollback of its constraints.</param>
+    internal bool IsUsable(StoreView view, SwarmTask task, bool isTied)
     {
         var node = NodeOf(task)!;
-        var filters = new FilterPipeline(new(_placeholders[task.Id]));
+        var filters = isTied ? FilterPipeline.OfRoom(_placeholders[task.Id]) : new(new(_placeholders[task.Id]));
         return !NodeHealth.TakesTasks(node.Node)
             || filters.Accepts(RoomClaims.AfterDepartures(view, node).Without(other => CountsTwice(view, other)));
     }

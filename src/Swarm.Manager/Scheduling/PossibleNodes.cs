@@ -31,13 +31,15 @@ internal sealed class PossibleNodes
             return task.NodeId;
         }
 
-        return NodeOfVolumes(new(view), task) ?? BindHome.Of(view, task)?.Node.Id ?? (_ids is [var only] ? only : null);
+        return OfData(view, task) ?? (_ids is [var only] ? only : null);
     }
+
+    /// <summary>Returns the id of the node to which the task's data ties it, if there is one.</summary>
+    internal static string? OfData(StoreView view, SwarmTask task) => NodeOfVolumes(new(view), task) ?? BindHome.Of(view, task)?.Node.Id;
 
     /// <summary>Returns whether only the reservations and ports of other tasks keep the task off the node.</summary>
     internal static bool LacksRoom(SwarmTask task, NodeInfo node) =>
-        !new FilterPipeline(new(task), filter => filter is ResourceFilter or HostPortFilter).Accepts(node)
-        && new FilterPipeline(new(task)).Accepts(new(node.Node));
+        !FilterPipeline.OfRoom(task).Accepts(node) && new FilterPipeline(new(task)).Accepts(new(node.Node));
 
     private static string? NodeOfVolumes(VolumeMap map, SwarmTask task)
     {

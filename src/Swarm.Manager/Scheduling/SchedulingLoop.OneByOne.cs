@@ -105,11 +105,11 @@ internal sealed partial class SchedulingLoop
     {
         if (only is not null && _nodes.All.Count > 1 && reason.Obstacle == TaskObstacle.NoNode && PossibleNodes.LacksRoom(task, only))
         {
-            var name = only.Node.Description.Hostname;
-            reason = WaitReason.NoNode($"{reason.Text}; `swarm rebalance {task.ServiceName}` moves other tasks off node {name}");
+            var advice = $"; `swarm rebalance {task.ServiceName}` moves other tasks off node {only.Node.Description.Hostname}";
+            reason = reason.Text.EndsWith(advice, StringComparison.Ordinal) ? reason : WaitReason.NoNode(reason.Text + advice);
         }
 
-        if (_kept.NodeOf(task) is { } kept && ((only ?? kept) != kept || !_kept.IsUsable(view, task)))
+        if (_kept.NodeOf(task) is { } kept && ((only ?? kept) != kept || !_kept.IsUsable(view, task, isTied: only is not null)))
         {
             return reason.ApplyTo(task) with { KeptPlace = null };
         }

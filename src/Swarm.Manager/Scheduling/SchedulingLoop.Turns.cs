@@ -73,7 +73,7 @@ internal sealed partial class SchedulingLoop
         else if (KeptPlaces.NeedsRoom(first))
         {
             group.Nodes = new(first, _nodes.CandidatesFor(first));
-            Mark(TurnKeys.Of(group, from: GoesOneByOne(group, first, view) ? Turn.Return : Turn.First));
+            Mark(TurnKeys.Of(view, group, from: GoesOneByOne(group, first, view) ? Turn.Return : Turn.First));
         }
         else
         {

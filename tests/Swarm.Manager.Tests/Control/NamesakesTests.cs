@@ -21,7 +21,8 @@ public sealed class NamesakesTests
         var store = await StoreAsync(Server("old", NodeState.Down) with { Spec = new() { Role = role } }, Server("new", NodeState.Ready));
 
         Assert.Equal(
-            $"node web is ambiguous (2 matches found): old is down, new is ready. Use an id, or remove the dead record: {command}",
+            "node web is ambiguous (2 matches found): old is down, new is ready. "
+                + $"Use an id, or remove the dead record if its machine will not return: {command}",
             ErrorOf(store)
         );
     }

@@ -24,8 +24,8 @@ public sealed class ExhaustiveSearchTests(ITestOutputHelper output)
         var tied = outcomes.Count(tasks => tasks.Exists(task => Waits(task) && !task.Spec.Placement.Constraints.IsEmpty));
         output.WriteLine($"of {Clusters}: a task waits in {waiting}, a whole service in {stopped}, and a task with one node in {tied}");
         Assert.Equal(0, tied);
-        Assert.InRange(stopped, 0, Clusters / 50);
-        Assert.InRange(waiting, 0, Clusters / 4);
+        Assert.InRange(stopped, 0, Clusters / 500);
+        Assert.InRange(waiting, 0, Clusters / 9);
 
         static bool Waits(SwarmTask task) => task.NodeId.Length == 0;
     }

@@ -157,6 +157,34 @@ public sealed class KeptRoomTests : RoomTest
     }
 
     [Fact]
+    public void A_task_follows_its_volume_before_another_that_needs_the_same_node()
+    {
+        OpenNodes(1);
+        Create(Spec("db", 1, 60, "data"));
+        OpenNodes(2);
+        User.Set(First, NodeAvailability.Drain);
+        Assert.True(World.Run(TimeSpan.FromSeconds(10), () => World.Store.View.Volumes.Single().Move is not null));
+        Create(On(Workers[0], Spec("rival", 1, 70)));
+        Run(60);
+        Assert.Equal([0, 1, 0, 0], LayoutOf("db"));
+    }
+
+    [Fact]
+    public void A_task_whose_move_fails_keeps_the_room_beside_its_data()
+    {
+        OpenNodes(1);
+        Create(Spec("web", 1, 60, "data"), On(First, Spec("rival", 1, 70)));
+        OpenNodes(2);
+        Update(spec => On(Workers[0], spec));
+        Assert.True(World.Run(TimeSpan.FromSeconds(30), () => Serving.Count == 0));
+        Begin(Outage.Power, Workers[0]);
+        Run(60);
+        Update(spec => Operator.WithConstraint(spec));
+        Run(60);
+        Assert.Equal([1, 0, 0, 0], LayoutOf("web"));
+    }
+
+    [Fact]
     public void A_global_service_keeps_its_room_through_a_reboot_while_its_update_is_stuck()
     {
         var web = Spec("web", 1, 60) with { Mode = ServiceMode.Global };

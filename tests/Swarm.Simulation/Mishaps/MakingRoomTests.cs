@@ -55,6 +55,26 @@ public sealed class MakingRoomTests : RoomTest
     }
 
     [Fact]
+    public void Replicas_that_write_files_stay()
+    {
+        var web = Spec("web", 4, 45);
+        var container = web.Task.Container with
+        {
+            Mounts =
+            [
+                new()
+                {
+                    Type = MountType.Bind,
+                    Source = "/srv/files",
+                    Target = "/files",
+                },
+            ],
+        };
+        Create(web with { Task = web.Task with { Container = container } }, Tied);
+        Assert.Contains("have data there", Assert.Throws<ControlException>(() => User.Rebalance("db")).Message);
+    }
+
+    [Fact]
     public void A_move_that_is_paused_blocks_no_room()
     {
         Deploy(Spec("web", 12, 21) with { Update = OneByOne });

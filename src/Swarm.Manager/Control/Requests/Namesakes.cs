@@ -14,7 +14,7 @@ internal static class Namesakes
         var removals = string.Join(" && ", nodes.Where(IsDead).Select(dead => Removal(dead, nodes)));
         return removals.Length == 0 || nodes.TrueForAll(IsDead)
             ? $"{states}. Use an id"
-            : $"{states}. Use an id, or remove the dead record: {removals}";
+            : $"{states}. Use an id, or remove the dead record if its machine will not return: {removals}";
     }
 
     /// <summary>Returns the command that removes a record. It first passes on the labels, which would be lost with it.</summary>
@@ -31,7 +31,7 @@ internal static class Namesakes
         var heir = nodes
             .Where(node => node.Description.Hostname == old.Description.Hostname && !IsDead(node))
             .MaxBy(node => node.Meta.CreatedAt);
-        if (heir is null || heir.Meta.CreatedAt < old.Meta.CreatedAt)
+        if (!IsDead(old) || heir is null || heir.Meta.CreatedAt < old.Meta.CreatedAt)
         {
             return null;
         }

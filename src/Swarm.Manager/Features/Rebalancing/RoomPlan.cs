@@ -112,8 +112,12 @@ internal sealed class RoomPlan
 
     private void TakeBack(List<TaskMove> moves) => moves.ForEach(move => _nodes[move.ToNodeId].Remove(move.Task.Id));
 
+    /// <summary>Replicas that share the name of a volume or a path are tied to no node, but would leave their files behind.</summary>
     private bool CanLeave(SwarmTask task) =>
         KeptPlaces.NeedsRoom(task)
+        && !task.Spec.Container.Mounts.Any(mount =>
+            BindHome.HoldsData(mount) || mount is { Type: MountType.Volume, Source.Length: > 0, ReadOnly: false }
+        )
         && RebalancePlan.IsMovable(_view, task, withVolumes: false)
         && _view.Services.Find(task.ServiceId) is { Spec.Mode: ServiceMode.Replicated, PendingDelete: false } service
         && RebalancePlan.IsAtRest(service);

@@ -28,6 +28,10 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
     internal static FilterPipeline OfPlacement(Model.SwarmTask task) =>
         new(new TaskNeeds(task), filter => filter is ConstraintFilter or PlatformFilter);
 
+    /// <summary>Returns the filters that other services' tasks can make fail.</summary>
+    internal static FilterPipeline OfRoom(Model.SwarmTask task) =>
+        new(new TaskNeeds(task), filter => filter is ResourceFilter or HostPortFilter);
+
     internal bool Accepts(NodeInfo node) => FirstRefusal(node) < 0;
 
     /// <summary>
