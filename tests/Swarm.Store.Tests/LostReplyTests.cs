@@ -48,6 +48,28 @@ public sealed class LostReplyTests
         Assert.Null(pair.Follower.View.Nodes.Find("n1"));
     }
 
+    [Theory]
+    [InlineData(false, CommitStatus.Unknown)]
+    [InlineData(true, CommitStatus.Conflict)]
+    public async Task A_lost_write_does_not_take_an_equal_one_of_another_client_for_its_own(bool leaderChanges, CommitStatus expected)
+    {
+        await using var pair = await Pair.StartAsync();
+        var (leader, follower) = (pair.Leader, pair.Follower);
+        await pair.Run(follower.CommitAsync(new StoreTransaction().Create(new Node { Id = "n1" }), default));
+        var promoted = follower.View.Nodes.Find("n1")! with { Role = NodeRole.Manager };
+        Assert.True((await pair.Run(leader.CommitAsync(new StoreTransaction().Update(promoted), default))).IsCommitted);
+
+        pair.DropsRequests = true;
+        var lost = follower.CommitAsync(new StoreTransaction().Update(promoted), default);
+        await pair.Until(() => pair.DroppedRequests > 0);
+        if (leaderChanges)
+        {
+            await leader.Consensus.TransferLeadershipAsync(default);
+        }
+
+        Assert.Equal(expected, (await pair.Run(lost)).Status);
+    }
+
     [Fact]
     public async Task A_write_that_never_reached_the_leader_is_retried_under_the_next_one()
     {

@@ -66,8 +66,8 @@ public sealed class LinearizableRegisters(SearchBound bound, TimeProvider time) 
 
     /// <summary>
     /// Returns the calls that the search needs. Omits refused operations, and writes with an unknown outcome whose
-    /// value was never observed: if such a write took effect at all, it can be placed last. Each value is written only
-    /// once, so it identifies its write.
+    /// value was never observed: if such a write took effect at all, it can be placed last. Several writes may have the same
+    /// value, and then all of them stay.
     /// </summary>
     internal static List<Call<Operation>> Calls(IReadOnlyList<Operation> operations)
     {

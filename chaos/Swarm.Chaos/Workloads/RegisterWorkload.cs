@@ -13,13 +13,14 @@ namespace Swarm.Chaos.Workloads;
 
 /// <summary>
 /// Reads and writes registers. Each register is a label of a service without replicas. A write is a service update at
-/// the version that was read before, which makes it a compare-and-set. Each value is written only once, so that it
-/// identifies its write.
+/// the version that was read before, which makes it a compare-and-set. It adds one to the number that was read, so
+/// several clients write the same value, and only one of them may succeed. Other writes also get a suffix that identifies them.
 /// </summary>
 public sealed class RegisterWorkload(WorkloadSpec spec, ClusterAccess cluster) : IWorkload
 {
     private const string Label = "register";
     private const double WriteShare = 0.6;
+    private const double SuffixShare = 0.3;
 
     /// <summary>
     /// Share of writes that deliberately use an outdated version. They must be refused if the register has changed
@@ -59,7 +60,7 @@ public sealed class RegisterWorkload(WorkloadSpec spec, ClusterAccess cluster) :
         var start = cluster.Time.GetTimestamp();
         for (var attempt = 1; ; attempt++)
         {
-            var value = $"new-{attempt}";
+            var value = $"0-{attempt}";
             var created = await session.CallAsync(
                 OperationKind.CompareAndSet,
                 name,
@@ -100,7 +101,7 @@ public sealed class RegisterWorkload(WorkloadSpec spec, ClusterAccess cluster) :
             if (session.Dice.Chance(WriteShare))
             {
                 var from = stale is not null && session.Dice.Chance(StaleShare) ? stale : seen;
-                var value = $"{session.Number}-{_values.AddOrUpdate(session.Number, 1, (_, n) => n + 1)}";
+                var value = Following(ValueOf(from), session);
                 await session.CallAsync(
                     OperationKind.CompareAndSet,
                     name,
@@ -163,6 +164,18 @@ public sealed class RegisterWorkload(WorkloadSpec spec, ClusterAccess cluster) :
             stop
         );
         return seen;
+    }
+
+    /// <summary>A value without a number was never written, which the checkers report.</summary>
+    private string Following(string? value, ClientSession session)
+    {
+        var next = long.TryParse(value?.Split('-')[0], CultureInfo.InvariantCulture, out var number) ? number + 1 : 0;
+        if (!session.Dice.Chance(SuffixShare))
+        {
+            return $"{next}";
+        }
+
+        return $"{next}-{session.Number}-{_values.AddOrUpdate(session.Number, 1, (_, count) => count + 1)}";
     }
 
     private static string? ValueOf(Service service) => service.Spec?.Labels?.GetValueOrDefault(Specs.Value);

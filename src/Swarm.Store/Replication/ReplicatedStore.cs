@@ -116,7 +116,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
                 : null;
             if (result is { Status: CommitStatus.Unknown })
             {
-                result = await FindOutcomeAsync(changes, own, leadership, cancellation);
+                result = await FindOutcomeAsync(own, leadership, cancellation);
             }
 
             if (result is { } known)
@@ -282,14 +282,10 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
     /// <summary>
     /// Determines the outcome of a transaction whose reply was lost. The log of a leader of a later term contains every
     /// entry of the earlier term that will ever commit. Once this replica has applied all of them, a transaction that
-    /// it has not seen can no longer commit. In that case, the method returns <c>null</c>.
+    /// it has not seen can no longer commit. In that case, the method returns <c>null</c>. Only the owner in the log
+    /// identifies a transaction, because another client may have written the same content.
     /// </summary>
-    private async Task<CommitResult?> FindOutcomeAsync(
-        LogTransaction transaction,
-        OwnTransactions.Pending own,
-        Leadership leadership,
-        CancellationToken cancellation
-    )
+    private async Task<CommitResult?> FindOutcomeAsync(OwnTransactions.Pending own, Leadership leadership, CancellationToken cancellation)
     {
         using var timer = new CancellationTokenSource(_consensus.WithElection(LeaderTimeout), _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
@@ -301,12 +297,6 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
                 if (own.Outcome.IsCompletedSuccessfully)
                 {
                     return await own.Outcome;
-                }
-
-                // A leader of an older version may have committed it without recording its owner.
-                if (CommitDetector.Find(View, transaction) is { } found)
-                {
-                    return found;
                 }
 
                 if (later)

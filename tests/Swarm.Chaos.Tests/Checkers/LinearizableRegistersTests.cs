@@ -37,6 +37,16 @@ public sealed class LinearizableRegistersTests
     public void Two_successful_writes_on_the_same_value_are_a_violation() =>
         Assert.Equal(Verdict.Violated, Judge(Cas(null, "a", 0, 1), Cas("a", "b", 10, 20), Cas("a", "c", 10, 20, client: 2)));
 
+    [Theory]
+    [InlineData(Outcome.Ok, Verdict.Violated)]
+    [InlineData(Outcome.Unknown, Verdict.Held)]
+    [InlineData(Outcome.Failed, Verdict.Held)]
+    public void Only_one_of_two_equal_writes_may_win(Outcome second, Verdict expected) =>
+        Assert.Equal(
+            expected,
+            Judge(Cas(null, "0", 0, 1), Cas("0", "1", 10, 20), Cas("0", "1", 9, 20, second, client: 2), Read("1", 21, 22))
+        );
+
     [Fact]
     public void Value_that_was_never_written_is_a_violation() =>
         Assert.Equal(Verdict.Violated, Judge(Cas(null, "a", 0, 1), Read("ghost", 2, 3)));
