@@ -106,27 +106,26 @@ public sealed class DispatcherClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Session_after_an_unanswered_heartbeat_does_not_wait_for_the_stalled_connection()
+    public async Task Stalled_connection_of_the_last_session_is_tried_only_once()
     {
         var (leader, address) = await ManagerAsync("leader");
         leader.FirstMessage = new SessionMessage { SessionId = "s" };
         await using var cable = new FreezableProxy(address);
+        var time = new FakeTimeProvider(TimeProvider.System.GetUtcNow().AddMinutes(1));
+        using var channels = new RpcChannels(_cluster.Node("w1", NodeRole.Worker), time);
+        var book = _cluster.Book(("leader", cable.Address));
+        var client = new DispatcherClient(channels, book, new Random(1), time);
+        await OpenSessionAsync(client);
 
-        // With this clock, no attempt times out and no second one begins.
-        var stopped = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(TimeProvider.System.GetUtcNow().AddMinutes(1));
-        using var channels = new RpcChannels(_cluster.Node("w1", NodeRole.Worker), stopped);
-        var client = new DispatcherClient(channels, _cluster.Book(("leader", cable.Address)), new Random(1), stopped);
-        await using (var session = client.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator())
-        {
-            Assert.True(await session.MoveNextAsync());
-            cable.Freeze();
-            using var patience = new CancellationTokenSource();
-            var heartbeat = client.HeartbeatAsync(new HeartbeatRequest(), patience.Token);
-            await patience.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => heartbeat);
-        }
-
+        var (other, otherAddress) = await ManagerAsync("other");
+        other.Refusal = new RpcFault(RpcStatus.InvalidArgument, "the leader was passed over");
+        book.Set("other", otherAddress);
+        cable.Freeze();
         cable.Reopen();
+        var stalled = OpenSessionAsync(client);
+        time.Advance(DispatcherClient.FirstTimeout);
+        await Assert.ThrowsAsync<RpcFault>(() => stalled);
+
         Assert.Equal("s", await OpenSessionAsync(client));
     }
 

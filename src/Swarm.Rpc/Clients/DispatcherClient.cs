@@ -22,6 +22,9 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
     private readonly ManagerCalls _sessions = new(managers, random, time, includeUnconfirmed: true);
     private volatile string? _session;
 
+    /// <summary>Whether the connections to the managers are still those from the time of the last session.</summary>
+    private volatile bool _hasOldConnections;
+
     /// <exception cref="RpcFault">
     /// No manager accepted the session (<see cref="RpcStatus.Unavailable"/>), or it was rejected or interrupted.
     /// </exception>
@@ -34,7 +37,7 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
             (candidate, round, token) => OpenAsync(candidate, round, request, token),
             cancellation
         );
-        _session = address;
+        (_session, _hasOldConnections) = (address, true);
         try
         {
             yield return messages.Current;
@@ -51,20 +54,8 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         }
     }
 
-    public async Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return await channels.CallAsync(SessionAddress(), RpcMethods.Heartbeat, request, RpcLimits.CallTimeout, cancellation);
-        }
-        catch (OperationCanceledException)
-        {
-            // TCP doubles its pause after each lost packet (RFC 6298, section 5.5). So connections stay silent for up to as long again
-            // as a partition has lasted, and the node's tasks would be given up before the next session gets through.
-            channels.ReconnectToManagers();
-            throw;
-        }
-    }
+    public Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation) =>
+        channels.CallAsync(SessionAddress(), RpcMethods.Heartbeat, request, RpcLimits.CallTimeout, cancellation);
 
     public Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation) =>
         channels.CallAsync(SessionAddress(), RpcMethods.UpdateTaskStatus, request, RpcLimits.CommitTimeout, cancellation);
@@ -121,9 +112,18 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
                 ? (address, messages)
                 : throw new RpcFault(RpcStatus.Unavailable, $"{address} leads the swarm in its state before a recovery");
         }
-        catch
+        catch (Exception error)
         {
             await messages.DisposeAsync();
+
+            // TCP doubles its pause after each lost packet (RFC 6298, section 5.5). So connections stay silent for up to as long again
+            // as a partition has lasted, and the node's tasks would be given up before a session gets through.
+            if (_hasOldConnections && error is RpcFault { Status: RpcStatus.Unavailable })
+            {
+                _hasOldConnections = false;
+                channels.ReconnectToManagers();
+            }
+
             throw;
         }
     }
