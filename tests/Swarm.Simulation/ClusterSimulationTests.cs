@@ -131,6 +131,14 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(76)]
     public void Previously_failing_seeds_with_releases_succeed(int seed) => Simulate(seed, Scenario.Releases);
 
+    /// <summary>While a task was still stopping, another replica took its place within the limit of replicas on the node.</summary>
+    [Theory]
+    [InlineData(1576)]
+    [InlineData(2167)]
+    [InlineData(2206)]
+    [InlineData(2684)]
+    public void Previously_failing_seeds_with_scarce_room_succeed(int seed) => Simulate(seed, Scenario.Room);
+
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 

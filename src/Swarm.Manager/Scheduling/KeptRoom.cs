@@ -21,9 +21,11 @@ internal sealed class KeptRoom(NodeTable nodes, HashSet<NodeInfo> freed)
         _heirs.Clear();
     }
 
-    /// <summary>Returns the node on which room is kept for the task.</summary>
+    /// <summary>Returns the node on which room is kept for the task, once the earlier task has left it.</summary>
     internal NodeInfo? NodeOf(SwarmTask task) =>
-        task.KeptPlace is { } place && _placeholders.ContainsKey(task.Id) ? nodes.Find(place.NodeId) : null;
+        task.KeptPlace is { } place && _placeholders.GetValueOrDefault(task.Id)?.KeptPlace!.TaskId == place.TaskId
+            ? nodes.Find(place.NodeId)
+            : null;
 
     internal void Follow(StoreView view, SwarmTask? old, SwarmTask? now)
     {

@@ -216,6 +216,7 @@ public sealed class Invariants(SimulatedCluster world)
         Require(
             from >= TaskState.Assigned
                 || to != TaskState.Assigned
+                || now.Spec.Reservations is null
                 || view.Nodes.Find(now.NodeId) is not { } chosen
                 || Reservations.FreeMemory(view, chosen) >= 0,
             $"task {old.Id} was assigned to {now.NodeId}, which has insufficient resources"

@@ -29,7 +29,7 @@ internal static class KeptPlaces
     internal static IEnumerable<SwarmTask> On(StoreView view, string nodeId) =>
         view.Tasks.In(ByNode)[nodeId].Select(task => Of(view, task)).OfType<SwarmTask>();
 
-    /// <summary>Returns the placeholder for the room that the task keeps, unless an earlier task of its slot still has it.</summary>
+    /// <summary>Returns the placeholder for the room that the task keeps. A successor that has failed keeps none.</summary>
     internal static SwarmTask? Of(StoreView view, SwarmTask task)
     {
         if (!MayKeep(task))
@@ -38,15 +38,18 @@ internal static class KeptPlaces
         }
 
         var earlier = view.Tasks.Find(EarlierIdOf(task));
-        var isTaken = task.Status.State.IsTerminal()
-            ? earlier?.DesiredState <= TaskState.Running
-            : earlier?.Status.State <= TaskState.Running;
-        if (isTaken)
+        if (task.Status.State.IsTerminal() && earlier?.DesiredState <= TaskState.Running)
         {
             return null;
         }
 
+        // A task that is stopping still has the room, but does not count for the limit of replicas on its node. Only that is kept then.
         var place = PlaceOf(task)!;
+        if (!task.Status.State.IsTerminal() && earlier?.Status.State <= TaskState.Running)
+        {
+            place = new() { NodeId = place.NodeId };
+        }
+
         return task with
         {
             Id = $"room of {task.Id}",
