@@ -76,10 +76,11 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
     /// of its successor. 662: the successor of a silent task crashed, and its restart policy allows no other. 975: an update without
     /// a node had no deadline once all tasks had ended. 2624: a task lost its secret before it could follow a completed update. 3306: a
-    /// rebalance that had completed stopped tasks.
+    /// rebalance that had completed stopped tasks. 91: an update revived a slot under another number.
     /// </summary>
     [Theory]
     [InlineData(57)]
+    [InlineData(91)]
     [InlineData(412)]
     [InlineData(662)]
     [InlineData(975)]

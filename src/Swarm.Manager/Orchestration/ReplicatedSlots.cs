@@ -42,7 +42,8 @@ internal static class ReplicatedSlots
             return;
         }
 
-        var numbers = pass.KeepingSlots.Concat(Enumerable.InfiniteSequence(1UL, 1UL));
+        // A slot that an update revives keeps its number. Its failed tasks would otherwise stay, and look like a missing replica.
+        var numbers = pass.KeepingSlots.Concat(pass.Slots.Keys.Select(slot => slot.Number)).Concat(Enumerable.InfiniteSequence(1UL, 1UL));
         if (HasDataPerSlot(pass))
         {
             var withData = pass
