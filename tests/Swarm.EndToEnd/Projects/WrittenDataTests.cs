@@ -126,6 +126,9 @@ public sealed class WrittenDataTests : ProjectLab
         await ConvergeOnWorkerAsync();
         await Lab.PartitionAsync(["w1"], default);
         await RunsOnAsync("m1");
+
+        // A node that returns before the replacement has taken over keeps its task and its volume.
+        await ExpectAsync("m1 current", "volume", "ls", "--cluster", "-f", "name=uploads", "--format", "{{.Node}} {{.State}}");
         string[] worker = ["-H", Lab.Paths("w1").DockerHost];
         await OkAsync([.. worker, "exec", await OkAsync([.. worker, "ps", "-q"]), "sh", "-c", "echo cat >/uploads/photo"]);
 
