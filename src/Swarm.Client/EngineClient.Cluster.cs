@@ -106,6 +106,9 @@ public sealed partial class EngineClient
     public Task<Wire.Node> NodeAsync(string node, CancellationToken cancellation) =>
         GetAsync("/nodes/" + ApiPath.Segment(node), Wire.SwarmJson.Default.Node, cancellation);
 
+    internal Task<Wire.Node> NodeWithReservedAsync(string node, CancellationToken cancellation) =>
+        GetAsync($"/nodes/{ApiPath.Segment(node)}?reserved=true", Wire.SwarmJson.Default.Node, cancellation);
+
     public Task UpdateNodeAsync(string id, ulong version, Wire.NodeSpec spec, CancellationToken cancellation) =>
         UpdateNodeAsync(id, version, spec, force: false, cancellation);
 

@@ -83,13 +83,15 @@ public static class NodeEndpoints
         var found = view.Node(context.RouteString("id"));
         var node = NodeMapping.Write(view, found, access.Store.Leadership, managers);
 
-        // The list leaves this out, because it would read all tasks of the cluster.
-        var (cpus, memory) = NodeReservations.Of(view, found);
-        var status = node.Status! with
+        // It changes without a new version of the node, so programs that compare nodes must not get it unasked.
+        if (context.QueryParsedBool("reserved"))
         {
-            Reserved = new Resources { NanoCPUs = cpus, MemoryBytes = memory },
-        };
-        await context.WriteJsonAsync(node with { Status = status }, SwarmJson.Default.Node);
+            var (cpus, memory) = NodeReservations.Of(view, found);
+            var reserved = new Resources { NanoCPUs = cpus, MemoryBytes = memory };
+            node = node with { Status = node.Status! with { Reserved = reserved } };
+        }
+
+        await context.WriteJsonAsync(node, SwarmJson.Default.Node);
     }
 
     private static async Task RemoveAsync(HttpContext context, ManagerAccess access)

@@ -51,7 +51,7 @@ internal static class NodeCommands
             return pretty.Value
                 ? await call.ForEachAsync(async name =>
                     NodeText.Describe(
-                        await call.Session.Engine.NodeAsync(await IdAsync(call, name), call.Cancellation),
+                        await call.Session.Engine.NodeWithReservedAsync(await IdAsync(call, name), call.Cancellation),
                         call.Session.Time.LocalTimeZone
                     )
                 )

@@ -66,7 +66,7 @@ public sealed record NodeStatus
     /// <summary>An extension of Docker's API: true while a drained node hands its floating addresses and its visitors to others.</summary>
     public bool? IsLeavingFront { get; init; }
 
-    /// <summary>An extension of Docker's API: the CPUs and memory that tasks have reserved. Lists of nodes leave it out.</summary>
+    /// <summary>An extension of Docker's API: the CPUs and memory that tasks have reserved, if asked for with reserved=true.</summary>
     public Resources? Reserved { get; init; }
 }
 
