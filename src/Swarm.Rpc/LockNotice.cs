@@ -7,7 +7,7 @@ using Swarm.Linux;
 namespace Swarm.Rpc;
 
 /// <summary>
-/// Sends one line to whoever connects to the port of a locked manager, which has no key for TLS. The line proves nothing, so it may only
+/// Sends one line to each client of the port of a locked manager, which has no key for TLS. The line proves nothing, so it may only
 /// choose advice. Nothing is read and no connection is kept, so strangers need no guard. Calls fail in their handshake.
 /// </summary>
 internal sealed class LockNotice : IAsyncDisposable
