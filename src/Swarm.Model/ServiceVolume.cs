@@ -85,6 +85,12 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
     [Key(20)]
     public VolumeWrites Writes { get; init; }
 
+    /// <summary>
+    /// Where the last requested move or replacement has arrived, if it has. The volume may have followed its tasks since.
+    /// </summary>
+    [Key(21)]
+    public string ArrivalNodeId { get; init; } = "";
+
     /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
     [IgnoreMember]
     internal VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;

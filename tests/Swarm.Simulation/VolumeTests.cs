@@ -245,6 +245,20 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
+    public void A_request_s_arrival_stays_known_when_the_volume_follows_its_task_and_ends_with_the_next_request()
+    {
+        var home = Run(Db);
+        Ask(() => _world.Volumes.MoveAsync("data", "node3", default));
+        Run(Db);
+        Run(On(Db, home));
+        Assert.Equal((home.Id, "node3"), (View.Volumes.Single().NodeId, View.Volumes.Single().ArrivalNodeId));
+
+        Run(Db);
+        Ask(() => _world.Volumes.MoveAsync("data", "node3", default));
+        Assert.Equal("", View.Volumes.Single().ArrivalNodeId);
+    }
+
+    [Fact]
     public void A_switch_ends_although_the_managers_do_not_know_the_generation_of_its_copy()
     {
         var home = Run(Db);

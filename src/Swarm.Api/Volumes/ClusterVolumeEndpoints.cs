@@ -57,6 +57,7 @@ internal static class ClusterVolumeEndpoints
             volume.Labels?.ToDictionary()
         )
         {
+            ArrivalNodeID = WireValues.NullIfEmpty(volume.ArrivalNodeId),
             CopyID = volume.CopyId,
             DataID = volume.DataId,
             Generation = volume.Generation,

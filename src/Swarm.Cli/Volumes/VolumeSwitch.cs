@@ -35,7 +35,7 @@ internal static class VolumeSwitch
         async Task<ClusterVolume?> PollAsync()
         {
             var now = await client.ClusterVolumeAsync(change.ID, cancellation);
-            hasArrived |= now.NodeID == change.NodeID;
+            hasArrived |= now.NodeID == change.NodeID || now.ArrivalNodeID == change.NodeID;
             if (now.State is not ("moving" or "switching"))
             {
                 return now;

@@ -43,6 +43,11 @@ public sealed record ClusterVolume(
 
     /// <summary>For how long the last pass of that standby froze the containers, at most.</summary>
     public double? FreezeSeconds { get; init; }
+
+    /// <summary>
+    /// Where the last requested move or replacement has arrived, if it has. The volume may have followed its tasks since.
+    /// </summary>
+    public string? ArrivalNodeID { get; init; }
 }
 
 /// <summary>A move or a replacement that has begun. GET /swarm/volumes/{ID} shows how it goes on.</summary>

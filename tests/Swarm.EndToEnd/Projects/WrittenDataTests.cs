@@ -43,11 +43,7 @@ public sealed class WrittenDataTests : ProjectLab
         await ExpectAsync("w1 aside", "volume", "ls", "--cluster", "--format", "{{.Node}} {{.State}}");
         await PruneAsync();
         var advice = Regex.Match(await ExpectAsync("has failed over", "doctor"), $"`swarm (volume {choice} [^`]+)`");
-
-        // Otherwise the recovered volume can move on to the task's other one between two polls, and the command reports a failure.
-        await OkAsync("node", "update", "--availability", "pause", "m1");
         await OkAsync(advice.Groups[1].Value.Split(' '));
-        await OkAsync("node", "update", "--availability", "active", "m1");
         await ExpectNoAsync("has failed over", "doctor");
         await ConvergeAsync();
         Assert.Equal(rows, await InTaskAsync("cat /image/table 2>/dev/null || true"));

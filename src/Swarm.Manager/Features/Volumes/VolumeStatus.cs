@@ -40,6 +40,9 @@ public sealed record VolumeStatus(
 
     internal long Generation { get; init; }
 
+    /// <inheritdoc cref="ServiceVolume.ArrivalNodeId"/>
+    internal string ArrivalNodeId { get; init; } = "";
+
     internal DateTimeOffset? ModifiedAt { get; init; }
 
     /// <summary>Set for a standby, and for the current copy of its volume.</summary>
@@ -149,6 +152,7 @@ public sealed record VolumeStatus(
         {
             Id = volume.Id,
             Error = error,
+            ArrivalNodeId = volume.ArrivalNodeId,
             Standby = DisplayedStandby(map, volume),
             CopyId = volume.Identity?.CopyId ?? "",
             DataId = volume.Identity?.Id ?? "",

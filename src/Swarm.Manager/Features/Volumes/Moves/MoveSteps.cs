@@ -14,7 +14,7 @@ internal static class MoveSteps
     internal static List<ServiceVolume> Begin(VolumeGroup group, string targetId, VolumeMoveCause cause)
     {
         var leaving = group.Volumes.Where(volume => volume.NodeId.Length > 0 && volume.NodeId != targetId).ToList();
-        return leaving.ConvertAll(volume => volume with { Move = New(volume, targetId, cause) with { Id = NewId(leaving[0]) } });
+        return leaving.ConvertAll(volume => WithMove(volume, New(volume, targetId, cause) with { Id = NewId(leaving[0]) }));
     }
 
     internal static VolumeMove New(ServiceVolume volume, string targetId, VolumeMoveCause cause) =>
@@ -46,6 +46,7 @@ internal static class MoveSteps
         return next with
         {
             NodeId = move.TargetNodeId,
+            ArrivalNodeId = move.Cause == VolumeMoveCause.Placement ? volume.ArrivalNodeId : move.TargetNodeId,
             PendingCopyId = copyId,
             OutdatedNodeIds = [.. volume.OutdatedNodeIds.Append(volume.NodeId).Except(["", move.TargetNodeId])],
             Others = next.Others.RemoveAll(other => other.CopyId == copyId && other.NodeId == move.TargetNodeId),
@@ -66,6 +67,14 @@ internal static class MoveSteps
             Failure = null,
         };
     }
+
+    /// <summary>Begins a move. A request forgets the arrival of the previous one.</summary>
+    internal static ServiceVolume WithMove(ServiceVolume volume, VolumeMove move) =>
+        volume with
+        {
+            Move = move,
+            ArrivalNodeId = move.Cause == VolumeMoveCause.Placement ? volume.ArrivalNodeId : "",
+        };
 
     /// <summary>When a volume gets other data, its old copies and its standby may be the last of the former data.</summary>
     internal static ServiceVolume KeepOthers(ServiceVolume volume)

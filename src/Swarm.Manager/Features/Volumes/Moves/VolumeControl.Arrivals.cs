@@ -127,7 +127,7 @@ public sealed partial class VolumeControl
             throw Interrupted(known);
         }
 
-        var begun = Replaceable(map, known.Id) with { Move = own with { Id = joined.Id }, Failure = null };
+        var begun = MoveSteps.WithMove(Replaceable(map, known.Id) with { Failure = null }, own with { Id = joined.Id });
         return (new StoreTransaction().Update(begun), begun);
     }
 }

@@ -174,7 +174,7 @@ public sealed partial class VolumeControl
         }
 
         var move = MoveSteps.New(volume, nodeId, VolumeMoveCause.Replacement);
-        return volume with { Move = move with { CopyId = copyId, DataId = dataId, IsStopping = true }, Failure = null };
+        return MoveSteps.WithMove(volume with { Failure = null }, move with { CopyId = copyId, DataId = dataId, IsStopping = true });
     }
 
     private ServiceVolume BeginImport(VolumeMap map, string reference, string node, bool isEmpty, Replacement how)
@@ -200,7 +200,7 @@ public sealed partial class VolumeControl
 
         EnsureSuits(map, group, target.Id, map.View.Now);
         var move = MoveSteps.New(volume, target.Id, VolumeMoveCause.Replacement);
-        return volume with { Move = move with { Id = joined?.Id ?? move.Id, DataId = how.DataId }, Failure = null };
+        return MoveSteps.WithMove(volume with { Failure = null }, move with { Id = joined?.Id ?? move.Id, DataId = how.DataId });
     }
 
     private static ServiceVolume Replaceable(VolumeMap map, string reference)
