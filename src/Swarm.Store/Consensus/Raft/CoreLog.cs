@@ -144,7 +144,8 @@ internal sealed class CoreLog : WriteAheadLog, IPersistentState
             return reader.ReadAsync<CoreEntry, CoreEntry[]>([new CoreEntry(term, LogItemKind.Empty, default)], null, token);
         }
 
-        var items = _log.IsCovered(startIndex) ? [] : _log.Read(startIndex, endIndex);
+        // The entry at the base may still be in memory, but the term of the one before it is gone, and the follower compares that.
+        var items = startIndex <= _log.BaseIndex ? [] : _log.Read(startIndex, endIndex);
         if (items.Count > 0)
         {
             return reader.ReadAsync<CoreEntry, CoreEntry[]>(

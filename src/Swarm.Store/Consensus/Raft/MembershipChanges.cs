@@ -18,8 +18,9 @@ internal sealed partial class MembershipChanges(
     Func<CancellationToken, ValueTask> settle,
     Action replicate,
     ILogger logger
-) : IDisposable
+)
 {
+    // Never disposed: a change that waits for it would then ignore its cancellation.
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly WakeUp _changed = new();
     private TaskCompletionSource _applied = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,8 +98,6 @@ internal sealed partial class MembershipChanges(
             tracker.Refresh();
         }
     }
-
-    public void Dispose() => _gate.Dispose();
 
     /// <summary>The entry of a cancelled change may still commit, and the core would start the next from the set before it (H12).</summary>
     /// <returns>The term in which this node leads.</returns>

@@ -139,7 +139,19 @@ public sealed partial class RaftConsensus : IConsensus
 
     public string NodeId => _options.NodeId;
 
+    internal RaftLog Log => _log;
+
     internal long LastIndex => _log.LastIndex;
+
+    /// <summary>The term and index of the last entry. If a leader is just replacing that entry, the term is this leader's.</summary>
+    internal (long Term, long Index) LastEntry
+    {
+        get
+        {
+            var index = _log.LastIndex;
+            return (index == 0 ? 0 : _log.FindTerm(index) ?? _log.Term, index);
+        }
+    }
 
     public Leadership Leadership => _tracker.Current;
 
@@ -251,7 +263,6 @@ public sealed partial class RaftConsensus : IConsensus
         await _machine.DisposeAsync();
         _download.Dispose();
         _files.Dispose();
-        _changes.Dispose();
     }
 
     /// <summary>

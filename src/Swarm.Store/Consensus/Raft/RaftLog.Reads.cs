@@ -11,6 +11,9 @@ internal sealed partial class RaftLog
     private const int MaxReadBytes = 4 << 20;
     private const int MaxReadEntries = 2048;
 
+    /// <inheritdoc cref="SegmentedLog.BaseIndex"/>
+    internal long BaseIndex => _segments.BaseIndex;
+
     internal LogItem? Find(long index) => _window.Find(index);
 
     /// <exception cref="ArgumentOutOfRangeException">

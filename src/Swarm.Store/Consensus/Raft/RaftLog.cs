@@ -51,7 +51,7 @@ internal sealed partial class RaftLog : IAsyncDisposable
         _committed = Math.Max(snapshot?.Index ?? 0, Math.Min(files.Mark.CommitIndex, _last));
         Members = ReadMembers();
         _applier = new LogApplier(this, machine, files.Members, health, snapshot?.Index ?? 0);
-        _syncing = new LogSync(Sync, () => _segments.DurableIndex, health);
+        _syncing = new LogSync(files.Disk.StartThread(), Sync, () => _segments.DurableIndex, health);
         machine.SnapshotTaken += file =>
             _segments.RemoveCovered(file.Index, Math.Min(file.Index - files.KeptBehindSnapshot, NeededAfter()));
     }

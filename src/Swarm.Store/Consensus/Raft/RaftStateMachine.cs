@@ -40,6 +40,8 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
             disk.Delete(temporary);
         }
 
+        // The previous process may have exited before the name of its newest snapshot was durable.
+        disk.SyncDirectory(directory);
         if (SnapshotFile.List(directory).FirstOrDefault() is { } newest)
         {
             newest.Restore(disk, keys, state.Restore);
@@ -72,12 +74,8 @@ internal sealed partial class RaftStateMachine : IAsyncDisposable
             _sinceSnapshot = 0;
             _bytesSinceSnapshot = 0;
             var write = _state.Capture();
-            _writing = Task.Factory.StartNew(
-                () => Write(item.Index, item.Term, write),
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
+            using var thread = _disk.StartThread();
+            _writing = thread.RunAsync(() => Write(item.Index, item.Term, write));
         }
     }
 

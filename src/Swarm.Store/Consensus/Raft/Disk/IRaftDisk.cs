@@ -19,6 +19,15 @@ internal interface IRaftDisk
     void Delete(string path);
 
     void SyncDirectory(string path);
+
+    /// <summary>Starts a thread for work that waits for this disk. It must not block the pool, whose threads send heartbeats.</summary>
+    IDiskThread StartThread() => new DiskThread();
+}
+
+/// <summary>Runs work in the order of the calls. After it was disposed, it ends when that work is done.</summary>
+internal interface IDiskThread : IDisposable
+{
+    Task RunAsync(Action work);
 }
 
 /// <summary>An open file. Thread-safe.</summary>

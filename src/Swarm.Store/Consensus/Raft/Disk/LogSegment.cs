@@ -243,7 +243,7 @@ internal sealed class LogSegment : IDisposable
     {
         var bytes = new byte[_file!.Length];
         var read = bytes.AsSpan(0, _file.Read(bytes, 0));
-        var content = new byte[LogRecord.MaxContent];
+        var content = new byte[Math.Min(read.Length, LogRecord.MaxContent)];
         var at = SealedHeader.Size;
         while (at < read.Length)
         {

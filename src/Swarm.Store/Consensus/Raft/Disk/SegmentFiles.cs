@@ -19,6 +19,8 @@ internal static class SegmentFiles
             disk.Delete(temporary);
         }
 
+        // The previous process may have exited before the name of its newest segment was durable.
+        disk.SyncDirectory(directory);
         var segments = new List<LogSegment>();
         try
         {

@@ -74,11 +74,16 @@ internal sealed class SegmentedLog : IDisposable
         {
             log.AlignWith(snapshot);
             log._durable = log.LastIndex;
-            return log.LastIndex >= mark.LastIndex
-                ? log
-                : throw new InvalidDataException(
+            if (log.LastIndex < mark.LastIndex)
+            {
+                throw new InvalidDataException(
                     $"the log ends at entry {log.LastIndex}, but entries up to {mark.LastIndex} were acknowledged"
                 );
+            }
+
+            // A power cut may have left an old mark, which would not show a later loss of the entries after it.
+            log.RestoreMark();
+            return log;
         }
         catch
         {
@@ -215,7 +220,7 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Restores the mark after an aborted snapshot installation.</summary>
+    /// <summary>Raises the mark to the durable end, as after an aborted snapshot installation.</summary>
     internal void RestoreMark()
     {
         lock (_syncGate)

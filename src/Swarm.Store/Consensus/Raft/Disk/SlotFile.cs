@@ -37,7 +37,19 @@ internal sealed class SlotFile : IDisposable
             return null;
         }
 
+        // The previous process may have exited between its write and its sync. This one must not act on what a power cut would undo.
         var file = disk.Open(path);
+        try
+        {
+            file.Sync();
+            file.DropCache();
+        }
+        catch (IOException)
+        {
+            file.Dispose();
+            throw;
+        }
+
         SlotFile? best = null;
         var slot = new byte[MaxContent + Overhead];
         for (var i = 0; i < 2; i++)
