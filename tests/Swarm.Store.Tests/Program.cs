@@ -3,7 +3,7 @@ using Xunit.MicrosoftTestingPlatform;
 
 namespace Swarm.Store.Tests;
 
-/// <summary>Runs the tests, or the child that a test kills, or measurements.</summary>
+/// <summary>Runs the tests, or a child that a test has started, or measurements.</summary>
 internal static class Program
 {
     internal static Task<int> Main(string[] arguments) =>
@@ -13,6 +13,7 @@ internal static class Program
                 directory,
                 long.Parse(acknowledged, CultureInfo.InvariantCulture)
             ),
+            [Histories.HistoryProcess.Command, .. var seeds] => Histories.HistoryProcess.MainAsync(seeds),
             ["figures"] => Figures.RunAsync(),
             _ => TestPlatformTestFramework.RunAsync(arguments, SelfRegisteredExtensions.AddSelfRegisteredExtensions),
         };
