@@ -1,3 +1,4 @@
+using Swarm.Manager.Certificates;
 using Swarm.Manager.Logs;
 using Swarm.Manager.Updates;
 using Swarm.Model;
@@ -29,6 +30,11 @@ public interface INodeLifecycle
     /// <exception cref="Swarm.Engine.EngineException">503: the node is already part of a swarm. 400: an address is invalid.
     /// The messages are Docker's.</exception>
     Task<string> InitAsync(SwarmInit request, CancellationToken cancellation);
+
+    /// <summary>Asks the other nodes what speaks against a recovery from this one. Changes nothing.</summary>
+    /// <exception cref="Swarm.Engine.EngineException">503: this node is locked, or was no manager.</exception>
+    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation) =>
+        throw new Engine.EngineException(501, "this node cannot ask other managers");
 
     Task JoinAsync(SwarmJoin request, CancellationToken cancellation);
 
@@ -98,7 +104,16 @@ public sealed record SwarmInit(
     bool ForceNewCluster,
     NodeAvailability Availability,
     ClusterSpec Spec
-);
+)
+{
+    internal ProvidedRoot Root { get; init; } = ProvidedRoot.None;
+
+    /// <summary>Whether a recovery on a removed node may make a separate cluster.</summary>
+    internal bool MaySeparate { get; init; } = true;
+
+    /// <summary>Applies the request's settings to a cluster that has just been recovered.</summary>
+    internal Func<CancellationToken, Task> Amend { get; init; } = static _ => Task.CompletedTask;
+}
 
 public sealed record SwarmJoin(
     string ListenAddress,

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Swarm.Api.Client;
 
 public sealed partial class EngineClient
@@ -7,13 +9,30 @@ public sealed partial class EngineClient
 
     /// <summary>Creates a cluster and returns the id of this node.</summary>
     public Task<string> InitSwarmAsync(Wire.InitRequest request, CancellationToken cancellation) =>
+        InitSwarmAsync(request, keepsIdentity: false, cancellation);
+
+    /// <param name="keepsIdentity">Whether a recovery is refused on a removed node, where it would make a separate cluster.</param>
+    internal Task<string> InitSwarmAsync(Wire.InitRequest request, bool keepsIdentity, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
-            "/swarm/init",
+            keepsIdentity ? "/swarm/init?keepIdentity=true" : "/swarm/init",
             Json(request, Wire.SwarmJson.Default.InitRequest),
             Wire.SwarmJson.Default.String,
             cancellation
         );
+
+    /// <summary>Returns <c>null</c> if the engine is too old to ask other managers.</summary>
+    internal async Task<Wire.RecoveryReport?> TryInquireAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await GetAsync("/swarm/recovery", Wire.RecoveryJson.Default.RecoveryReport, cancellation);
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
 
     public Task JoinSwarmAsync(Wire.JoinRequest request, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, "/swarm/join", Json(request, Wire.SwarmJson.Default.JoinRequest), cancellation);

@@ -197,6 +197,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time)
                     {
                         DataPath = probe,
+                        DisplacedLogs = () => DisplacedLogs.Findings(clusterFolder),
                         Links = new(containers, bridge),
                         Containers = () => containers.Containers.Select(one => (TaskContainer.TaskIdOf(one.Record), one.State)),
                         Use = new Checkups.DiskUse(containers, local.Images, options.DataRoot),

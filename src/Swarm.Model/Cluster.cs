@@ -28,7 +28,7 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(6)]
     public int SubnetSize { get; init; } = 24;
 
-    /// <summary>Removed nodes whose certificates are still valid. Every manager rejects them.</summary>
+    /// <summary>The nodes that were removed last. Every manager rejects them, and no node follows them.</summary>
     [Key(7)]
     public ImmutableArray<RemovedNode> RemovedNodes { get; init; } = [];
 
@@ -102,6 +102,10 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(22)]
     public ImmutableArray<string> OmittedReceivers { get; init; } = [];
 
+    /// <summary>The nodes on which the last recoveries were made, oldest first.</summary>
+    [Key(23)]
+    public ImmutableArray<Survivor> Survivors { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 
@@ -159,6 +163,20 @@ public sealed record ClusterSpec : VersionedRecord
     /// <summary>Entries that stay in the log behind a snapshot. 0 stands for Docker's default.</summary>
     [Key(12)]
     public ulong LogEntriesForSlowFollowers { get; init; }
+
+    /// <summary>The nanoseconds that <see cref="HeartbeatPeriod"/> has lost by its resolution. The API returns it as it was sent.</summary>
+    [Key(13)]
+    public int HeartbeatRemainder { get; init; }
+
+    /// <summary>The same for <see cref="NodeCertExpiry"/>.</summary>
+    [Key(14)]
+    public int NodeCertExpiryRemainder { get; init; }
+
+    /// <summary>
+    /// Whether tasks get <see cref="LogDriver"/>. Earlier versions neither checked nor used it, so it could stop them all.
+    /// </summary>
+    [Key(15)]
+    public bool IsLogDriverValid { get; init; }
 }
 
 /// <summary>An external CA that signs certificates for one of the cluster's roots, using the CFSSL protocol.</summary>
@@ -197,7 +215,7 @@ public sealed record RemovedNode : VersionedRecord
     [Key(0)]
     public string NodeId { get; init; } = "";
 
-    /// <summary>Time after which all of the node's certificates have expired.</summary>
+    /// <summary>Time after which the certificates that the cluster gave the node have expired.</summary>
     [Key(1)]
     public DateTimeOffset Until { get; init; }
 }

@@ -54,6 +54,7 @@ internal sealed class Thresholds(long? seed)
     internal int ImageUpdates { get; } = Choose(seed, 10, tiny: 2..3);
     internal int RejectedImages { get; } = Choose(seed, 20, tiny: 2..3);
     internal int RemovedNodes { get; } = Choose(seed, 1000, tiny: 3..6);
+    internal int Survivors { get; } = Choose(seed, 100, tiny: 3..6);
     internal int RemovedServices { get; } = Choose(seed, 200, tiny: 8..12);
     internal int RemovedVolumeCopies { get; } = Choose(seed, 1000, tiny: 8..12);
     internal int ReplacedVolumeCopies { get; } = Choose(seed, 16, tiny: 4..6);

@@ -62,6 +62,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.Membership/LeaveManager"] = [Manager],
         ["/swarm.Membership/TransferLeadership"] = [Manager],
         ["/swarm.Membership/Meet"] = Nodes,
+        ["/swarm.Membership/Inquire"] = [Manager, Demoted, RemovedManager, Expired],
         ["/swarm.Consensus/Call"] = [Manager],
         ["/swarm.Consensus/Link"] = [Manager],
         ["/swarm.NodeWork/Logs"] = [Manager],
@@ -106,6 +107,11 @@ public sealed class AuthorizationTests : IAsyncLifetime
             new RpcServerOptions
             {
                 Standing = StandingOf,
+                Describe = (_, _) =>
+                {
+                    _services.Calls.Enqueue(("Inquire", ""));
+                    return Task.FromResult(new Membership.InquiryResponse());
+                },
                 Peers = () =>
                 {
                     _services.Calls.Enqueue(("Meet", ""));

@@ -25,6 +25,20 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Files_with_and_without_removals_can_be_loaded()
+    {
+        var folder = _cluster.Folder("n");
+        folder.Write("managers", Convert.FromHexString("929192A26D31A3613A3107"));
+        var book = new PeerAddressBook(folder);
+        Assert.Equal(("a:1", false, false, true), (book.Find("m1"), book.IsRemoved("m3"), book.WasRemoved, book.HasMissed(8)));
+
+        folder.Write("managers", Convert.FromHexString("969192A26D31A3613A310791A26D33C3C39192A26D3107"));
+        book = new PeerAddressBook(folder);
+        Assert.Equal(("m1", 7), (book.Survivors.Single().NodeId, book.Survivors.Single().Recoveries));
+        Assert.Equal(("a:1", true, true, false), (book.Find("m1"), book.IsRemoved("m3"), book.WasRemoved, book.HasMissed(8)));
+    }
+
+    [Fact]
     public void Empty_list_does_not_remove_the_known_managers()
     {
         var book = _cluster.Book(("m1", "a:1"));

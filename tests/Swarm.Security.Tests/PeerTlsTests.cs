@@ -107,7 +107,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         var ahead = new FakeTimeProvider(_time.GetUtcNow().AddYears(1));
         var (manager, client) = (Node("m", NodeRole.Manager), PeerTls.Client(Node("w", NodeRole.Worker), ahead));
-        var refusal = await Assert.ThrowsAsync<AuthenticationException>(() => HandshakeAsync(PeerTls.Server(manager, _time), client));
+        var refusal = await Assert.ThrowsAnyAsync<AuthenticationException>(() => HandshakeAsync(PeerTls.Server(manager, _time), client));
         Assert.Equal(
             "certificate of node m expired at 2030-01-02 00:00:00Z (current time on this node: 2031-01-01 00:00:00Z)",
             refusal.Message
@@ -145,7 +145,7 @@ public sealed class PeerTlsTests : IDisposable
         }
         else
         {
-            await Assert.ThrowsAsync<AuthenticationException>(() => handshake);
+            await Assert.ThrowsAnyAsync<AuthenticationException>(() => handshake);
         }
 
         NodeCertificate Rotating(string issuer, string trusts, string id)
@@ -208,7 +208,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     private static Task AssertRejectedAsync(SslServerAuthenticationOptions server, SslClientAuthenticationOptions client) =>
-        Assert.ThrowsAsync<AuthenticationException>(() => HandshakeAsync(server, client));
+        Assert.ThrowsAnyAsync<AuthenticationException>(() => HandshakeAsync(server, client));
 
     /// <summary>Returns the client's identity as seen by the server, or <c>null</c> if it has no certificate.</summary>
     private static async Task<NodeIdentity?> HandshakeAsync(SslServerAuthenticationOptions server, SslClientAuthenticationOptions client)

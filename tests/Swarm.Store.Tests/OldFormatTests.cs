@@ -106,6 +106,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("places.snapshot"))), GoldenPlaces.All);
 
     [Fact]
+    public void Records_of_the_first_survivors_and_arrivals_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("recoveries.snapshot"))), GoldenRecoveries.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -3,7 +3,14 @@ namespace Swarm.Chaos.Faults;
 /// <summary>All fault kinds that scenarios can use.</summary>
 public static class FaultCatalog
 {
-    public static readonly IReadOnlyList<IFault> All = [.. NodeFault.All, .. NetworkFault.All, .. MembershipFaults.All, new CommandFault()];
+    public static readonly IReadOnlyList<IFault> All =
+    [
+        .. NodeFault.All,
+        .. NetworkFault.All,
+        .. MembershipFaults.All,
+        new RecoveryFault(),
+        new CommandFault(),
+    ];
 
     /// <summary>The kinds for containers of a stack. Some have the same name as one for nodes.</summary>
     public static readonly IReadOnlyList<TaskFault> ForTasks =

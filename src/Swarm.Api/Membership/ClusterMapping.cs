@@ -8,50 +8,9 @@ using static Swarm.Api.Wire.WireValues;
 
 namespace Swarm.Api.Membership;
 
-/// <summary>
-/// Converts the cluster and its spec between Docker's JSON and the model. Values that are 0 or missing get their defaults.
-/// </summary>
+/// <summary>Converts the cluster from the model to Docker's JSON.</summary>
 internal static class ClusterMapping
 {
-    private const string Cfssl = "cfssl";
-
-    internal static ClusterSpec Read(Wire.Spec? spec)
-    {
-        var defaults = new ClusterSpec();
-        if (spec is null)
-        {
-            return defaults;
-        }
-
-        return new ClusterSpec
-        {
-            Annotations = new Annotations { Name = spec.Name is null or "" ? "default" : spec.Name, Labels = Map(spec.Labels) },
-            TaskHistoryRetentionLimit = spec.Orchestration?.TaskHistoryRetentionLimit ?? defaults.TaskHistoryRetentionLimit,
-            HeartbeatPeriod = spec.Dispatcher?.HeartbeatPeriod is null or 0
-                ? defaults.HeartbeatPeriod
-                : Duration(spec.Dispatcher.HeartbeatPeriod.Value),
-            NodeCertExpiry = spec.CAConfig?.NodeCertExpiry is null or 0
-                ? defaults.NodeCertExpiry
-                : Duration(spec.CAConfig.NodeCertExpiry.Value),
-            AutoLockManagers = spec.EncryptionConfig?.AutoLockManagers ?? false,
-            LogDriver = spec.TaskDefaults?.LogDriver is { } driver
-                ? new DriverConfig { Name = driver.Name ?? "", Options = Map(driver.Options) }
-                : null,
-            SnapshotInterval = spec.Raft?.SnapshotInterval is null or 0 ? defaults.SnapshotInterval : spec.Raft.SnapshotInterval.Value,
-            KeepOldSnapshots = spec.Raft?.KeepOldSnapshots ?? 0,
-            LogEntriesForSlowFollowers = spec.Raft?.LogEntriesForSlowFollowers ?? 0,
-            ElectionTick = spec.Raft?.ElectionTick is null or <= 0 ? defaults.ElectionTick : (uint)spec.Raft.ElectionTick.Value,
-            HeartbeatTick = spec.Raft?.HeartbeatTick is null or <= 0 ? defaults.HeartbeatTick : (uint)spec.Raft.HeartbeatTick.Value,
-            ForceRotate = spec.CAConfig?.ForceRotate ?? 0,
-            ExternalCas = List(spec.CAConfig?.ExternalCAs, External),
-        };
-    }
-
-    /// <summary>
-    /// Returns the root CA that an update provides. As in Docker, it is neither stored in the spec nor returned by the API.
-    /// </summary>
-    internal static ProvidedRoot ReadRoot(Wire.Spec? spec) => new(spec?.CAConfig?.SigningCACert ?? "", spec?.CAConfig?.SigningCAKey ?? "");
-
     internal static Wire.ClusterInspect Inspect(StoreView view, Cluster cluster) =>
         new()
         {
@@ -111,13 +70,13 @@ internal static class ClusterMapping
                 ElectionTick = (int)spec.ElectionTick,
                 HeartbeatTick = (int)spec.HeartbeatTick,
             },
-            Dispatcher = new Wire.DispatcherConfig { HeartbeatPeriod = Nanoseconds(spec.HeartbeatPeriod) },
+            Dispatcher = new Wire.DispatcherConfig { HeartbeatPeriod = Nanoseconds(spec.HeartbeatPeriod) + spec.HeartbeatRemainder },
             CAConfig = new Wire.CAConfig
             {
-                NodeCertExpiry = Nanoseconds(spec.NodeCertExpiry),
+                NodeCertExpiry = Nanoseconds(spec.NodeCertExpiry) + spec.NodeCertExpiryRemainder,
                 ExternalCAs = NullIfEmpty(spec.ExternalCas, one => new Wire.ExternalCA
                 {
-                    Protocol = Cfssl,
+                    Protocol = ClusterSpecReader.Cfssl,
                     URL = one.Url,
                     Options = NullIfEmpty(one.Options),
                     CACert = NullIfEmpty(one.Certificate),
@@ -132,16 +91,6 @@ internal static class ClusterMapping
             },
             EncryptionConfig = new Wire.EncryptionConfig { AutoLockManagers = spec.AutoLockManagers },
         };
-
-    private static ExternalCa External(Wire.ExternalCA authority) =>
-        (authority.Protocol ?? "").ToLowerInvariant() is "" or Cfssl
-            ? new ExternalCa
-            {
-                Url = authority.URL ?? "",
-                Options = Map(authority.Options),
-                Certificate = authority.CACert ?? "",
-            }
-            : throw EngineException.BadRequest($"invalid protocol: \"{authority.Protocol}\"");
 
     /// <summary>
     /// Returns the trusted root and the issuer of new certificates. During a root rotation, the issuer is already the new root.

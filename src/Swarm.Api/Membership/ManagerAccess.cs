@@ -73,6 +73,8 @@ public sealed class ManagerAccess(
 
     public ClusterControl Cluster => new(Store, newToken, roots);
 
+    internal RootRotationPolicy Roots => roots;
+
     internal IdSource Ids => ids;
 
     internal TimeProvider Time => time;

@@ -10,7 +10,7 @@ namespace Swarm.Api.Membership;
 
 /// <summary>
 /// Extensions of Docker's API. POST /swarm/leader?node=ID transfers the leadership and returns the new leader's id. POST
-/// /swarm/peers?addr=HOST:PORT gives this node the current address of a manager.
+/// /swarm/peers?addr=HOST:PORT gives this node the current address of a manager. GET /swarm/recovery asks the other managers.
 /// </summary>
 public static class ManagerEndpoints
 {
@@ -18,6 +18,9 @@ public static class ManagerEndpoints
     {
         routes.MapPost("/swarm/leader", context => TransferAsync(context, node, access));
         routes.MapPost("/swarm/peers", context => MeetAsync(context, node));
+        routes.MapGet("/swarm/recovery", async context =>
+            await context.WriteJsonAsync(await node.InquireAsync(context.RequestAborted), RecoveryJson.Default.RecoveryReport)
+        );
         BackupEndpoints.Map(routes, access);
         CleanupEndpoints.Map(routes, access);
     }

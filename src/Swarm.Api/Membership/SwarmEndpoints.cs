@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
 using Swarm.Engine;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Control;
+using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -14,12 +14,10 @@ namespace Swarm.Api.Membership;
 /// <summary>The /swarm endpoints: this node's membership, and the settings of the cluster.</summary>
 public static class SwarmEndpoints
 {
-    private static readonly TimeSpan DockerHeartbeatPeriod = TimeSpan.FromSeconds(5);
-
     public static void Map(IEndpointRouteBuilder routes, INodeLifecycle node, ManagerAccess access)
     {
         routes.MapGet("/swarm", context => InspectAsync(context, access));
-        routes.MapPost("/swarm/init", context => InitAsync(context, node));
+        routes.MapPost("/swarm/init", context => InitAsync(context, node, access));
         routes.MapPost("/swarm/join", context => JoinAsync(context, node));
         routes.MapPost("/swarm/leave", context => LeaveAsync(context, node));
         routes.MapPost("/swarm/update", context => UpdateAsync(context, access));
@@ -34,41 +32,48 @@ public static class SwarmEndpoints
         await context.WriteJsonAsync(ClusterMapping.Inspect(view, cluster), SwarmJson.Default.ClusterInspect);
     }
 
-    private static async Task InitAsync(HttpContext context, INodeLifecycle node)
+    private static async Task InitAsync(HttpContext context, INodeLifecycle node, ManagerAccess access)
     {
         var request = await context.ReadJsonAsync(SwarmJson.Default.InitRequest) ?? new InitRequest();
-        var spec = ClusterMapping.Read(request.Spec);
-        if (ClusterMapping.ReadRoot(request.Spec) != ProvidedRoot.None)
+        var present = request.ForceNewCluster == true ? node.Store?.View.Cluster : null;
+        var cluster = InitSettings.Apply(request, present ?? new Cluster());
+        var init = new SwarmInit(
+            request.ListenAddr ?? "",
+            request.AdvertiseAddr ?? "",
+            request.DataPathAddr ?? "",
+            (int)(request.DataPathPort ?? 0),
+            cluster.DefaultAddressPool,
+            cluster.SubnetSize,
+            request.ForceNewCluster ?? false,
+            ClusterMapping.Availability(request.Availability),
+            cluster.Spec
+        )
         {
-            throw EngineException.BadRequest(
-                "a new swarm creates its own root CA: replace it with `docker swarm ca --rotate` after the initialization"
-            );
-        }
+            Root = ClusterSpecReader.ReadRoot(request.Spec),
+            MaySeparate = !context.QueryParsedBool("keepIdentity"),
+        };
 
-        if (spec.HeartbeatPeriod == DockerHeartbeatPeriod)
-        {
-            // The docker client always sends its own default here. A user who really wants 5 seconds can set them with `swarm update`.
-            spec = spec with { HeartbeatPeriod = new ClusterSpec().HeartbeatPeriod };
-        }
-
-        spec = spec with { AutoLockManagers = spec.AutoLockManagers || request.AutoLockManagers == true };
-        ClusterControl.Check(spec);
-        ClusterControl.CheckTicks(spec, new ClusterSpec());
-        var id = await node.InitAsync(
-            new SwarmInit(
-                request.ListenAddr ?? "",
-                request.AdvertiseAddr ?? "",
-                request.DataPathAddr ?? "",
-                (int)(request.DataPathPort ?? 0),
-                request.DefaultAddrPool ?? [],
-                (int)(request.SubnetSize ?? 0),
-                request.ForceNewCluster ?? false,
-                ClusterMapping.Availability(request.Availability),
-                spec
-            ),
-            context.RequestAborted
-        );
+        // Only what was sent is checked, so that no stored value can prevent a recovery.
+        access.Roots.Check(request.Spec?.CAConfig?.ExternalCAs is [_, ..] ? cluster.Spec : new(), init.Root);
+        var id = await node.InitAsync(init with { Amend = token => AmendAsync(access, request, init, token) }, context.RequestAborted);
         await context.WriteJsonAsync(id, SwarmJson.Default.String);
+    }
+
+    /// <summary>Applies the settings after a recovery. Only now can they be compared with a log that was not open before.</summary>
+    private static async Task AmendAsync(ManagerAccess access, InitRequest request, SwarmInit init, CancellationToken cancellation)
+    {
+        try
+        {
+            await access.Cluster.AmendAsync(cluster => InitSettings.Apply(request, cluster), init.Root, cancellation);
+            if (request.Availability is [_, ..])
+            {
+                await access.Nodes.SetAvailabilityAsync(access.NodeId, init.Availability, cancellation);
+            }
+        }
+        catch (Exception refusal) when (refusal is EngineException or ControlException)
+        {
+            throw new EngineException(500, $"the swarm was recovered, but its settings were not applied: {refusal.Message}", refusal);
+        }
     }
 
     private static async Task JoinAsync(HttpContext context, INodeLifecycle node)
@@ -105,12 +110,12 @@ public static class SwarmEndpoints
     private static async Task UpdateAsync(HttpContext context, ManagerAccess access)
     {
         var wire = await context.ReadJsonAsync(SwarmJson.Default.Spec);
-        var spec = ClusterMapping.Read(wire);
+        var spec = ClusterSpecReader.Read(wire, basis: new(), stored: access.Store.View.Cluster?.Spec ?? new());
         var version = context.QueryVersion("swarm");
         var worker = context.QueryParsedBool("rotateWorkerToken");
         var manager = context.QueryParsedBool("rotateManagerToken");
         var rotations = new ClusterRotations(worker, manager, UnlockKey: context.QueryParsedBool("rotateManagerUnlockKey"));
-        await access.Cluster.UpdateAsync(version, spec, ClusterMapping.ReadRoot(wire), rotations, context.RequestAborted);
+        await access.Cluster.UpdateAsync(version, spec, ClusterSpecReader.ReadRoot(wire), rotations, context.RequestAborted);
         await context.SendEmptyAsync(StatusCodes.Status200OK);
     }
 

@@ -15,7 +15,7 @@ internal sealed class ClusterFlags(FlagSet flags)
         "dispatcher-heartbeat",
         null,
         "Time between two heartbeats of a node",
-        "5s"
+        "1s"
     );
     private readonly Flag<IReadOnlyList<string>> _externalAuthorities = flags.List(
         "external-ca",

@@ -207,6 +207,6 @@ internal static class SwarmCommands
         public string ListenAddress => _listen.Value;
         public string? AdvertiseAddress => _advertise.IsSet ? _advertise.Value : null;
         public string? DataAddress => _data.IsSet ? _data.Value : null;
-        public string Availability => _availability.Value;
+        public string? Availability => _availability.IsSet ? _availability.Value : null;
     }
 }

@@ -29,6 +29,8 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
 
     public ContainerLinkCheck? Links { get; init; }
 
+    public Func<IEnumerable<Finding>> DisplacedLogs { get; init; } = () => [];
+
     /// <summary>Lists the node's containers, each with the id of its task if it has one.</summary>
     public Func<IEnumerable<(string? TaskId, ContainerState State)>> Containers { get; init; } = () => [];
 
@@ -52,6 +54,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             .Of(machine, PortsOf(request), bridge, request.DataPathSources)
             .Concat(FirewallChecks.OfPublished(machine.Firewall ?? "", request.PublishedPorts, request.TargetPorts))
             .Concat(Links?.Run() ?? [])
+            .Concat(HasFailedDisk ? [] : DisplacedLogs())
             .Select(finding =>
                 finding is { Topic: "disk", Level: not FindingLevel.Ok } ? Use?.Explain(finding, machine.Disk) ?? finding : finding
             )

@@ -14,7 +14,7 @@ namespace Swarm.Daemon;
 /// <param name="Born">Birth time in nanoseconds since 1970. 0 if the file system does not record it.</param>
 internal sealed record LogIdentity(ulong Inode, long Born)
 {
-    private const string FileName = "log-identity";
+    internal const string FileName = "log-identity";
 
     internal static string Folder(string directory) => Path.Combine(directory, "raft");
 
@@ -54,13 +54,19 @@ internal sealed record LogIdentity(ulong Inode, long Born)
     /// </summary>
     internal static void Discard(string directory)
     {
-        File.Delete(Path.Combine(directory, FileName));
-        DurableFile.SyncDirectory(directory);
+        Forget(directory);
         if (Directory.Exists(Folder(directory)))
         {
             Directory.Delete(Folder(directory), recursive: true);
             DurableFile.SyncDirectory(directory);
         }
+    }
+
+    /// <summary>Lets the next log of this node be another directory.</summary>
+    internal static void Forget(string directory)
+    {
+        File.Delete(Path.Combine(directory, FileName));
+        DurableFile.SyncDirectory(directory);
     }
 
     private static LogIdentity? Of(string folder) =>

@@ -38,13 +38,15 @@ internal sealed class ManagerRole : IAsyncDisposable
     /// <summary>Time to elect a successor before a stop.</summary>
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly RaftConsensus _consensus;
     private readonly BackgroundLoops _loops;
     private readonly ConditionBoard _conditions;
     private readonly WakeUp _joins = new();
 
-    private ManagerRole(ReplicatedStore store, BackgroundLoops loops, ConditionBoard conditions)
+    private ManagerRole(ReplicatedStore store, RaftConsensus consensus, BackgroundLoops loops, ConditionBoard conditions)
     {
         Store = store;
+        _consensus = consensus;
         _conditions = conditions;
         _loops = loops;
     }
@@ -56,6 +58,20 @@ internal sealed class ManagerRole : IAsyncDisposable
     internal required NodeCertificateAuthority Authority { get; init; }
 
     internal required ImageFollower Follower { get; init; }
+
+    internal LogEnd LogEnd
+    {
+        get
+        {
+            var (term, index) = _consensus.LastEntry;
+            return new LogEnd
+            {
+                Recoveries = Store.View.Cluster?.Recoveries ?? 0,
+                Term = term,
+                Index = index,
+            };
+        }
+    }
 
     private ImageKeeper? Keeper { get; init; }
 
@@ -153,7 +169,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<NodeCertificateAuthority>(),
             externalAuthority
         );
-        return new ManagerRole(store, loops, conditions)
+        return new ManagerRole(store, consensus, loops, conditions)
         {
             Authority = authority,
             Follower = follower,

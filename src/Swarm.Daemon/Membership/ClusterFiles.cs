@@ -5,11 +5,21 @@ namespace Swarm.Daemon;
 /// <summary>Lists the files that a member of a cluster has in DataRoot/swarm. A file that is missing here survives a leave.</summary>
 internal static class ClusterFiles
 {
+    /// <summary>The files in `certificates`.</summary>
+    internal static readonly string[] Credentials =
+    [
+        "swarm-node.key",
+        "swarm-node.crt",
+        "swarm-node.lock",
+        "swarm-root-ca.crt",
+        "raft-key",
+    ];
+
     /// <summary>Each directory comes before its parent.</summary>
     internal static readonly IReadOnlyList<(string Folder, Func<string, bool> IsOwn)> Layout =
     [
         ("agent", Named("tasks.log")),
-        ("certificates", Named("swarm-node.key", "swarm-node.crt", "swarm-node.lock", "swarm-root-ca.crt", "raft-key")),
+        ("certificates", Named(Credentials)),
         ("raft/log", OwnNames.IsLogSegment),
         ("raft/snapshots", OwnNames.IsSnapshot),
         ("raft", Named("log", "snapshots", "vote", "mark", "members", "space.tmp", "probe.tmp", Divergence.FileName)),
@@ -23,6 +33,7 @@ internal static class ClusterFiles
                 "certificates",
                 "raft",
                 "registry",
+                DisplacedLogs.FolderName,
                 "node.json",
                 "node.spare",
                 "managers",

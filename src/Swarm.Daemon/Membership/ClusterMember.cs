@@ -62,7 +62,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _tls = new AgentTls(NodeTls.Of(parts.Credentials.Current));
         _renewal = new CertificateRenewal(
             parts.Credentials,
-            NodeRenewal.Create(OwnAuthority, channels, book, parts),
+            NodeRenewal.Create(OwnAuthority, _role, channels, book, parts),
             parts.Random,
             parts.Time,
             parts.Loggers.CreateLogger<CertificateRenewal>()
@@ -143,7 +143,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     /// <param name="bootstrap">How a manager without a log starts one.</param>
     internal static async Task<ClusterMember> StartAsync(Parts parts, RaftBootstrap bootstrap, CancellationToken cancellation)
     {
-        var book = ReadAddresses(parts.Directory);
+        var book = KnownManagers.Read(parts.Directory);
         var conditions = parts.Tasks.Conditions.OpenSection();
         var writes = new PendingWrites(parts.Time, parts.Loggers.CreateLogger<PendingWrites>()) { Conditions = conditions };
         book.WriteFailed = refusal => writes.ScheduleRetry("the managers' addresses", book.Save, refusal);
@@ -152,6 +152,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         {
             // Read from the current record, because the address can change.
             MapAddress = address => (Volatile.Read(ref member)?._record ?? parts.Record).AddressToDial(address),
+            IsRemoved = book.IsRemoved,
         };
         var options = new RpcServerOptions
         {
@@ -159,12 +160,14 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Standing = (caller, issuedAt) =>
                 Volatile.Read(ref member)?.Manager is { } manager
                     ? NodeStandings.Of(manager.Store.View, caller, issuedAt)
-                    : StandingOnWorker(book, caller),
+                    : KnownManagers.StandingOf(book, caller),
             IsOutdated = (id, recoveries) =>
                 Volatile.Read(ref member)?.Manager is { } manager && ClusterRecovery.IsOutdated(manager.Store.View, id, recoveries),
             Audit = parts.Tasks.Audit,
             PeerSeen = book.SetReported,
             Peers = () => book.Addresses,
+            Describe = (request, token) =>
+                RecoveryInquiry.AnswerAsync(book, Volatile.Read(ref member)?.Manager, request, parts.Time, token),
         };
         var server = await RpcServer.StartAsync(
             options,
@@ -238,7 +241,11 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _loops.Run("outdated manager", _role.FollowRefusalsAsync);
         _loops.Run("own address", token => AddressWatcher.RunAsync(RenewAddress, token));
 
-        var client = new DispatcherClient(_channels, Managers, _parts.Random, _parts.Time);
+        var client = new DispatcherClient(_channels, Managers, _parts.Random, _parts.Time)
+        {
+            BeforeAsking = _role.FinishYieldingAsync,
+            BeforeFollowing = (first, token) => _role.YieldToRecoveryAsync(first.Recoveries, first.Managers, token),
+        };
         _journal = new FileJournal(Path.Combine(_parts.Directory, "agent")) { Logger = _parts.Loggers.CreateLogger<FileJournal>() };
         var network = new ReportedNetwork(() => _record, _parts.Time);
         _agent = new NodeAgent(
@@ -298,6 +305,9 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     /// <summary>Removes this manager from the Raft group. Bounded by <paramref name="cancellation"/>.</summary>
     internal Task LeaveConsensusAsync(CancellationToken cancellation) => _membership.LeaveManagerAsync(cancellation);
+
+    /// <inheritdoc cref="RoleSwitch.KeepDisplacedLogAsync"/>
+    internal Task KeepDisplacedLogAsync(CancellationToken cancellation) => _role.KeepDisplacedLogAsync(cancellation);
 
     /// <summary>Client for tasks on other nodes, used by a manager.</summary>
     internal INodeWorkClient Work => new NodeWorkClient(_channels);
@@ -362,13 +372,6 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// Checks a caller on a worker, which has no node records. Its session names the current managers, so a certificate
-    /// from before a demotion is rejected.
-    /// </summary>
-    private static NodeStanding StandingOnWorker(PeerAddressBook managers, NodeIdentity caller) =>
-        caller.Role == NodeRole.Manager && !managers.Addresses.ContainsKey(caller.NodeId) ? NodeStanding.Demoted : NodeStanding.Good;
-
-    /// <summary>
     /// Advertises this machine's new address if it has changed. If the port listens on a single address, that takes
     /// effect after a restart.
     /// </summary>
@@ -392,17 +395,5 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _channels.Reconnect();
         _address.Change(renewed.AdvertiseAddress);
         _agent?.RestartSession(); // a session being opened still has the old address
-    }
-
-    private static PeerAddressBook ReadAddresses(string directory)
-    {
-        try
-        {
-            return new PeerAddressBook(new NodeDirectory(directory));
-        }
-        catch (MessagePack.MessagePackSerializationException e)
-        {
-            throw new InvalidDataException($"{directory}/managers is damaged, and that of any other node can replace it", e);
-        }
     }
 }

@@ -24,7 +24,7 @@ internal sealed record NodeRecord(
     bool AdvertiseIsLocal = true
 )
 {
-    private const string FileName = "node.json";
+    internal const string FileName = "node.json";
 
     /// <summary>Without it, a lost record would look like a leave, whose cleanup deletes the node's tasks and the Raft log.</summary>
     private const string SpareName = "node.spare";

@@ -93,6 +93,7 @@ internal sealed class NodeRecords(string ownBridge, RestartHints hints)
     /// <summary>Returns the record of a survivor that becomes the only manager, with the addresses of the request.</summary>
     internal NodeRecord ForRecovery(NodeRecord record, SwarmInit request)
     {
+        NodeAddresses.CheckDataPath(request.DataPathAddress);
         var listen =
             request.ListenAddress.Length > 0 ? NodeAddresses.Listen(request.ListenAddress) : IPEndPoint.Parse(record.ListenAddress);
         var current = NodeAddresses.Renewed(record, ownBridge);
@@ -103,6 +104,7 @@ internal sealed class NodeRecords(string ownBridge, RestartHints hints)
         return current with
         {
             ListenAddress = listen.ToString(),
+            DataPathAddress = request.DataPathAddress.Length > 0 ? request.DataPathAddress : record.DataPathAddress,
             AdvertiseAddress = advertise.ToString(),
             AdvertiseWish = request.AdvertiseAddress.Length > 0 ? request.AdvertiseAddress : record.AdvertiseWish,
             AdvertiseIsLocal = NodeAddresses.IsLocal(advertise.Address),

@@ -15,6 +15,7 @@ internal static class NodeRenewal
     /// </summary>
     internal static Func<RenewCertificateRequest, CancellationToken, Task<IssuedCertificate>> Create(
         Func<NodeCertificateAuthority?> own,
+        RoleSwitch role,
         RpcChannels channels,
         PeerAddressBook managers,
         ClusterMember.Parts parts
@@ -38,7 +39,23 @@ internal static class NodeRenewal
                 }
             }
 
-            return await others.RenewCertificateAsync(request, cancellation);
+            var issued = await others.RenewCertificateAsync(request, cancellation);
+            if (managers.Refuses(issued.Survivors))
+            {
+                throw new RpcFault(
+                    RpcStatus.Unavailable,
+                    "the manager that answered belongs to a cluster that was recovered on a removed node"
+                );
+            }
+
+            await role.YieldToRecoveryAsync(issued.Recoveries, issued.Managers, cancellation);
+            if (managers.HasMissed(issued.Recoveries))
+            {
+                // Otherwise the first session would displace the log that this certificate lets a promoted node begin.
+                managers.TryFollow(issued.Recoveries, issued.Managers, address: "");
+            }
+
+            return issued;
         };
     }
 }

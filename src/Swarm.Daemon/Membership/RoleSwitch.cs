@@ -46,6 +46,8 @@ internal sealed partial class RoleSwitch(
 
     internal bool HasDiverged => _refusal is { IsDivergence: true };
 
+    private bool HasLog => Directory.Exists(LogIdentity.Folder(parts.Directory));
+
     private string Remedy => Divergence.RemedyFor(parts.Credentials.Identity.NodeId);
 
     /// <summary>Stops the manager role, and keeps its log.</summary>
@@ -123,8 +125,8 @@ internal sealed partial class RoleSwitch(
     }
 
     /// <summary>
-    /// Stops the manager role at once after a removal or a recovery without this node. Its log is kept until the
-    /// certificate says worker, too, because it may be the last copy of the cluster's state.
+    /// Stops the manager role at once after a removal or a recovery without this node. Its log stays, because it may be the last
+    /// copy of the cluster's state.
     /// </summary>
     internal async Task FollowRefusalsAsync(CancellationToken cancellation)
     {
@@ -155,6 +157,8 @@ internal sealed partial class RoleSwitch(
             {
                 _change.Release();
             }
+
+            await YieldIfRemovedByRecoveryAsync(cancellation);
         }
     }
 
@@ -196,7 +200,7 @@ internal sealed partial class RoleSwitch(
             // The node was demoted and promoted again before it stopped being a manager. Nothing else would start the join.
             current.JoinAgain();
         }
-        else if (role == NodeRole.Worker && Directory.Exists(LogIdentity.Folder(parts.Directory)))
+        else if (role == NodeRole.Worker && (HasLog || _refusal is not null))
         {
             await StopManagerAsync();
             LogIdentity.Discard(parts.Directory);

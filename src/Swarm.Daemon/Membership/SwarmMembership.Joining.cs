@@ -88,7 +88,7 @@ internal sealed partial class SwarmMembership
             throw new EngineException(fault.Status is RpcStatus.InvalidArgument ? 400 : 503, fault.Message, fault);
         }
 
-        new PeerAddressBook(new NodeDirectory(directory)).Replace(joined.Managers);
+        new PeerAddressBook(new NodeDirectory(directory)).Begin(joined.Managers);
         if (joined.Credentials.Identity.Role == NodeRole.Worker)
         {
             addresses = NodeRecords.WithFreePort(addresses);

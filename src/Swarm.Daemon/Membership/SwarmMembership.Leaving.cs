@@ -127,6 +127,7 @@ internal sealed partial class SwarmMembership
             await LeaveConsensusAsync(member, cancellation);
         }
 
+        await member.KeepDisplacedLogAsync(cancellation);
         await ForgetClusterAsync(member);
     }
 

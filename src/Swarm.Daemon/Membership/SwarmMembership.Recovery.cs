@@ -1,19 +1,18 @@
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Engine;
 using Swarm.Engine.Archives;
+using Swarm.Manager.Backup;
 using Swarm.Manager.Membership;
 using Swarm.Model;
-using Swarm.Rpc;
 using Swarm.Security;
+using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
 
 namespace Swarm.Daemon;
 
-/// <summary>
-/// Operations after the loss of managers: recovery from a single one, leadership transfer, and finding managers that
-/// moved.
-/// </summary>
+/// <summary>Recovering the cluster from this manager, after the loss of the others.</summary>
 internal sealed partial class SwarmMembership
 {
     private const string NotManager =
@@ -23,72 +22,47 @@ internal sealed partial class SwarmMembership
     /// <summary>Time to replay the log and make the first commit of the recovered cluster.</summary>
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Maximum number of attempts. A leader can resign but not choose its successor.</summary>
-    private const int MaxTransfers = 30;
-
-    public async Task<string> TransferLeadershipAsync(string successor, CancellationToken cancellation)
+    public async Task<Api.Wire.RecoveryReport> InquireAsync(CancellationToken cancellation)
     {
-        var member = _member is { Manager: not null } manager
-            ? manager
-            : throw new EngineException(503, _member is null ? NotInSwarm : NotManager);
-        try
+        RecoveryInquiry inquiry;
+        using (await BeginChangeAsync(cancellation))
         {
-            for (var transfers = 1; ; transfers++)
+            if (State.LocalState == LocalNodeState.Inactive)
             {
-                var leader = await member.TransferLeadershipAsync(successor, cancellation);
-                if (successor.Length == 0 || leader == successor)
-                {
-                    return leader;
-                }
-
-                if (transfers == MaxTransfers)
-                {
-                    throw new EngineException(
-                        500,
-                        $"leadership transfer to {successor} failed after {MaxTransfers} elections; {leader} is the leader"
-                    );
-                }
+                return new(IsRemoved: false, []);
             }
+
+            inquiry = PrepareInquiry();
         }
-        catch (RpcFault fault)
-        {
-            throw new EngineException(
-                fault.Status switch
-                {
-                    RpcStatus.NotFound => 404,
-                    RpcStatus.FailedPrecondition => 409,
-                    _ => 503,
-                },
-                fault.Message,
-                fault
-            );
-        }
+
+        return (await inquiry.RunAsync(new() { SeeksLeader = true }, cancellation)).Report;
     }
 
-    public async Task MeetAsync(string address, CancellationToken cancellation)
+    private RecoveryInquiry PrepareInquiry()
     {
-        var member = _member ?? throw new EngineException(503, NotInSwarm);
         try
         {
-            await member.ConnectManagerAsync(NodeAddresses.Remote(address), cancellation);
+            var credentials = OpenKeys().Credentials;
+            if (credentials.Identity.Role != NodeRole.Manager)
+            {
+                throw new EngineException(503, NotManager);
+            }
+
+            return new RecoveryInquiry(credentials, _member?.Managers ?? KnownManagers.Read(directory), _member?.Manager, time);
         }
-        catch (RpcFault fault)
+        catch (Exception failure) when (failure is InvalidDataException or CryptographicException)
         {
-            throw new EngineException(503, $"no manager of this swarm responds at {address}: {fault.Message}", fault);
+            throw new EngineException(500, $"could not recover the swarm: {WithWayBack(failure)}", failure);
         }
     }
 
     /// <summary>Handles `init --force-new-cluster`. The caller holds <see cref="BeginChangeAsync"/>.</summary>
     private async Task<string> RecoverAsync(NodeRecord record, SwarmInit request, CancellationToken cancellation)
     {
-        var keys = OpenKeys();
-        var credentials = keys.Credentials;
-        if (credentials.Identity.Role != NodeRole.Manager)
-        {
-            throw new EngineException(503, NotManager);
-        }
-
+        var inquiry = PrepareInquiry();
         var renewed = _records.ForRecovery(record, request);
+        var (report, heard) = await inquiry.RunAsync(new(), cancellation);
+        EnsureRecoverable(request, report);
         var members = ReadRaftMembers();
         if (_member is { } member)
         {
@@ -96,13 +70,22 @@ internal sealed partial class SwarmMembership
             await member.DisposeAsync();
         }
 
-        var (intent, wasBegun) = (new RecoveryIntent(renewed.AdvertiseAddress), RecoveryIntent.Find(directory) is not null);
+        var intent = new RecoveryIntent(renewed.AdvertiseAddress, time.GetUtcNow(), heard);
+        var wasBegun = RecoveryIntent.Find(directory) is not null;
+        var amendment = Task.CompletedTask;
         try
         {
             SyncCopiedFiles();
+            if (report.IsRemoved && !wasBegun)
+            {
+                DisplacedLogs.AddCopy(directory);
+            }
+
+            // The agent may have heard of a removal since the inquiry, but the caller has not agreed to that.
+            KnownManagers.Read(directory).RecordOwnRemoval(report.IsRemoved);
             renewed.Save(directory);
             intent.Save(directory);
-            await RecoverAsync(renewed, keys, intent, cancellation);
+            await RecoverAsync(renewed, OpenKeys(), intent, AmendAsync, cancellation);
         }
         catch (Exception failure) when (failure is not EngineException)
         {
@@ -120,41 +103,112 @@ internal sealed partial class SwarmMembership
         }
 
         _error = "";
-        return credentials.Identity.NodeId;
+        await amendment;
+
+        // Locks the manager before the response, if the caller has requested that.
+        LockLoop.Follow(Store?.View ?? StoreView.Empty, OpenKeys());
+        return record.NodeId;
+
+        // The recovery stands even if its settings are refused.
+        async Task AmendAsync()
+        {
+            amendment = request.Amend(cancellation);
+            await amendment.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
-    private async Task RecoverAsync(NodeRecord record, NodeKeyRing keys, RecoveryIntent intent, CancellationToken cancellation)
+    private void EnsureRecoverable(SwarmInit request, Api.Wire.RecoveryReport report)
+    {
+        if (!DisplacedLogs.HasEntries(directory) && DisplacedLogs.Findings(directory).Any())
+        {
+            throw new EngineException(503, "this node has no log to recover from, because it was set aside: `swarm doctor` names the copy");
+        }
+
+        if (report.IsRemoved && !request.MaySeparate)
+        {
+            throw EngineException.Conflict("nothing was changed, because this node has just learned that it was removed from its swarm");
+        }
+    }
+
+    /// <param name="beforeWork">Runs when the cluster is recovered, and this node has not started any task of it yet.</param>
+    private async Task RecoverAsync(
+        NodeRecord record,
+        NodeKeyRing keys,
+        RecoveryIntent intent,
+        Func<Task> beforeWork,
+        CancellationToken cancellation
+    )
     {
         LogRecovering(intent.AdvertiseAddress);
         using var deadline = new CancellationTokenSource(RecoveryTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        var began = time.GetUtcNow();
+        if (KnownManagers.Read(directory).WasRemoved)
+        {
+            record = await SeparateAsync(record, keys, linked.Token);
+        }
+
         var member = await ClusterMember.StartAsync(PartsOf(record, keys), RaftBootstrap.Recover, linked.Token);
         try
         {
-            var store = member.Manager!.Store;
-            await foreach (var leadership in store.WatchLeadershipAsync(linked.Token))
-            {
-                if (leadership.IsLeader)
-                {
-                    break;
-                }
-            }
-
-            await ClusterRecovery.CommitAsync(store, record.NodeId, intent.AdvertiseAddress, began, linked.Token);
+            var store = await LeadAsync(member, linked.Token);
+            var heard = Math.Max(intent.Heard, member.Managers.Recoveries);
+            await ClusterRecovery.CommitAsync(
+                store,
+                view => ClusterRecovery.Transaction(view, record.NodeId, intent.AdvertiseAddress, intent.Began, heard),
+                linked.Token
+            );
             var survivor = new Rpc.Dispatch.ManagerAddress { NodeId = record.NodeId, Address = intent.AdvertiseAddress };
             member.Managers.TryFollow(store.View.Cluster!.Recoveries, [survivor], survivor.Address);
             RecoveryIntent.Delete(directory);
+            _member = member;
+            await beforeWork();
             member.OfferManager();
             member.StartWorking();
-            _member = member;
             LogRecovered(record.ClusterId);
         }
         catch
         {
+            _member = null;
             await member.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>
+    /// Gives a removed node's cluster another identity. The removal is forgotten last, so an interruption repeats all steps.
+    /// </summary>
+    private async Task<NodeRecord> SeparateAsync(NodeRecord record, NodeKeyRing keys, CancellationToken cancellation)
+    {
+        using var root = RootCertificate.Create(time);
+        using var key = new NodeKey();
+        var identity = keys.Credentials.Identity with { ClusterId = Ids.New(random) };
+        await using (var member = await ClusterMember.StartAsync(PartsOf(record, keys), RaftBootstrap.Recover, cancellation))
+        {
+            var store = await LeadAsync(member, cancellation);
+            await ClusterRecovery.CommitAsync(store, view => ClusterSeparation.Transaction(view, identity, root), cancellation);
+            var certificate = root.IssueNodeCertificate(
+                key.CreateRequest(),
+                identity,
+                store.View.Cluster!.Spec.NodeCertExpiry,
+                time,
+                store.View.Index
+            );
+            keys.Credentials.Replace(key, certificate, root.Pem, identity.ClusterId);
+        }
+
+        record = record with { ClusterId = identity.ClusterId };
+        record.Save(directory);
+        KnownManagers.Read(directory).Begin([new() { NodeId = record.NodeId, Address = record.AdvertiseAddress }]);
+        LogSeparated(record.ClusterId);
+        return record;
+    }
+
+    /// <summary>Returns the survivor's store once it leads.</summary>
+    private static async Task<IObjectStore> LeadAsync(ClusterMember member, CancellationToken cancellation)
+    {
+        var store = member.Manager!.Store;
+        await store.WatchLeadershipAsync(cancellation).FirstAsync(leadership => leadership.IsLeader, cancellation);
+        return store;
     }
 
     /// <summary>A recovery may begin with files that were just copied. New entries would be durable, and those before them not.</summary>
@@ -172,6 +226,9 @@ internal sealed partial class SwarmMembership
 
     [LoggerMessage(124, LogLevel.Warning, "Recovering the swarm with this node as the only manager, at {Address}")]
     private partial void LogRecovering(string address);
+
+    [LoggerMessage(134, LogLevel.Warning, "This node was removed from its swarm, so its state becomes the separate swarm {ClusterId}")]
+    private partial void LogSeparated(string clusterId);
 
     [LoggerMessage(125, LogLevel.Warning, "Recovered swarm {ClusterId} from this manager; the former managers are now workers")]
     private partial void LogRecovered(string clusterId);

@@ -76,7 +76,7 @@ internal sealed partial class SwarmMembership
     {
         if (RecoveryIntent.Find(directory) is { } intent)
         {
-            await RecoverAsync(record, keys, intent, cancellation);
+            await RecoverAsync(record, keys, intent, beforeWork: () => Task.CompletedTask, cancellation);
             return;
         }
 

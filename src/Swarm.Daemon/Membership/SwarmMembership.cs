@@ -141,19 +141,34 @@ internal sealed partial class SwarmMembership(
         }
 
         EnsureNotInSwarm();
-        CheckRanges(request);
+        if (request.Root is { Certificate: [_, ..], Key: "" })
+        {
+            throw EngineException.BadRequest(
+                "a new swarm needs the key of its root CA: to leave the key with an external CA, run `docker swarm ca --rotate` afterwards"
+            );
+        }
+
+        if (request.Root.Certificate.Length == 0 && request.Spec.ExternalCas.Any(authority => authority.Certificate.Length == 0))
+        {
+            throw EngineException.BadRequest(
+                "an external CA cannot sign for the root that a new swarm creates: add it afterwards with `docker swarm ca --rotate`"
+            );
+        }
+
         NodeAddresses.CheckDataPath(request.DataPathAddress);
         var addresses = _records.Choose(request.ListenAddress, request.AdvertiseAddress);
         Directory.CreateDirectory(directory);
-        var defaults = new Cluster();
         var founding = new FoundingOptions(
             addresses.Advertise.ToString(),
             request.Spec,
             request.Availability,
-            request.DefaultAddressPool.Count > 0 ? [.. request.DefaultAddressPool] : defaults.DefaultAddressPool,
-            request.SubnetSize > 0 ? request.SubnetSize : defaults.SubnetSize,
-            request.DataPathPort > 0 ? request.DataPathPort : defaults.DataPathPort
-        );
+            [.. request.DefaultAddressPool],
+            request.SubnetSize,
+            request.DataPathPort > 0 ? request.DataPathPort : new Cluster().DataPathPort
+        )
+        {
+            Root = request.Root,
+        };
         var folder = CertificatesFolder();
         var nodeLock = NodeLock.LoadOrCreate(folder);
         var founded = ClusterFounding.Found(founding, folder, random, time, nodeLock) with { NodeSubnets = NodeSubnets.Read() };
@@ -230,29 +245,6 @@ internal sealed partial class SwarmMembership(
     /// <summary>Waits until the managers consider the node ready. It has joined even if that takes longer.</summary>
     private async Task WaitUntilReadyAsync(ClusterMember member, TimeSpan timeout, CancellationToken cancellation) =>
         await member.Registered.WaitAsync(timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    private static void CheckRanges(SwarmInit request)
-    {
-        const int lowestPort = 1024,
-            highestPort = 49151;
-        if (request.DataPathPort is not 0 and (< lowestPort or > highestPort))
-        {
-            throw EngineException.BadRequest(
-                $"Datapath port number ({request.DataPathPort}) is not in valid range ({lowestPort} - {highestPort})"
-            );
-        }
-
-        if (
-            request.SubnetSize > 0
-            && request.DefaultAddressPool.FirstOrDefault(pool =>
-                IPNetwork.TryParse(pool, out var network) && request.SubnetSize < network.PrefixLength
-            )
-                is { } small
-        )
-        {
-            throw EngineException.BadRequest($"invalid CIDR: \"{small}\". Subnet size is too small for pool: {request.SubnetSize}");
-        }
-    }
 
     private void EnsureNotInSwarm()
     {

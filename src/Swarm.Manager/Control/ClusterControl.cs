@@ -16,6 +16,12 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
 {
     private static readonly TimeSpan MinCertificateExpiry = TimeSpan.FromHours(1);
 
+    /// <summary>
+    /// With shorter periods, even the nodes of an idle cluster are down. Timers wait for several, and for 49 days at most.
+    /// </summary>
+    private static readonly TimeSpan MinHeartbeat = TimeSpan.FromMilliseconds(10),
+        MaxHeartbeat = TimeSpan.FromDays(7);
+
     /// <param name="version">The cluster version on which the user based the request.</param>
     /// <exception cref="ControlException">The request was rejected.</exception>
     public async Task UpdateAsync(
@@ -27,29 +33,57 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
     )
     {
         Check(spec);
+        await ChangeAsync(
+            cluster =>
+            {
+                Check(spec, cluster.Spec);
+                Commits.EnsureVersion(cluster.Meta.Version, version);
+                return cluster with { Spec = spec };
+            },
+            provided,
+            rotations,
+            cancellation
+        );
+    }
+
+    /// <summary>Changes the settings, whatever version the cluster has. Does nothing if they are as requested.</summary>
+    internal async Task AmendAsync(Func<Cluster, Cluster> change, ProvidedRoot provided, CancellationToken cancellation)
+    {
         var current = ClusterOf(await store.ReadAsync(cancellation));
-        CheckTicks(spec, current.Spec);
-        Commits.EnsureVersion(current.Meta.Version, version);
-        // Decide outside the commit, because this may call an external CA. The commit applies only to the version that
+        if (provided != ProvidedRoot.None || !Codec.AreEqual(current, change(current)))
+        {
+            await ChangeAsync(change, provided, rotations: default, cancellation);
+        }
+    }
+
+    private async Task ChangeAsync(
+        Func<Cluster, Cluster> change,
+        ProvidedRoot provided,
+        ClusterRotations rotations,
+        CancellationToken cancellation
+    )
+    {
+        // Decide outside the commit, because this may call an external CA. The commit applies only to the root that
         // the decision is based on.
-        var decided = await roots.DecideAsync(current.RootCa, spec, provided, cancellation);
+        var wanted = change(ClusterOf(await store.ReadAsync(cancellation)));
+        var decided = await roots.DecideAsync(wanted.RootCa, wanted.Spec, provided, cancellation);
         await store.CommitAsync(
             view =>
             {
-                var cluster = ClusterOf(view);
-                Commits.EnsureVersion(cluster.Meta.Version, version);
+                var cluster = change(ClusterOf(view));
+                if (cluster.RootCa != wanted.RootCa)
+                {
+                    Commits.EnsureVersion(cluster.Meta.Version, wanted.Meta.Version);
+                }
+
                 var updated = cluster with
                 {
-                    Spec = spec,
                     RootCa = decided with
                     {
                         WorkerJoinToken = rotations.WorkerToken ? newToken(decided.Digest) : decided.WorkerJoinToken,
                         ManagerJoinToken = rotations.ManagerToken ? newToken(decided.Digest) : decided.ManagerJoinToken,
                     },
-                    Lock =
-                        !spec.AutoLockManagers ? null
-                        : cluster.Lock is null || rotations.UnlockKey ? new ManagerLock { Key = UnlockKey.Generate().Reveal() }
-                        : cluster.Lock,
+                    Lock = cluster.Spec.AutoLockManagers ? LockOf(cluster, rotations) : null,
                 };
                 return (new StoreTransaction().Update(updated), updated);
             },
@@ -105,6 +139,31 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
             );
         }
     }
+
+    /// <summary>Also refuses values with which no cluster works.</summary>
+    /// <inheritdoc cref="CheckTicks" path="/param"/>
+    internal static void Check(ClusterSpec spec, ClusterSpec previous)
+    {
+        Check(spec);
+        CheckTicks(spec, previous);
+        if (
+            spec.HeartbeatPeriod != previous.HeartbeatPeriod
+            && (spec.HeartbeatPeriod < MinHeartbeat || spec.HeartbeatPeriod > MaxHeartbeat)
+        )
+        {
+            throw ControlException.Invalid(
+                $"the heartbeat period must be between {MinHeartbeat.TotalMilliseconds}ms and {MaxHeartbeat.TotalHours}h"
+            );
+        }
+
+        if (spec.ElectionTick != previous.ElectionTick && spec.ElectionTick > RaftTicks.Longest)
+        {
+            throw ControlException.Invalid($"Raft.ElectionTick ({spec.ElectionTick}) must be at most {RaftTicks.Longest}");
+        }
+    }
+
+    private static ManagerLock LockOf(Cluster cluster, ClusterRotations rotations) =>
+        cluster.Lock is null || rotations.UnlockKey ? new ManagerLock { Key = UnlockKey.Generate().Reveal() } : cluster.Lock;
 
     private static Cluster ClusterOf(StoreView view) =>
         view.Cluster ?? throw ControlException.NotFound("the swarm is still being initialized, try again");

@@ -53,7 +53,12 @@ internal sealed class AssignmentSet(string nodeId, NetworkTables tables, DrainTr
             Complete = !_isSent,
 
             // All other fields of a task never change, or are reported by the agent itself.
-            Tasks = [.. tasks.Where(task => !_tasks.TryGetValue(task.Id, out var desired) || desired != task.DesiredState)],
+            Tasks =
+            [
+                .. tasks
+                    .Where(task => !_tasks.TryGetValue(task.Id, out var desired) || desired != task.DesiredState)
+                    .Select(task => WithDefaults(task, view.Cluster)),
+            ],
             RemovedTasks = [.. _tasks.Keys.Where(id => !nextTasks.ContainsKey(id)).Order(StringComparer.Ordinal)],
             // Only labels can change, not the value.
             Secrets =
@@ -99,6 +104,14 @@ internal sealed class AssignmentSet(string nodeId, NetworkTables tables, DrainTr
         _isSent = true;
         return isEmpty ? null : difference;
     }
+
+    private static SwarmTask WithDefaults(SwarmTask task, Cluster? cluster) =>
+        task.Spec.LogDriver is null && cluster?.Spec is { IsLogDriverValid: true, LogDriver: var driver }
+            ? task with
+            {
+                Spec = task.Spec with { LogDriver = driver },
+            }
+            : task;
 
     /// <summary>
     /// Returns the task as the agent should see it. The order to stop a running task is withheld until other nodes no

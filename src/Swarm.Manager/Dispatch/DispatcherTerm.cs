@@ -33,6 +33,7 @@ internal sealed class DispatcherTerm
     private readonly ImageFeed _images;
     private readonly VolumeFeed _volumes;
     private readonly CloneGuard _clones;
+    private readonly RecoveryGuard _recoveries;
     private readonly ContainerAttachments _attachments;
     private readonly TimeProvider _time;
 
@@ -57,6 +58,7 @@ internal sealed class DispatcherTerm
         _images = new ImageFeed(store.View);
         _volumes = new VolumeFeed(store.View);
         _clones = new CloneGuard(supervisor.Conditions, time);
+        _recoveries = new RecoveryGuard(supervisor.Conditions);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
 
@@ -184,6 +186,7 @@ internal sealed class DispatcherTerm
             id = Ids.New(_random);
         }
 
+        _recoveries.Check(_store.View.Cluster ?? new(), caller.NodeId, request);
         if (_store.View.Nodes.Find(caller.NodeId) is { } known)
         {
             _clones.Check(known, _sessions.Find(caller.NodeId), request, LivenessLoop.PeriodOf(_store.View));

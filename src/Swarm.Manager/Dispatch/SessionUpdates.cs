@@ -18,6 +18,8 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
     private ImmutableArray<string> _images;
     private ImmutableArray<UsedVolume> _volumes;
     private bool? _cleansUp;
+    private ImmutableArray<RemovedNode> _removed = [];
+    private ImmutableArray<Survivor> _survivors = [];
 
     /// <summary>Returns the next message, or <c>null</c> if nothing has changed.</summary>
     internal SessionMessage? Next(
@@ -29,6 +31,7 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
     )
     {
         var view = snapshot.View;
+        var (removed, survivors) = (view.Cluster?.RemovedNodes ?? [], view.Cluster?.Survivors ?? []);
         var message = new SessionMessage
         {
             SessionId = sessionId,
@@ -48,7 +51,10 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
             CleansUp = view.Cluster?.CleansUp == _cleansUp ? null : view.Cluster?.CleansUp,
             NeededImages = images == _images ? null : images,
             Volumes = volumes == _volumes ? null : volumes,
+            RemovedNodes = removed.SequenceEqual(_removed) ? null : [.. removed.Select(one => one.NodeId)],
+            Survivors = survivors.SequenceEqual(_survivors) ? null : survivors,
         };
+        (_removed, _survivors) = (removed, survivors);
         (_proxy, _images, _volumes, _cleansUp) = (proxy, images, volumes, view.Cluster?.CleansUp);
         (_node, _managers, _trustRoot, _issuingRoot) = (
             node,
@@ -59,7 +65,7 @@ internal sealed class SessionUpdates(string sessionId, AssignmentSet assignments
         return
             message
                 is { Node: null, Managers.IsEmpty: true, TrustRoot: null, IssuingRoot: null, Assignments: null, Proxy: null }
-                    and { CleansUp: null, NeededImages: null, Volumes: null }
+                    and { CleansUp: null, NeededImages: null, Volumes: null, RemovedNodes: null, Survivors: null }
             ? null
             : message;
     }

@@ -22,7 +22,7 @@ public static class ClusterRecovery
         string address,
         CancellationToken cancellation,
         TimeProvider? time = null
-    ) => CommitAsync(store, survivor, address, time?.GetUtcNow(), cancellation);
+    ) => CommitAsync(store, view => Transaction(view, survivor, address, time?.GetUtcNow()), cancellation);
 
     /// <summary>Returns when a service, a task or what they use was last written. Records of nodes change without any request.</summary>
     internal static DateTimeOffset? LastChange(StoreView view, DateTimeOffset before)
@@ -43,23 +43,12 @@ public static class ClusterRecovery
         );
     }
 
-    /// <param name="began">A time before the survivor began to lead.</param>
-    internal static async Task CommitAsync(
-        IObjectStore store,
-        string survivor,
-        string address,
-        DateTimeOffset? began,
-        CancellationToken cancellation
-    )
+    /// <exception cref="IOException">The transaction could not be committed.</exception>
+    internal static async Task CommitAsync(IObjectStore store, Func<StoreView, StoreTransaction> decide, CancellationToken cancellation)
     {
         try
         {
-            await store.CommitAsync(
-                view => (Transaction(view, survivor, address, began), true),
-                nameTaken: null,
-                cancellation,
-                readsOtherObjects: false
-            );
+            await store.CommitAsync(view => (decide(view), true), nameTaken: null, cancellation, readsOtherObjects: false);
         }
         catch (Exception e) when (e is ControlException or NoLeaderException)
         {
@@ -77,16 +66,27 @@ public static class ClusterRecovery
     /// <exception cref="InvalidOperationException">
     /// The survivor's replica is empty, so there is nothing to recover from.
     /// </exception>
-    public static StoreTransaction Transaction(StoreView view, string survivor, string address, DateTimeOffset? now = null)
+    public static StoreTransaction Transaction(StoreView view, string survivor, string address, DateTimeOffset? now = null) =>
+        Transaction(view, survivor, address, now, heard: 0);
+
+    /// <param name="now">A time before the survivor began to lead.</param>
+    /// <param name="heard">
+    /// The highest number of a recovery that a node has reported. This one wins against it whatever the clocks say.
+    /// </param>
+    internal static StoreTransaction Transaction(StoreView view, string survivor, string address, DateTimeOffset? now, long heard)
     {
-        var cluster = view.Cluster ?? throw new InvalidOperationException("this manager's replica contains no cluster to recover");
+        var cluster = ClusterOf(view);
         var self = view.Nodes.Find(survivor)
             ?? throw new InvalidOperationException("this manager's replica does not contain this node, so it cannot be recovered from");
+        var next = Math.Max(cluster.Recoveries, heard) + 1;
+        var number = now is { } date ? OwnNumber(view, survivor, least: Math.Max(next, date.ToUnixTimeSeconds())) : next;
+        Survivor[] survivors = [.. cluster.Survivors, new() { NodeId = survivor, Recoveries = number }];
         var transaction = new StoreTransaction()
             .Update(
                 cluster with
                 {
-                    Recoveries = Math.Max(cluster.Recoveries + 1, now?.ToUnixTimeSeconds() ?? 0),
+                    Recoveries = number,
+                    Survivors = [.. survivors.TakeLast(Thresholds.Current.Survivors)],
                     RecoveredState = LastChange(view, now ?? DateTimeOffset.MaxValue),
                 }
             )
@@ -113,8 +113,24 @@ public static class ClusterRecovery
     /// <summary>
     /// Returns whether a calling manager still belongs to the cluster as it was before the latest recovery. Its replica
     /// does not contain that recovery, and the recovered cluster does not list it as a manager. The first condition
-    /// alone is not enough, because a listed manager may lag behind or have just joined.
+    /// alone is not enough, because a listed manager may lag behind or have just joined. One that was promoted again while it was away
+    /// is not listed yet.
     /// </summary>
     public static bool IsOutdated(StoreView view, string nodeId, long recoveries) =>
-        view.Cluster is { } cluster && recoveries < cluster.Recoveries && view.Nodes.Find(nodeId) is not { Spec.Role: NodeRole.Manager };
+        view.Cluster is { } cluster
+        && recoveries < cluster.Recoveries
+        && view.Nodes.Find(nodeId) is null or { Spec.Role: NodeRole.Worker } or { Manager: null, Status.State: NodeState.Down };
+
+    internal static Cluster ClusterOf(StoreView view) =>
+        view.Cluster ?? throw new InvalidOperationException("this manager's replica contains no cluster to recover");
+
+    /// <summary>
+    /// Rounds up to a number that no other manager would choose. After two recoveries with one number, nodes would follow both.
+    /// </summary>
+    private static long OwnNumber(StoreView view, string survivor, long least)
+    {
+        var managers = view.Nodes.Where(node => node.Manager is not null).Select(node => node.Id).Union([survivor]);
+        var ranks = managers.Order(StringComparer.Ordinal).ToList();
+        return least + ((ranks.IndexOf(survivor) + ranks.Count - (least % ranks.Count)) % ranks.Count);
+    }
 }

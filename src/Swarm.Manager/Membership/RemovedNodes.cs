@@ -16,7 +16,7 @@ public static class RemovedNodes
     public const int Max = 1000;
 
     /// <summary>
-    /// Minimum time to track a node, since its certificate may have been issued with a longer lifetime than today's.
+    /// Minimum time for which a certificate counts as valid, since it may have been issued with a longer lifetime than today's.
     /// </summary>
     private static readonly TimeSpan MinRetention = new ClusterSpec().NodeCertExpiry;
 
@@ -41,11 +41,11 @@ public static class RemovedNodes
         return false;
     }
 
-    /// <summary>Adds a node to the cluster's record and drops those whose certificates have expired.</summary>
+    /// <summary>Adds a node. Age drops none, because a former manager has the root's key and renews its own certificate.</summary>
     internal static Cluster Add(Cluster cluster, string nodeId, DateTimeOffset now)
     {
         var retention = cluster.Spec.NodeCertExpiry > MinRetention ? cluster.Spec.NodeCertExpiry : MinRetention;
-        var kept = cluster.RemovedNodes.Where(removed => removed.Until > now && removed.NodeId != nodeId);
+        var kept = cluster.RemovedNodes.Where(removed => removed.NodeId != nodeId);
         return cluster with
         {
             RemovedNodes =

@@ -98,6 +98,14 @@ public sealed record IssuedCertificate
     [Key(4)]
     public string TrustRoots { get; init; } = "";
 
+    /// <inheritdoc cref="SessionMessage.Recoveries"/>
+    [Key(5)]
+    public long? Recoveries { get; init; }
+
+    /// <inheritdoc cref="Cluster.Survivors"/>
+    [Key(6)]
+    public ImmutableArray<Survivor> Survivors { get; init; } = [];
+
     /// <summary>
     /// Rejects a new certificate that has already expired by this node's clock. The clock of the issuing manager is
     /// then far behind, or this node's is far ahead. With such a certificate, the node could no longer connect to the

@@ -25,6 +25,12 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
     /// <summary>Whether the connections to the managers are still those from the time of the last session.</summary>
     private volatile bool _hasOldConnections;
 
+    /// <summary>Is called before each request for a session. After a failure, none is sent.</summary>
+    internal Func<CancellationToken, Task> BeforeAsking { get; init; } = static _ => Task.CompletedTask;
+
+    /// <summary>Gets the first message of a session before this node follows its sender. A failure ends the session.</summary>
+    internal Func<SessionMessage, CancellationToken, Task> BeforeFollowing { get; init; } = static (_, _) => Task.CompletedTask;
+
     /// <exception cref="RpcFault">
     /// No manager accepted the session (<see cref="RpcStatus.Unavailable"/>), or it was rejected or interrupted.
     /// </exception>
@@ -33,19 +39,15 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var (address, messages) = await _sessions.CallAsync(
-            (candidate, round, token) => OpenAsync(candidate, round, request, token),
-            cancellation
-        );
+        var (address, messages) = await FindLeaderAsync(request, cancellation);
         (_session, _hasOldConnections) = (address, true);
         try
         {
-            yield return messages.Current;
-            while (await messages.MoveNextAsync())
+            do
             {
-                managers.Replace(messages.Current.Managers);
+                managers.Apply(messages.Current);
                 yield return messages.Current;
-            }
+            } while (await messages.MoveNextAsync());
         }
         finally
         {
@@ -84,6 +86,24 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
             cancellation
         );
 
+    private async Task<(string Address, IAsyncEnumerator<SessionMessage> Messages)> FindLeaderAsync(
+        SessionRequest request,
+        CancellationToken cancellation
+    )
+    {
+        await BeforeAsking(cancellation);
+        request = request with { Recoveries = managers.Recoveries, RemovedNodes = managers.RemovedNodes };
+        try
+        {
+            return await _sessions.CallAsync((candidate, round, token) => OpenAsync(candidate, round, request, token), cancellation);
+        }
+        catch (RpcFault fault) when (fault.IsCallerRemoved)
+        {
+            managers.RecordOwnRemoval(true);
+            throw;
+        }
+    }
+
     private async Task<(string Address, IAsyncEnumerator<SessionMessage> Messages)> OpenAsync(
         string address,
         int round,
@@ -108,9 +128,13 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
                 throw new RpcFault(RpcStatus.Unavailable, $"{address} closed the session before it started");
             }
 
-            return managers.TryFollow(messages.Current.Recoveries, messages.Current.Managers, address)
-                ? (address, messages)
-                : throw new RpcFault(RpcStatus.Unavailable, $"{address} leads the swarm in its state before a recovery");
+            await BeforeFollowing(messages.Current, cancellation);
+            if (!managers.TryFollow(messages.Current.Recoveries, messages.Current.Managers, address))
+            {
+                throw new RpcFault(RpcStatus.Unavailable, $"{address} leads the swarm in its state before a recovery");
+            }
+
+            return (address, messages);
         }
         catch (Exception error)
         {

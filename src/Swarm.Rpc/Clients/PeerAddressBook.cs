@@ -17,7 +17,7 @@ public sealed class PeerAddressBook
     /// <summary>Maximum number of managers, and of other candidates to contact.</summary>
     public const int MaxPeers = 256;
 
-    private const string FileName = "managers";
+    internal const string FileName = "managers";
 
     private static readonly ImmutableSortedDictionary<string, string> Empty = ImmutableSortedDictionary.Create<string, string>(
         StringComparer.Ordinal
@@ -31,7 +31,9 @@ public sealed class PeerAddressBook
     private volatile ImmutableHashSet<string> _heard = ImmutableHashSet.Create<string>(StringComparer.Ordinal);
     private volatile ImmutableSortedDictionary<string, string> _unconfirmed = Empty;
     private volatile ImmutableSortedDictionary<string, string> _addresses = Empty;
-    private long _recoveries;
+
+    // What the file has besides the addresses.
+    private volatile PeerAddresses _history = new();
 
     /// <exception cref="IOException">The folder cannot be read.</exception>
     /// <exception cref="MessagePackSerializationException">The file is corrupted.</exception>
@@ -42,7 +44,7 @@ public sealed class PeerAddressBook
         {
             var known = Codec.Deserialize<PeerAddresses>(saved);
             _addresses = Empty.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.NodeId, peer.Address)));
-            _recoveries = known.Recoveries;
+            _history = known with { Peers = [] };
         }
     }
 
@@ -62,7 +64,45 @@ public sealed class PeerAddressBook
     public ImmutableSortedDictionary<string, string> Unconfirmed => _unconfirmed;
 
     /// <summary>The highest <see cref="Cluster.Recoveries"/> that this node has followed.</summary>
-    public long Recoveries => Volatile.Read(ref _recoveries);
+    public long Recoveries => _history.Recoveries;
+
+    /// <inheritdoc cref="PeerAddresses.RemovedNodes"/>
+    internal ImmutableArray<string> RemovedNodes => _history.RemovedNodes;
+
+    /// <inheritdoc cref="PeerAddresses.WasRemoved"/>
+    internal bool WasRemoved => _history.WasRemoved;
+
+    /// <inheritdoc cref="PeerAddresses.Survivors"/>
+    internal ImmutableArray<Survivor> Survivors => _history.Survivors;
+
+    /// <summary>Returns whether a cluster with these survivors was recovered on a node of whose removal this one was told.</summary>
+    internal bool Refuses(ImmutableArray<Survivor> survivors) => survivors.Any(one => one.IsRemovedFor(Recoveries, RemovedNodes));
+
+    internal bool IsRemoved(string nodeId) => RemovedNodes.Contains(nodeId);
+
+    /// <summary>Returns whether that number belongs to a recovery that has happened since this node last followed a leader.</summary>
+    internal bool HasMissed(long? recoveries) => !_history.IsNew && recoveries > Recoveries;
+
+    /// <summary>Forgets everything, and records the managers of a cluster that this node has just entered.</summary>
+    internal void Begin(ImmutableArray<ManagerAddress> managers) => Replace(managers, _ => new PeerAddresses { IsNew = true });
+
+    /// <summary>Records what a message of the followed leader says.</summary>
+    internal void Apply(SessionMessage message)
+    {
+        Replace(message.Managers, history =>
+            history with
+            {
+                RemovedNodes = Newer(history.RemovedNodes, message.RemovedNodes),
+                Survivors = Newer(history.Survivors, message.Survivors),
+            }
+        );
+
+        // Equal content keeps the array, so that the file is not written again.
+        static ImmutableArray<T> Newer<T>(ImmutableArray<T> known, ImmutableArray<T>? sent) =>
+            sent is { } items && !items.SequenceEqual(known) ? items : known;
+    }
+
+    internal void RecordOwnRemoval(bool isRemoved) => Replace([], history => history with { WasRemoved = isRemoved });
 
     /// <summary>Returns the address of a node, whether or not it is a confirmed manager.</summary>
     public string? Find(string nodeId) => _addresses.GetValueOrDefault(nodeId) ?? _unconfirmed.GetValueOrDefault(nodeId);
@@ -103,7 +143,7 @@ public sealed class PeerAddressBook
     {
         lock (_writing)
         {
-            Write(_addresses, _recoveries);
+            Write(_addresses, _history);
         }
     }
 
@@ -121,7 +161,7 @@ public sealed class PeerAddressBook
     /// better than none.
     /// </summary>
     /// <exception cref="IOException">The change could not be stored and only lasts until the next restart.</exception>
-    public void Replace(ImmutableArray<ManagerAddress> managers) => Replace(managers, _recoveries);
+    public void Replace(ImmutableArray<ManagerAddress> managers) => Replace(managers, history => history);
 
     /// <summary>
     /// Replaces the managers by the list of the leader at <paramref name="address"/>, with which a session begins.
@@ -137,29 +177,39 @@ public sealed class PeerAddressBook
     {
         lock (_writing)
         {
-            if (recoveries is { } stored ? stored < _recoveries : _recoveries > 0 && !_addresses.ContainsValue(address))
+            if (recoveries is { } stored ? stored < Recoveries : Recoveries > 0 && !_addresses.ContainsValue(address))
             {
                 return false;
             }
 
-            Replace(managers, recoveries ?? _recoveries);
+            // A recovery can undo removals, and a leader of an earlier version would not say so.
+            var removed = recoveries > Recoveries ? [] : RemovedNodes;
+            Replace(managers, history =>
+                history with
+                {
+                    Recoveries = recoveries ?? Recoveries,
+                    RemovedNodes = removed,
+                    WasRemoved = false,
+                    IsNew = false,
+                }
+            );
             return true;
         }
     }
 
-    private void Replace(ImmutableArray<ManagerAddress> managers, long recoveries)
+    private void Replace(ImmutableArray<ManagerAddress> managers, Func<PeerAddresses, PeerAddresses> change)
     {
         lock (_writing)
         {
             if (managers.IsDefaultOrEmpty)
             {
-                Change(book => book, recoveries);
+                Change(book => book, change(_history));
                 return;
             }
 
             var known = Empty.SetItems(managers.Take(MaxPeers).Select(peer => KeyValuePair.Create(peer.NodeId, Newest(peer))));
             _unconfirmed = Empty;
-            Change(_ => known, recoveries);
+            Change(_ => known, change(_history));
         }
     }
 
@@ -197,20 +247,21 @@ public sealed class PeerAddressBook
 
     private void Change(
         Func<ImmutableSortedDictionary<string, string>, ImmutableSortedDictionary<string, string>> change,
-        long? recoveries = null
+        PeerAddresses? history = null
     )
     {
         lock (_writing)
         {
-            var (changed, generation) = (change(_addresses), recoveries ?? _recoveries);
-            if (generation == _recoveries && changed.SequenceEqual(_addresses))
+            var changed = change(_addresses);
+            history ??= _history;
+            if (history == _history && changed.SequenceEqual(_addresses))
             {
                 return;
             }
 
             try
             {
-                Write(changed, generation);
+                Write(changed, history);
             }
             catch (IOException refusal) when (WriteFailed is not null)
             {
@@ -220,15 +271,15 @@ public sealed class PeerAddressBook
             {
                 // Use the new addresses even if the disk is full.
                 _addresses = changed;
-                Volatile.Write(ref _recoveries, generation);
+                _history = history;
             }
         }
     }
 
-    private void Write(ImmutableSortedDictionary<string, string> book, long recoveries)
+    private void Write(ImmutableSortedDictionary<string, string> book, PeerAddresses history)
     {
         var peers = book.Select(peer => new ManagerAddress { NodeId = peer.Key, Address = peer.Value });
-        _folder.Write(FileName, Codec.Serialize(new PeerAddresses { Peers = [.. peers], Recoveries = recoveries }));
+        _folder.Write(FileName, Codec.Serialize(history with { Peers = [.. peers] }));
     }
 }
 
@@ -241,4 +292,20 @@ public sealed record PeerAddresses
     /// <inheritdoc cref="PeerAddressBook.Recoveries"/>
     [Key(1)]
     public long Recoveries { get; init; }
+
+    /// <summary>The ids of the nodes that were removed, as the followed leader last listed them.</summary>
+    [Key(2)]
+    public ImmutableArray<string> RemovedNodes { get; init; } = [];
+
+    /// <summary>Whether this node was told of its own removal, and no leader has accepted it since.</summary>
+    [Key(3)]
+    public bool WasRemoved { get; init; }
+
+    /// <summary>Whether this node has followed no leader yet, so that it does not know the number of the last recovery.</summary>
+    [Key(4)]
+    public bool IsNew { get; init; }
+
+    /// <summary>The <see cref="Cluster.Survivors"/> of the followed leader.</summary>
+    [Key(5)]
+    public ImmutableArray<Survivor> Survivors { get; init; } = [];
 }

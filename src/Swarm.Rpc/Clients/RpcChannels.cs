@@ -42,6 +42,9 @@ public sealed class RpcChannels : IDisposable
     /// <summary>Maps a peer's address to the one to dial, if it differs.</summary>
     public Func<string, string> MapAddress { get; init; } = static address => address;
 
+    /// <summary>Tells by its id whether a node was removed. Such a node cannot respond as a manager, not even with a refusal.</summary>
+    internal Func<string, bool> IsRemoved { get; init; } = static _ => false;
+
     public void Dispose()
     {
         _credentials.Replaced -= OnReplaced;
@@ -261,7 +264,7 @@ public sealed class RpcChannels : IDisposable
             var connectTimeout = consensus ? RpcLimits.ConsensusConnectTimeout : RpcLimits.ConnectTimeout;
             channel = new PeerChannel(
                 MapAddress(address),
-                PeerTls.Client(_credentials.Current, _time),
+                PeerTls.Client(_credentials.Current, _time, IsRemoved),
                 _time,
                 connectTimeout,
                 RpcLimits.MaxStreamMessageSize

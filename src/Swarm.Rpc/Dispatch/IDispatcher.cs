@@ -94,6 +94,14 @@ public sealed record SessionRequest
     /// <summary>The ids of the containers of tasks that run; <c>null</c> from earlier versions.</summary>
     [Key(9)]
     public ImmutableArray<string>? RunningContainers { get; init; }
+
+    /// <summary>The highest <see cref="Cluster.Recoveries"/> that the node has followed. It accepts no leader with a lower one.</summary>
+    [Key(10)]
+    public long Recoveries { get; init; }
+
+    /// <summary>The ids of the nodes of whose removal the node was told. It accepts no recovery that one of them has made.</summary>
+    [Key(11)]
+    public ImmutableArray<string> RemovedNodes { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -146,6 +154,14 @@ public sealed record SessionMessage
     /// <summary>The volumes of all services, if they have changed.</summary>
     [Key(10)]
     public ImmutableArray<UsedVolume>? Volumes { get; init; }
+
+    /// <summary>The ids of <see cref="Cluster.RemovedNodes"/>, if they have changed.</summary>
+    [Key(11)]
+    public ImmutableArray<string>? RemovedNodes { get; init; }
+
+    /// <summary><see cref="Cluster.Survivors"/>, if they have changed.</summary>
+    [Key(12)]
+    public ImmutableArray<Survivor>? Survivors { get; init; }
 }
 
 [MessagePackObject]

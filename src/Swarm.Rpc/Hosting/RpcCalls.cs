@@ -75,6 +75,7 @@ internal sealed partial class RpcCalls(
             Available(services().Membership).TransferLeadershipAsync(caller, request, cancellation)
         );
         Unary(RpcMethods.Meet, CallPolicy.Node, Meet);
+        Unary(RpcMethods.Inquire, CallPolicy.Anyone, InquireAsync);
         Streaming(RpcMethods.TaskLogs, CallPolicy.Manager, (caller, request, cancellation) =>
             Available(services().Work).LogsAsync(caller, request, cancellation)
         );
@@ -196,6 +197,23 @@ internal sealed partial class RpcCalls(
                 Managers = [.. options.Peers().Select(peer => new ManagerAddress { NodeId = peer.Key, Address = peer.Value })],
             }
         );
+    }
+
+    private async Task<InquiryResponse> InquireAsync(
+        NodeIdentity caller,
+        InquiryRequest request,
+        ServerCallContext context,
+        CancellationToken cancellation
+    )
+    {
+        if (caller.Role != NodeRole.Manager)
+        {
+            throw new RpcFault(RpcStatus.PermissionDenied, $"{RpcMethods.Inquire.FullName}: the certificate of a manager is required");
+        }
+
+        var isRemoved = !gate.IsMember(Caller.Of(context));
+        var own = await Available(options.Describe)(isRemoved ? new InquiryRequest() : request, cancellation);
+        return isRemoved ? own with { Log = null, IsCallerRemoved = true } : own;
     }
 
     private void ReportPeer(NodeIdentity caller, string? address, ServerCallContext context)

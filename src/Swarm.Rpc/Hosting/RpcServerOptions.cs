@@ -1,4 +1,5 @@
 using System.Net;
+using Swarm.Rpc.Membership;
 using Swarm.Security;
 using Swarm.Security.Audit;
 
@@ -28,4 +29,7 @@ public sealed record RpcServerOptions
 
     /// <summary>Returns the host:port of the known managers by node id, for nodes that look for them.</summary>
     public Func<IReadOnlyDictionary<string, string>> Peers { get; init; } = static () => new Dictionary<string, string>();
+
+    /// <summary>Describes this node to a manager that is about to recover the cluster.</summary>
+    internal Func<InquiryRequest, CancellationToken, Task<InquiryResponse>>? Describe { get; init; }
 }

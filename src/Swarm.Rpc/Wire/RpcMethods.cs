@@ -84,6 +84,11 @@ internal static class RpcMethods
 
     internal static readonly RpcMethod<MeetRequest, MeetResponse> Meet = Unary<MeetRequest, MeetResponse>("swarm.Membership", "Meet");
 
+    internal static readonly RpcMethod<InquiryRequest, InquiryResponse> Inquire = Unary<InquiryRequest, InquiryResponse>(
+        "swarm.Membership",
+        "Inquire"
+    );
+
     internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Consensus = new(
         MethodType.Unary,
         "swarm.Consensus",

@@ -101,13 +101,17 @@ public sealed class NodeCredentials
     /// </summary>
     /// <param name="rootPem">The new roots, or <c>null</c> to keep the current ones.</param>
     /// <exception cref="CryptographicException">They do not match, or identify another node; nothing was written.</exception>
-    public void Replace(NodeKey key, string certificatePem, string? rootPem = null)
+    public void Replace(NodeKey key, string certificatePem, string? rootPem = null) =>
+        Replace(key, certificatePem, rootPem, Identity.ClusterId);
+
+    /// <summary>Also moves the node to the cluster with this id.</summary>
+    internal void Replace(NodeKey key, string certificatePem, string? rootPem, string clusterId)
     {
         NodeCertificate renewed;
         lock (_replacing)
         {
             renewed = NodeCertificate.Create(certificatePem, key.ExportPem(), rootPem ?? _current.Trust.Pem);
-            if (renewed.Identity with { Role = _current.Identity.Role } != _current.Identity)
+            if (renewed.Identity.NodeId != _current.Identity.NodeId || renewed.Identity.ClusterId != clusterId)
             {
                 throw new CryptographicException("the renewed certificate belongs to another node or cluster");
             }

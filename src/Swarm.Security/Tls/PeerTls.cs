@@ -47,8 +47,19 @@ public static class PeerTls
         };
 
     /// <summary>Returns the client options for calling any manager of this node's cluster.</summary>
-    public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time) =>
-        Client(own, Accept(own.Trust, time, peer => peer.ClusterId == own.Identity.ClusterId && peer.Role == NodeRole.Manager));
+    public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time) => Client(own, time, static _ => false);
+
+    /// <summary>Returns the client options for calling any manager of this node's cluster that was not removed from it.</summary>
+    internal static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time, Func<string, bool> isRemoved) =>
+        Client(own, Accept(own.Trust, time, peer =>
+            {
+                if (isRemoved(peer.NodeId))
+                {
+                    throw new AuthenticationException($"it is node {peer.NodeId}, which was removed from this cluster");
+                }
+
+                return peer.ClusterId == own.Identity.ClusterId && peer.Role == NodeRole.Manager;
+            }));
 
     /// <summary>Returns the client options for calling one particular node, regardless of its role.</summary>
     public static SslClientAuthenticationOptions ClientOf(string nodeId, NodeCertificate own, TimeProvider time) =>
@@ -93,14 +104,14 @@ public static class PeerTls
             && isExpected(identity)
             && IsTrusted(trust, peer, identity, chain, time.GetUtcNow());
 
-    /// <exception cref="AuthenticationException">
+    /// <exception cref="CertificateTimeException">
     /// The certificate has expired, or this node's clock is ahead. The message contains both times.
     /// </exception>
     private static bool IsTrusted(TrustRoots trust, X509Certificate2 peer, NodeIdentity identity, X509Chain? chain, DateTimeOffset now) =>
         Check(trust, peer, chain, ServerUsage, now) switch
         {
             X509ChainStatusFlags.NoError => true,
-            X509ChainStatusFlags.NotTimeValid => throw new AuthenticationException(
+            X509ChainStatusFlags.NotTimeValid => throw new CertificateTimeException(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"certificate of node {identity.NodeId} expired at {peer.NotAfter.ToUniversalTime():u} (current time on "

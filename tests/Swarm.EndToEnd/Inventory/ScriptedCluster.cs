@@ -51,6 +51,13 @@ internal abstract class ScriptedCluster : IAsyncDisposable
         return result.Output;
     }
 
+    /// <summary>Runs a script once, which must fail and print these texts.</summary>
+    public async Task RefuseAsync(string script, params string[] texts)
+    {
+        var result = await TryAsync(script);
+        Assert.True(result.ExitCode != 0 && texts.All(result.Output.Contains), $"{script}: {result}");
+    }
+
     public async Task ExpectAsync(string script, params string[] texts)
     {
         ShellResult? last = null;

@@ -71,6 +71,8 @@ internal sealed partial class Procedures
         await admin.SwitchOnAsync(lost.Split());
         await admin.Lab.ExpectAsync("echo $(swarm node ls | grep -c Ready) ready", $"{Nodes.Count} ready");
         await admin.TypeAsync($"swarm node promote {lost}");
+        await admin.Lab.ExpectAsync("echo $(swarm node ls | grep -c Reachable) follow", $"{admin.Managers.Count - 1} follow");
+        await admin.HandleMachinesAsync($"for node in {lost}; do within $node 'rm -rf swarm/displaced; sync -f .'; done");
 
         // Without a quorum, nothing replaced the worker, Redis or the database.
         await shop.ResumeOrdersAsync();

@@ -38,6 +38,21 @@ public sealed class RecoveryTests
         await Assert.ThrowsAsync<IOException>(() => ClusterRecovery.CommitAsync(store, "self", "h:1", CancellationToken.None));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Two_recoveries_in_one_second_have_different_numbers(int second)
+    {
+        var now = new DateTimeOffset(2030, 1, 1, 12, 0, second, TimeSpan.Zero);
+        await using var one = new ManagersFixture("self", "m2");
+        await using var other = new ManagersFixture("self", "m2");
+
+        await one.CommitAsync(ClusterRecovery.Transaction(one.Store.View, "self", "h:1", now));
+        await other.CommitAsync(ClusterRecovery.Transaction(other.Store.View, "m2", "h:2", now));
+
+        Assert.NotEqual(one.Store.View.Cluster!.Recoveries, other.Store.View.Cluster!.Recoveries);
+    }
+
     [Fact]
     public async Task Later_of_two_recoveries_has_the_higher_number_even_if_its_replica_missed_the_first()
     {

@@ -118,7 +118,7 @@ public sealed class RoleReconcilerTests
     }
 
     [Fact]
-    public async Task Removed_node_is_rejected_until_its_certificate_has_expired()
+    public async Task Removed_node_is_rejected_even_after_its_certificate_has_expired()
     {
         await using var managers = Managers("self");
         foreach (var id in new[] { "w1", "w2" })
@@ -134,7 +134,7 @@ public sealed class RoleReconcilerTests
         managers.Time.Advance(TimeSpan.FromDays(91));
         await managers.CommitAsync(new StoreTransaction().Delete(managers.Node("w2")));
         await managers.UntilAsync(() => RemovedNodes.Contains(managers.Store.View, "w2"), "w2 is recorded as removed");
-        Assert.False(RemovedNodes.Contains(managers.Store.View, "w1"));
+        Assert.True(RemovedNodes.Contains(managers.Store.View, "w1"));
     }
 
     private static ManagersFixture Managers(params string[] ids)

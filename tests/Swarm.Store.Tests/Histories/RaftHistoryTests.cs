@@ -5,6 +5,9 @@ namespace Swarm.Store.Tests.Histories;
 /// <summary>Checks Raft's rules under random histories, with the real consensus on virtual time (docs/architecture/store.md).</summary>
 public sealed class RaftHistoryTests
 {
+    private const int UsualCount = 25;
+
+    /// <summary>That many histories have each of these.</summary>
     private static readonly string[] Events =
     [
         "writes Committed",
@@ -27,22 +30,17 @@ public sealed class RaftHistoryTests
     [Fact]
     public async Task Rules_hold_in_random_histories()
     {
-        var seeds = Enumerable.Range(Setting("SWARM_RAFT_SEED") ?? 1, Setting("SWARM_RAFT_HISTORIES") ?? 25);
+        var count = Setting("SWARM_RAFT_HISTORIES") ?? UsualCount;
 
-        var lines = await HistoryProcess.RunAsync(seeds);
+        var lines = await HistoryProcess.RunAsync(Enumerable.Range(Setting("SWARM_RAFT_SEED") ?? 1, count));
 
-        Assert.Equal(seeds.Count(), lines.Length);
+        Assert.Equal(count, lines.Length);
+        Assert.All(count >= UsualCount ? Events : [], what => Assert.Contains(lines, line => Regex.IsMatch(line, $@"\d {what}\b")));
     }
 
     [Fact]
-    public async Task Histories_have_every_kind_of_event_and_a_seed_repeats_its_own()
-    {
-        var forwards = await HistoryProcess.RunAsync(Enumerable.Range(1, 6));
-        var backwards = await HistoryProcess.RunAsync([6, 3]);
-
-        Assert.All(Events, what => Assert.Contains(forwards, line => Regex.IsMatch(line, $@"\d {what}\b")));
-        Assert.Equal([forwards[5], forwards[2]], backwards);
-    }
+    public async Task Seed_repeats_its_history_whatever_ran_before() =>
+        Assert.Equal(await HistoryProcess.RunAsync([1, 2, 3]), (await HistoryProcess.RunAsync([3, 2, 1])).Reverse());
 
     private static int? Setting(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : null;
 }

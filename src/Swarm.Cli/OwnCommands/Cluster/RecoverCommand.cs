@@ -1,11 +1,13 @@
 using System.CommandLine;
+using System.Net;
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 using Command = System.CommandLine.Command;
 
 namespace Swarm.Commands.Cluster;
 
-/// <summary>`swarm recover`: equivalent to docker's `swarm init --force-new-cluster`.</summary>
+/// <summary>`swarm recover`: asks the other managers, and then does what docker's `swarm init --force-new-cluster` does.</summary>
 internal static class RecoverCommand
 {
     public static Command Build(Cli cli)
@@ -20,40 +22,136 @@ internal static class RecoverCommand
             Description = "Address advertised to other nodes (default: unchanged)",
             HelpName = "host:port",
         };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only show how recent this manager's state is" };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "Only show how recent this manager's state is, and what the others answer",
+        };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Recover although a manager leads or has a newer log, or this node was removed",
+        };
         const string description =
             "Rebuild the swarm from this manager after the others are lost; keeps services, networks, workers and the swarm's identity";
-        return cli.OnEngine(new Command("recover", description) { listen, advertise, dryRun }, async (parsed, client, cancellation) =>
-        {
-            if (parsed.GetValue(dryRun))
+        return cli.OnEngine(
+            new Command("recover", description) { listen, advertise, dryRun, force },
+            async (parsed, client, cancellation) =>
             {
-                var own = await client.DataAsync(node: "", isLocal: true, cancellation);
-                await cli.Out.WriteLineAsync($"This manager's state has index {own.Index}, and {Describe(own.ChangedAt, cli.Time)}.");
-                return;
-            }
-
-            var id = await client.InitSwarmAsync(
-                new InitRequest
+                var report = await InquireAsync(cli, client, cancellation);
+                var refusal = parsed.GetValue(force) ? null : RefusalOf(report);
+                if (parsed.GetValue(dryRun))
                 {
-                    ForceNewCluster = true,
-                    ListenAddr = parsed.GetValue(listen),
-                    AdvertiseAddr = parsed.GetValue(advertise),
-                },
-                cancellation
-            );
-            await cli.Out.WriteLineAsync(
-                $"""
-                Swarm recovered: this node ({id}) is now the only manager.
+                    await ShowAsync(cli, client, report, refusal, cancellation);
+                    return;
+                }
 
-                Former managers rejoin as workers when they return. To remove those that will not: swarm node rm NODE
-                To add managers: swarm join-token manager, or swarm node promote NODE
-                """
-            );
-            if (await client.TryDataAsync(cancellation) is { } data)
-            {
-                await ReportAsync(cli, data);
+                if (refusal is not null)
+                {
+                    throw new IOException($"nothing was changed, because {refusal}");
+                }
+
+                var id = await client.InitSwarmAsync(
+                    new InitRequest
+                    {
+                        ForceNewCluster = true,
+                        ListenAddr = parsed.GetValue(listen),
+                        AdvertiseAddr = parsed.GetValue(advertise),
+                    },
+                    keepsIdentity: !report.IsRemoved,
+                    cancellation
+                );
+                if (report.IsRemoved)
+                {
+                    await cli.Out.WriteLineAsync(
+                        $"This node ({id}) was removed from its swarm, and now manages a separate one with the services that it knew."
+                    );
+                    return;
+                }
+
+                await cli.Out.WriteLineAsync(
+                    $"""
+                    Swarm recovered: this node ({id}) is now the only manager.
+
+                    Former managers rejoin as workers when they return. To remove those that will not: swarm node rm NODE
+                    To add managers: swarm join-token manager, or swarm node promote NODE
+                    """
+                );
+                if (await client.TryDataAsync(cancellation) is { } data)
+                {
+                    await ReportAsync(cli, data);
+                }
             }
-        });
+        );
+    }
+
+    private static async Task<RecoveryReport> InquireAsync(Cli cli, EngineClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            if (await client.TryInquireAsync(cancellation) is { } report)
+            {
+                return report;
+            }
+        }
+        catch (EngineClientException refusal) when (refusal.Status == HttpStatusCode.Forbidden)
+        {
+            return new RecoveryReport(
+                IsRemoved: false,
+                [new("", "this node", $"may not ask the others: {refusal.Message}", IsObstacle: true)]
+            );
+        }
+
+        await cli.Error.WriteLineAsync("WARNING: the other managers were not asked, because this daemon is too old");
+        return new RecoveryReport(IsRemoved: false, []);
+    }
+
+    private static string? RefusalOf(RecoveryReport report)
+    {
+        if (report.IsRemoved)
+        {
+            return "this node was removed from its swarm. Run `swarm leave --force` and join again, "
+                + "or use --force to make a separate swarm that starts the same services";
+        }
+
+        var obstacles = string.Join(
+            "; ",
+            report.Answers.Where(answer => answer.IsObstacle).Select(answer => $"{answer.Node} {answer.Text}")
+        );
+        if (obstacles.Length == 0)
+        {
+            return null;
+        }
+
+        return $"{obstacles}. Recover only a swarm without a leader, and on the manager with the newest log. "
+            + "With --force, the others become workers, and what only they know is lost";
+    }
+
+    private static async Task ShowAsync(
+        Cli cli,
+        EngineClient client,
+        RecoveryReport report,
+        string? refusal,
+        CancellationToken cancellation
+    )
+    {
+        if ((await client.InfoAsync(cancellation)).Swarm is { ControlAvailable: false, Error: [_, ..] error })
+        {
+            await cli.Out.WriteLineAsync($"This node has not opened its state: {error}");
+        }
+        else
+        {
+            var own = await client.DataAsync(node: "", isLocal: true, cancellation);
+            await cli.Out.WriteLineAsync($"This manager's state has index {own.Index}, and {Describe(own.ChangedAt, cli.Time)}.");
+        }
+
+        foreach (var answer in report.Answers)
+        {
+            await cli.Out.WriteLineAsync($"{answer.Node} {answer.Text}.");
+        }
+
+        if (refusal is not null)
+        {
+            await cli.Out.WriteLineAsync($"A recovery would be refused, because {refusal}.");
+        }
     }
 
     private static string Describe(DateTimeOffset? change, TimeProvider time) =>

@@ -15,7 +15,11 @@ public sealed record FoundingOptions(
     ImmutableArray<string> DefaultAddressPool,
     int SubnetSize,
     int DataPathPort
-);
+)
+{
+    /// <summary>A checked root with its key. Without one, the cluster creates its own.</summary>
+    internal ProvidedRoot Root { get; init; } = ProvidedRoot.None;
+}
 
 /// <summary>
 /// A new cluster: the credentials of its first node, and the records to commit once that node is the leader.
@@ -50,7 +54,9 @@ public static class ClusterFounding
         NodeLock? nodeLock = null
     )
     {
-        using var root = RootCertificate.Create(time);
+        var provided = options.Root;
+        using var root =
+            provided == ProvidedRoot.None ? RootCertificate.Create(time) : RootCertificate.Parse(provided.Certificate, provided.Key);
         using var key = new NodeKey();
         var request = key.CreateRequest();
         var identity = new NodeIdentity(RootCertificate.NodeIdOf(request), NodeRole.Manager, Ids.New(random));
@@ -64,15 +70,7 @@ public static class ClusterFounding
             DataPathPort = options.DataPathPort,
             WaitsForVolumes = true,
             CleansUp = true,
-            RootCa = new RootCa
-            {
-                LastForcedRotation = options.Spec.ForceRotate, // nothing to rotate yet
-                Certificate = root.Pem,
-                Key = root.ExportKeyPem(),
-                Digest = root.Digest,
-                WorkerJoinToken = JoinToken.Generate(root.Digest).Reveal(),
-                ManagerJoinToken = JoinToken.Generate(root.Digest).Reveal(),
-            },
+            RootCa = RecordOf(root, options.Spec),
             Lock = options.Spec.AutoLockManagers ? new ManagerLock { Key = UnlockKey.Generate().Reveal() } : null,
         };
         var node = new Node
@@ -84,4 +82,16 @@ public static class ClusterFounding
         };
         return new FoundedCluster(NodeCredentials.Install(folder, key, certificate, root.Pem, nodeLock), cluster, node);
     }
+
+    /// <summary>Returns the record of a cluster's first root, with new join tokens.</summary>
+    internal static RootCa RecordOf(RootCertificate root, ClusterSpec spec) =>
+        new()
+        {
+            LastForcedRotation = spec.ForceRotate, // nothing to rotate yet
+            Certificate = root.Pem,
+            Key = root.ExportKeyPem(),
+            Digest = root.Digest,
+            WorkerJoinToken = JoinToken.Generate(root.Digest).Reveal(),
+            ManagerJoinToken = JoinToken.Generate(root.Digest).Reveal(),
+        };
 }

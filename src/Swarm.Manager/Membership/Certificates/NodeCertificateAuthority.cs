@@ -179,6 +179,8 @@ public sealed class NodeCertificateAuthority(
                 Role = role,
                 Certificate = certificate + rotation?.CrossSigned,
                 TrustRoots = ClusterRoots.Trusted(present),
+                Recoveries = cluster.Recoveries,
+                Survivors = cluster.Survivors,
             };
         }
         catch (CryptographicException refused)

@@ -27,13 +27,8 @@ public sealed class RootRotationPolicy(CfsslClient? external, TimeProvider time)
     internal async Task<RootCa> DecideAsync(RootCa current, ClusterSpec spec, ProvidedRoot provided, CancellationToken cancellation)
     {
         EnsureReadable(spec);
-        if (provided.Certificate.Length == 0)
+        if (provided == ProvidedRoot.None)
         {
-            if (provided.Key.Length > 0)
-            {
-                throw ControlException.Invalid("if a signing CA key is provided, the signing CA cert must also be provided");
-            }
-
             if (spec.ForceRotate == current.LastForcedRotation)
             {
                 EnsureSignable(current, spec);
@@ -64,6 +59,17 @@ public sealed class RootRotationPolicy(CfsslClient? external, TimeProvider time)
                 LastForcedRotation = spec.ForceRotate,
             }
             : await BeginAsync(current, spec, root, cancellation);
+    }
+
+    /// <summary>Makes the checks that need no cluster.</summary>
+    /// <inheritdoc cref="DecideAsync" path="/exception"/>
+    internal void Check(ClusterSpec spec, ProvidedRoot provided)
+    {
+        EnsureReadable(spec);
+        if (provided != ProvidedRoot.None)
+        {
+            Read(provided).Dispose();
+        }
     }
 
     private async Task<RootCa> BeginAsync(RootCa current, ClusterSpec spec, RootCertificate successor, CancellationToken cancellation)
@@ -157,6 +163,11 @@ public sealed class RootRotationPolicy(CfsslClient? external, TimeProvider time)
     private RootCertificate Read(ProvidedRoot provided)
     {
         const string description = "the desired CA certificate";
+        if (provided.Certificate.Length == 0)
+        {
+            throw ControlException.Invalid("if a signing CA key is provided, the signing CA cert must also be provided");
+        }
+
         if (provided.Certificate.Split("-----BEGIN CERTIFICATE-----").Length > 2)
         {
             throw ControlException.Invalid("the desired CA certificate cannot contain multiple certificates");

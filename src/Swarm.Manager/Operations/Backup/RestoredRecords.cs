@@ -30,6 +30,7 @@ internal static class RestoredRecords
                 },
             RemovedNodes = present.RemovedNodes,
             Recoveries = present.Recoveries,
+            Survivors = present.Survivors,
             RecoveredState = present.RecoveredState,
             BackedUpAt = present.BackedUpAt,
             CompleteBackupAt = present.CompleteBackupAt,
