@@ -63,32 +63,18 @@ internal sealed class Faults
         }
     }
 
-    /// <summary>
-    /// Connects and starts nodes that are a majority of each membership that may count, and no other members. Returns them.
-    /// </summary>
+    /// <summary>Connects and starts a majority, and no other members. Returns the connected nodes.</summary>
     internal HashSet<string> LeaveBareMajority()
     {
-        var memberships = _rules.PossibleMemberships.ToList();
-        var chosen = Machines.Ids.ToHashSet();
+        var nodes = BareMajority.Choose(_world, _machines, [.. _rules.PossibleMemberships]);
 
-        // The hardest majority has one node with all entries, and otherwise those that have missed the most.
-        var order = Machines.Ids.OrderBy(_ => _world.Random.Next());
-        order = _world.Chance(0.7) ? order.OrderByDescending(id => _machines[id].Raft.LastIndex).ThenBy(Strangers) : order;
-        var newest = _machines.All.MaxBy(manager => (manager.Raft.LastEntry, Strangers(manager.Id)))!;
-        var spared = _world.OneOf(_machines.Leaders, [newest], [newest], []);
-        foreach (var id in order.Except(spared.Select(manager => manager.Id)))
+        // Otherwise a leader among them would spare them the election.
+        if (_world.Chance(0.7))
         {
-            var isNeeded = !memberships.All(members => RaftRules.IsMajority(members, other => other != id && chosen.Contains(other)));
-            if (!isNeeded && (memberships.Any(members => members.Contains(id)) || _world.Chance(0.5)))
-            {
-                chosen.Remove(id);
-            }
+            Transfer();
         }
 
-        return Connect(chosen);
-
-        // Counts the nodes that do not know this one.
-        int Strangers(string id) => _machines.All.Count(other => other.Raft.Members.All(member => member.NodeId != id));
+        return Connect(nodes);
     }
 
     /// <summary>Connects and starts these nodes, and cuts off or kills all others.</summary>

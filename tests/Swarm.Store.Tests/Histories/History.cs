@@ -7,7 +7,7 @@ namespace Swarm.Store.Tests.Histories;
 internal sealed class History
 {
     private const int Storms = 4;
-    private const int MaxEventsPerStorm = 30;
+    private const int MaxEventsPerStorm = 25;
 
     /// <summary>
     /// Late replies make timeouts up to twenty times as long, and an append that was lost in the storm may still wait for its own.
@@ -56,15 +56,37 @@ internal sealed class History
     {
         Array.ForEach(Machines.Ids, _machines.Start);
         await UntilAsync("the founder leads", () => _machines.Leaders.Count > 0);
-        foreach (var id in Machines.Ids[1.._world.OneOf(2, 3, 4, 5, 5)])
+        foreach (var id in Machines.Ids[1.._world.Random.Next(2, 6)])
         {
             await _changes.ToggleAsync(_machines[Machines.Ids[0]], id, Patience);
         }
 
-        for (var storm = 1; storm <= Storms; storm++)
+        for (var storm = 1; storm < Storms; storm++)
         {
             await StormAsync();
-            await CalmAsync(storm == Storms ? _faults.Connect([.. Machines.Ids]) : _faults.LeaveBareMajority());
+            var majority = _faults.LeaveBareMajority();
+            await CalmAsync(majority);
+            await ChangeWhileSomeAreAwayAsync(majority);
+        }
+
+        await StormAsync();
+        await CalmAsync(_faults.Connect([.. Machines.Ids]));
+    }
+
+    /// <summary>Few changes of members succeed in a storm.</summary>
+    private async Task ChangeWhileSomeAreAwayAsync(HashSet<string> majority)
+    {
+        _changes.WipeFormerMember();
+        var outsiders = Machines.Ids.Except(_rules.PossibleMemberships.SelectMany(members => members)).ToList();
+        _faults.Connect([.. majority, .. outsiders]);
+        if (_machines.Leaders.FirstOrDefault(one => majority.Contains(one.Id)) is { } leader)
+        {
+            await _changes.ChangeOftenAsync(leader, outsiders);
+        }
+
+        if (_world.Chance(0.5))
+        {
+            await CalmAsync(_faults.LeaveBareMajority());
         }
     }
 

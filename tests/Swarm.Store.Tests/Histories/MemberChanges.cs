@@ -16,7 +16,7 @@ internal sealed class MemberChanges(World world, Machines machines, RaftRules ru
     {
         foreach (var leader in machines.Leaders)
         {
-            world.Watch(ChangeOftenAsync(leader));
+            world.Watch(ChangeOftenAsync(leader, Machines.Ids));
         }
     }
 
@@ -70,16 +70,20 @@ internal sealed class MemberChanges(World world, Machines machines, RaftRules ru
         }
     }
 
-    /// <summary>Most clusters stay between three and five members.</summary>
-    private async Task ChangeOftenAsync(Manager leader)
+    /// <summary>Makes changes until one fails. Most clusters stay between three and five members.</summary>
+    /// <param name="candidates">The nodes that may be added.</param>
+    internal async Task ChangeOftenAsync(Manager leader, IEnumerable<string> candidates)
     {
-        var isDone = true;
-        for (var left = world.Random.Next(1, 5); left > 0 && isDone; left--)
+        for (var left = world.Random.Next(1, 5); left > 0; left--)
         {
             var members = leader.Raft.Members.Select(member => member.NodeId).ToList();
             var grows = world.Random.Next(2, Machines.Ids.Length + 1) > members.Count;
-            var id = world.OneOf([.. grows ? Machines.Ids.Except(members) : members.Except([leader.Id])]);
-            isDone = await ToggleAsync(leader, id, world.Chance(0.2) ? world.UpTo(100) : TimeSpan.FromSeconds(world.OneOf(0.5, 0.5, 10)));
+            List<string> choices = [.. grows ? candidates.Except(members) : members.Except([leader.Id])];
+            var limit = world.Chance(0.2) ? world.UpTo(100) : TimeSpan.FromSeconds(world.OneOf(0.5, 0.5, 3));
+            if (choices.Count > 0 && !await ToggleAsync(leader, world.OneOf(choices), limit))
+            {
+                return;
+            }
         }
     }
 }
