@@ -38,7 +38,7 @@ internal sealed class Faults
             Heal,
             () => LeaveBareMajority(),
             Restart,
-            Transfer,
+            () => Transfer(_machines.Leaders),
             Ambush,
             _changes.BeginAny,
             _changes.BeginAny,
@@ -71,7 +71,7 @@ internal sealed class Faults
         // Otherwise a leader among them would spare them the election.
         if (_world.Chance(0.7))
         {
-            Transfer();
+            Transfer(_machines.Leaders.Where(leader => nodes.Contains(leader.Id)));
         }
 
         return Connect(nodes);
@@ -173,9 +173,9 @@ internal sealed class Faults
 
     private void Restart() => Array.ForEach(Machines.Ids, _machines.Start);
 
-    private void Transfer()
+    private void Transfer(IEnumerable<Manager> leaders)
     {
-        foreach (var leader in _machines.Leaders)
+        foreach (var leader in leaders)
         {
             _world.Record($"== {leader.Id} gives its leadership away");
             _world.Count("transfers");

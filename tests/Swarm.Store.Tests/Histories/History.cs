@@ -162,6 +162,9 @@ internal sealed class History
             return writes.Any(IsAcknowledged);
         });
         var entry = (await writes.First(IsAcknowledged))!;
+
+        // A leader that was cut off may not know it yet.
+        Request(writeShare: 0);
         await UntilAsync($"all members among {names} apply {entry}", () =>
             entry.Members.Where(connected.Contains).All(id => _machines[id].Raft.Log.AppliedIndex >= entry.Index)
         );
