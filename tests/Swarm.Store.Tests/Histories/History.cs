@@ -10,9 +10,9 @@ internal sealed class History
     private const int MaxEventsPerStorm = 25;
 
     /// <summary>
-    /// Late replies make timeouts up to twenty times as long, and an append that was lost in the storm may still wait for its own.
+    /// Late replies make timeouts up to twenty times as long. Each reply that <see cref="LossyNetwork"/> loses then costs a minute.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly World _world;
     private readonly Machines _machines;
