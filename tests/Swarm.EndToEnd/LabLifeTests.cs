@@ -89,6 +89,9 @@ public sealed class LabLifeTests(SmallLabFixture lab) : IClassFixture<SmallLabFi
 
         // The labs of other tests come and go.
         lines.RemoveAll(line => !line.Contains(Second, StringComparison.Ordinal) && !line.Contains(lab.Name, StringComparison.Ordinal));
+
+        // The first lab's daemons run on, and mount things inside their nodes' folders when they need them.
+        lines.RemoveAll(line => lab.Lab.Record.Nodes.Any(node => line.Contains($"/{lab.Name}/{node.Name}/", StringComparison.Ordinal)));
         lines.AddRange(EntriesOf("/sys/class/net").Select(n => "link " + n));
         lines.AddRange(
             ProcFs
