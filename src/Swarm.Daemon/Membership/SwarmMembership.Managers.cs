@@ -11,9 +11,11 @@ internal sealed partial class SwarmMembership
 
     public async Task<string> TransferLeadershipAsync(string successor, CancellationToken cancellation)
     {
-        var member = _member is { Manager: not null } manager
-            ? manager
-            : throw new EngineException(503, _member is null ? NotInSwarm : NotManager);
+        if (_member is not { Manager: not null } member)
+        {
+            throw new EngineException(503, _member is null ? NotInSwarm : NotManager);
+        }
+
         try
         {
             for (var transfers = 1; ; transfers++)
