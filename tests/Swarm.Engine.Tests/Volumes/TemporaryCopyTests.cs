@@ -185,6 +185,7 @@ public sealed class TemporaryCopyTests : IDisposable
     private VolumeStore Mount(string fileSystem, int megabytes = 300)
     {
         Requires.Root();
+        Requires.That(File.Exists("/dev/loop-control"), "loop devices");
         Requires.Programs($"mkfs.{fileSystem}");
         Run($"truncate -s {megabytes}M image; mkfs.{fileSystem} -q image; mkdir disk; mount -o loop image disk", _folder.Path);
         var volumes = Open();
