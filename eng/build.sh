@@ -13,8 +13,12 @@ build_flags=(--nologo -p:UseSharedCompilation=true)
 # After a build without the analyzers, the next one with them compiles everything again. So all builds of a script agree on this.
 run_analyzers=false
 
-# compile ARGUMENT...: runs dotnet for a build. On two cores, the compiler loses much time by profiling itself and collecting garbage.
-compile() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=${gen0_size:-4000000} dotnet "$@"; }
+# compile ARGUMENT...: runs dotnet for a build. On two cores, the compiler loses much time by profiling and optimizing itself, and by
+# collecting garbage. The values are hexadecimal.
+compile() {
+    DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=800 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=${gen0_size:-4000000} \
+        dotnet "$@"
+}
 
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
 
@@ -165,7 +169,7 @@ publish_quick() {
 # publish_native FOLDER [FLAG...]
 publish_native() {
     say "building the native binary (about five minutes on two cores)"
-    # The values are hexadecimal. The compiler's heap reaches gigabytes, and the threads match its --parallelism in Swarm.csproj.
+    # The compiler's heap reaches gigabytes, and the threads match its --parallelism in Swarm.csproj.
     gen0_size=10000000 DOTNET_ThreadPool_ForceMinWorkerThreads=20 publish Swarm "$@" -p:StripSymbols=false
     [ ! -e "$1/swarm" ] || split_symbols "$1/swarm"
     # The program that runs beside every container; without it the daemon's own binary does its work, with more memory.
