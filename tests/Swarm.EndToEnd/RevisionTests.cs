@@ -40,6 +40,7 @@ public sealed class RevisionTests : IAsyncLifetime
         );
         Assert.Matches("busybox.* failed, rejected", (await SwarmAsync("service history web")).Output);
         Assert.Equal([1, 1], await RunningAsync());
+        Assert.Contains("revision 3 was rejected by an earlier rollback", (await SwarmAsync("service rollback --detach --to 3 web")).Error);
     }
 
     private async Task<List<int?>> RunningAsync() =>

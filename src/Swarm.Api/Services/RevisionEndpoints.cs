@@ -58,14 +58,18 @@ internal static class RevisionEndpoints
         return [$"service {service.UniqueName} stays as it is, because its last update has changed nothing"];
     }
 
-    /// <summary>Rolls the service back, and returns a warning that names the settings which that has changed.</summary>
+    /// <summary>Rolls the service back, and returns warnings about its target and the settings which that has changed.</summary>
     private static async Task<string[]?> RollBackAsync(HttpContext context, ManagerAccess access, int? revision)
     {
         var (service, target) = await CheckAsync(context, access, revision);
         await access.Services.RollbackAsync(service.Id, context.QueryVersion("service"), revision, context.RequestAborted);
         var settings = SpecParts.Changed(service.Spec, target.Spec).Where(part => part.Of == PartOf.Settings).Select(SpecChanges.NameOf);
         var restored = string.Join(", ", settings) is [_, ..] names ? $"the rollback restores these settings: {names}" : null;
-        string[] warnings = [.. new[] { restored, Manager.Sites.AccessWarnings.OfRollback(service.Spec) }.OfType<string>()];
+        var isRejected = target.Revision != service.History.Current && service.History.Find(target.Revision) is { IsRejected: true };
+        var rejected = isRejected
+            ? $"revision {target.Revision} was rejected by an earlier rollback: 'service history' lists the others"
+            : null;
+        string[] warnings = [.. new[] { rejected, restored, Manager.Sites.AccessWarnings.OfRollback(service.Spec) }.OfType<string>()];
         return warnings.Length > 0 ? warnings : null;
     }
 
