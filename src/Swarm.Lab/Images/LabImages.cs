@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
 using Swarm.Engine.Images;
+using Swarm.Registry;
 
 namespace Swarm.Lab.Images;
 
@@ -80,7 +81,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
 
         if (await RunAsync(start, input, cancellation) is { } output)
         {
-            throw new LabException($"cannot build {image}{DiskAdvice(output)}:\n{output}");
+            throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice(output)}:\n{output}");
         }
 
         using var builder = lab.Connect(nodes[0]);
@@ -165,6 +166,10 @@ public sealed class LabImages(Lab lab, LabProgress say)
         lab.Record.DiskBytes is { } bytes && error.Contains("no space left on device", StringComparison.OrdinalIgnoreCase)
             ? $" (its disk has {bytes >> 20} MiB: choose a larger 'disk', of at least four times the size of the images)"
             : "";
+
+    /// <summary>The node's own advice is `lab load`, but this lab ends with the failed build.</summary>
+    private static string OfflineAdvice(string error) =>
+        LabRoute.SaysOffline(error) ? " (the lab is offline: add an archive of 'docker save' with its base image to 'images')" : "";
 
     private IReadOnlyList<string> Nodes()
     {

@@ -147,9 +147,12 @@ public sealed class LabOutsideTests : IDisposable
             cat report >&2
             grep -o 'pulling .*' report
             grep -c 'http web' chaos-reports/pull-1/junit.xml
+
+            echo 'services: {web: {build: {context: ., dockerfile_inline: "FROM 127.0.0.1:5000/page"}}}' > compose.yaml
+            expected='cannot build .* its base image' fails swarm chaos run chaos.yaml --lab e2e-pull --offline
             """
         );
-        Assert.Equal("the lab is offline\npulling 127.0.0.1:5000/page\n1", output);
+        Assert.Matches("^the lab is offline\npulling 127.0.0.1:5000/page\n1\ncannot build .* its base image$", output);
     }
 
     [Fact]
