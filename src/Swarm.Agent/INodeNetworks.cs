@@ -29,6 +29,12 @@ public interface INodeNetworks
     ImmutableDictionary<string, string> Unsupported { get; }
 
     /// <summary>
+    /// The networks whose last attempt failed, with the reason, by network id. One that its containers still use after a restart of the
+    /// daemon is also in <see cref="Tables"/>.
+    /// </summary>
+    ImmutableDictionary<string, string> Failed => Unsupported;
+
+    /// <summary>
     /// Returns the differences between the network's table and the state of the kernel and names, one line each.
     /// </summary>
     Task<ImmutableArray<string>> GetDifferencesAsync(string networkId, CancellationToken cancellation);

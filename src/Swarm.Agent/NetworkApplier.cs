@@ -142,6 +142,11 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
 
         // A retry is only a wake-up, so that changes of other networks need not wait for it.
         using var retry = time.CreateTimer(_ => _wantedChanged.Set(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        if (networks.Failed.Keys.Any(networks.Tables.ContainsKey))
+        {
+            _wantedChanged.Set(); // its containers must not wait for a manager
+        }
+
         try
         {
             while (true)
@@ -185,7 +190,7 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
             string? error;
             lock (_lock)
             {
-                if (networks.Tables.TryGetValue(networkId, out var table) && isReady(table))
+                if (networks.Tables.TryGetValue(networkId, out var table) && isReady(table) && !networks.Failed.ContainsKey(networkId))
                 {
                     return;
                 }

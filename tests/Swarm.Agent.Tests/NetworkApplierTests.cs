@@ -127,6 +127,25 @@ public sealed class NetworkApplierTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Network_that_failed_at_the_start_is_tried_again_without_a_manager_and_its_tasks_wait_for_that()
+    {
+        var networks = new FakeNetworks { Tables = _networks.Tables };
+        networks.Failed = networks.Failed.Add("old", "the port is taken");
+        var attempt = networks.PauseNextCall();
+        var applier = new NetworkApplier("n1", networks, _time, NullLogger.Instance);
+        var running = applier.RunAsync(new ConditionBoard(_time), _daemon.Token);
+        var waiting = applier.WaitForNetworkAsync("old", "t0", (_, _) => { }, _daemon.Token);
+        Assert.False(waiting.IsCompleted);
+
+        await attempt.Started;
+        networks.Failed = networks.Failed.Clear();
+        attempt.Resume();
+        await waiting;
+        await _daemon.CancelAsync();
+        await running;
+    }
+
+    [Fact]
     public async Task Failure_while_the_daemon_stops_is_no_error()
     {
         var creation = _networks.PauseNextCall();
@@ -197,6 +216,8 @@ public sealed class NetworkApplierTests : IAsyncDisposable
         public ImmutableDictionary<string, NetworkTable> Tables { get; set; } = ImmutableDictionary<string, NetworkTable>.Empty;
 
         public ImmutableDictionary<string, string> Unsupported { get; set; } = ImmutableDictionary<string, string>.Empty;
+
+        public ImmutableDictionary<string, string> Failed { get; set; } = ImmutableDictionary<string, string>.Empty;
 
         public ImmutableArray<ContainerAttachment> Attachments => [];
 

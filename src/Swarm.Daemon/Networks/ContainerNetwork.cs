@@ -263,7 +263,7 @@ internal sealed class ContainerNetwork(
         if (
             known is not null
             && attachments.Of(containerId, known.Id) is { } existing
-            && networks.Tables[known.Id].Endpoints.ContainsKey(existing.TaskId)
+            && networks.Tables.GetValueOrDefault(known.Id)?.Endpoints.ContainsKey(existing.TaskId) == true
         )
         {
             await UpdateNamesAsync(existing, endpoint.Names, cancellation); // the daemon may have stopped while it renamed the container

@@ -14,6 +14,8 @@ internal sealed class NodeOverlays(BridgeNetworks networks, LocalAttachments att
 
     public ImmutableDictionary<string, string> Unsupported => networks.Unsupported;
 
+    public ImmutableDictionary<string, string> Failed => networks.Failed;
+
     public ImmutableArray<ContainerAttachment> Attachments => attachments.Reported;
 
     public Task<ImmutableArray<string>> GetDifferencesAsync(string networkId, CancellationToken cancellation) =>

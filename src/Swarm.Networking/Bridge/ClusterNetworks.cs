@@ -51,7 +51,7 @@ internal sealed class ClusterNetworks(
             throw;
         }
 
-        _applied = now.RemoveRange(pending.Ids);
+        NoteApplied();
         if (faults.Count > 0)
         {
             throw faults[0];
@@ -70,7 +70,7 @@ internal sealed class ClusterNetworks(
         overlays.Restore();
         perNode.Restore();
         names.SetTables(tables.All.Values);
-        _applied = tables.All.RemoveRange(pending.Ids);
+        NoteApplied();
     }
 
     /// <summary>
@@ -112,6 +112,9 @@ internal sealed class ClusterNetworks(
         overlays.Leave();
         tables.Delete();
     }
+
+    /// <summary>A kept network counts, because running tasks are adopted by these tables, and a new agent removes all others.</summary>
+    private void NoteApplied() => _applied = tables.All.RemoveRange(pending.Ids.Where(id => !overlays.IsKept(id)));
 
     private async Task<List<NetworkFault>> UpdateAsync(
         ImmutableDictionary<string, NetworkTable> before,

@@ -51,13 +51,27 @@ internal sealed partial class OverlayNetworks(
         return faults;
     }
 
-    /// <summary>Takes over the links of an earlier run and creates what is missing.</summary>
+    /// <summary>
+    /// Takes over the links of an earlier run and creates what is missing. A network that stays pending keeps its bridge, because its
+    /// running containers could never be connected again without it.
+    /// </summary>
     public void Restore()
     {
         links.Adopt();
         CreatePending();
+        foreach (var table in pending.Ids.Select(id => tables.All[id]).Where(table => !table.Network.IsNodeLocal))
+        {
+            if (links.KeepBridge(tables.NodeId, table) is { } link)
+            {
+                Add(table, link);
+            }
+        }
+
         Trim();
     }
+
+    /// <summary>Returns whether <see cref="Restore"/> has kept the bridge of a network that is still pending.</summary>
+    public bool IsKept(string id) => links.Find(id) is { IsOnlyBridge: true };
 
     /// <summary>Deletes forwarding entries that the tables no longer name.</summary>
     public void Trim()
@@ -122,12 +136,26 @@ internal sealed partial class OverlayNetworks(
         _monitor = null;
     }
 
-    private bool IsBroken(NetworkTable table) => links.Find(table.Network.Id) is { } link && !links.IsComplete(link);
+    private bool IsBroken(NetworkTable table) => links.Find(table.Network.Id) is { IsOnlyBridge: false } link && !links.IsComplete(link);
 
     private void Create(NetworkTable table)
     {
         var before = links.Find(table.Network.Id);
         var link = links.Put(tables.NodeId, table);
+        Add(table, link);
+        if (before?.Index == link.Index)
+        {
+            return;
+        }
+
+        foreach (var endpoint in sandboxes.EndpointsOn(table.Network.Id))
+        {
+            endpoints.TryReattach(endpoint);
+        }
+    }
+
+    private void Add(NetworkTable table, OverlayLink link)
+    {
         var record = OverlayRecord.Of(table);
         networks.Add(
             new LiveNetwork(
@@ -137,14 +165,5 @@ internal sealed partial class OverlayNetworks(
                 links.Route
             )
         );
-        if (before?.Index == link.Index)
-        {
-            return;
-        }
-
-        foreach (var endpoint in sandboxes.EndpointsOn(record.Id))
-        {
-            endpoints.TryReattach(endpoint);
-        }
     }
 }

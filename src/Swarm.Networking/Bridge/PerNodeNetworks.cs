@@ -51,7 +51,7 @@ internal sealed partial class PerNodeNetworks(
     /// <summary>Networks that an earlier run created have been started with the node's own networks.</summary>
     public void Restore()
     {
-        foreach (var id in pending.Ids.Where(networks.Records.ContainsKey))
+        foreach (var id in pending.Ids.Where(id => tables.All[id].Network.IsNodeLocal && networks.Records.ContainsKey(id)))
         {
             pending.Remove(id);
         }

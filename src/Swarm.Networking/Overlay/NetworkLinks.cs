@@ -4,7 +4,11 @@ namespace Swarm.Networking.Overlay;
 
 /// <summary>The links of an overlay network on this node.</summary>
 /// <param name="Name">Name of the bridge.</param>
-internal sealed record OverlayLink(string Name, int Index, string TunnelName, int TunnelIndex, VxlanLink Tunnel);
+/// <param name="TunnelIndex">0 if only the bridge of an earlier run was kept.</param>
+internal sealed record OverlayLink(string Name, int Index, string TunnelName, int TunnelIndex, VxlanLink Tunnel)
+{
+    public bool IsOnlyBridge => TunnelIndex == 0;
+}
 
 /// <param name="IsSealed">Whether the network is encrypted.</param>
 /// <param name="Entries">The entries that have been written.</param>

@@ -14,7 +14,7 @@ namespace Swarm.Networking.Overlay;
 /// Forwarding entries come from the tables: nothing is flooded or learned. An encrypted network has a link of the
 /// <see cref="SealedPath"/> instead, which also takes the entries of a VXLAN link.
 /// </summary>
-internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath, string folder) : IDisposable
+internal sealed partial class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath, string folder) : IDisposable
 {
     private readonly Underlay _underlay = new(hostRoute);
     private readonly string _path = Path.Combine(folder, "netns");
@@ -256,28 +256,6 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         });
     }
 
-    /// <summary>
-    /// Returns the network's current links if they match the tunnel, else those of an earlier run, else new ones.
-    /// </summary>
-    private NetworkLinks EnsureLinks(NetworkTable table, VxlanLink tunnel)
-    {
-        var networkId = table.Network.Id;
-        var present = _networks.GetValueOrDefault(networkId);
-        if (present is not null && present.Link.Tunnel == tunnel && IsComplete(present.Link))
-        {
-            return present;
-        }
-
-        var adopted = present is null && table.Keys is null ? FindLinks(networkId, tunnel) : null;
-        var links = adopted ?? new NetworkLinks(Create(table, tunnel), table.Keys is not null, []);
-        if (present is not null && present.Link.Index != links.Link.Index)
-        {
-            ForgetLocalPorts(networkId); // they are on no bridge until they are added to the new one
-        }
-
-        return links;
-    }
-
     private void WriteEntries(string nodeId, NetworkTable table, NetworkLinks links)
     {
         foreach (var local in LocalEntriesOf(table.Network.Id))
@@ -300,74 +278,6 @@ internal sealed class OverlayLinks(RouteSocket hostRoute, SealedPath sealedPath,
         if (table.Keys is not null)
         {
             sealedPath.Put(new SealedNetwork(nodeId, table, SealedPath.PortOf(table), links.Entries.Values));
-        }
-    }
-
-    /// <summary>
-    /// Returns the links of an earlier run with their entries, or `null` if they differ from what is wanted now.
-    /// </summary>
-    private NetworkLinks? FindLinks(string networkId, VxlanLink tunnel)
-    {
-        if (
-            Route.FindLink(BridgeNameOf(networkId)) is not { } bridge
-            || Route.FindLink(tunnel.Name) is not { } link
-            || link.Alias != tunnel.ToString()
-            || link.MasterIndex != bridge.Index
-        )
-        {
-            return null;
-        }
-
-        var entries = new Dictionary<EntryKey, LinkEntry>();
-        foreach (var entry in Route.Entries(link.Index))
-        {
-            entries[EntryKey.Of(entry)] = entry;
-        }
-
-        return new NetworkLinks(new OverlayLink(bridge.Name, bridge.Index, link.Name, link.Index, tunnel), IsSealed: false, entries);
-    }
-
-    private static string BridgeNameOf(string networkId) => NodeLinks.BridgePrefix + networkId[..Math.Min(networkId.Length, 12)];
-
-    private OverlayLink Create(NetworkTable table, VxlanLink tunnel)
-    {
-        var name = BridgeNameOf(table.Network.Id);
-        Route.TryDeleteLink(tunnel.Name);
-        if (Route.FindLink(name) is null)
-        {
-            Route.AddBridge(name);
-        }
-
-        if (table.Keys is null)
-        {
-            AddVxlan(tunnel, table.Network.EnableIPv6);
-        }
-        else
-        {
-            sealedPath.AddLink(tunnel, Namespace);
-            Route.SetMtu(tunnel.Name, tunnel.Mtu);
-        }
-
-        Route.SetMaster(tunnel.Name, name);
-        Route.SetLearning(tunnel.Name, on: false);
-        Route.SetMtu(name, tunnel.Mtu);
-        Route.SetUp(tunnel.Name);
-        Route.SetUp(name);
-        Route.SetAlias(tunnel.Name, tunnel.ToString()); // last: a link with an alias is complete
-        return new OverlayLink(name, Route.FindLink(name)!.Index, tunnel.Name, Route.FindLink(tunnel.Name)!.Index, tunnel);
-    }
-
-    private void AddVxlan(VxlanLink tunnel, bool hasIPv6)
-    {
-        hostRoute.AddVxlan(tunnel, Namespace);
-        if (hasIPv6)
-        {
-            Namespace.Run(() =>
-            {
-                const string generateNone = "1";
-                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/addr_gen_mode", generateNone); // it answers for others and needs no address
-                Sysctl.Set($"net/ipv6/conf/{tunnel.Name}/disable_ipv6", "0");
-            });
         }
     }
 

@@ -5,6 +5,7 @@ using System.Text;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Netlink;
+using Swarm.Networking.Ports;
 
 namespace Swarm.Networking.Tests.Overlay;
 
@@ -241,14 +242,7 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
     public async Task Port_in_use_is_reported_and_nothing_is_sent_unencrypted()
     {
         await using var fresh = await Cluster.StartAsync(hosts: 1);
-        using var program = fresh
-            .Hosts["h1"]
-            .Run(() =>
-            {
-                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-                socket.Bind(new IPEndPoint(IPAddress.Any, Sealed));
-                return socket;
-            });
+        using var program = TakePort(fresh.Hosts["h1"]);
         var table = fresh.Tables.Now()[TableMaker.App] with { Keys = _net.Tables.Now()[TableMaker.App].Keys };
         table = table with
         {
@@ -260,6 +254,31 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         );
         Assert.Contains("another program uses UDP port 4790 of this host, which encrypted networks need", fault.Message);
         Assert.Equal(2, fresh.Daemon("h1").Tables.Count);
+    }
+
+    [Fact]
+    public async Task Containers_keep_a_network_whose_port_was_taken_while_the_daemon_restarted()
+    {
+        var (a, remote) = await PairAsync();
+        await _net.RunAsync("h1", "neighbour");
+        Socket? program = null;
+        await _net.RestartAsync("h1", () => program = TakePort(_net.Hosts["h1"]));
+        using (program)
+        {
+            _net.ConditionTime.Advance(ConditionBoard.Delay);
+            Assert.Contains(_net.Conditions["h1"].Current, condition => condition.Message.Contains("another program uses UDP port 4790"));
+            Assert.Contains(" 0% packet loss", Cluster.Shell(a, $"ping -c1 -W2 {_net.Tables.AddressOf("neighbour")}"));
+            Assert.Contains(TableMaker.App, _net.Daemon("h1").Tables.Keys); // tasks are adopted by their tables
+            await Assert.ThrowsAsync<NetworkFault>(() => _net.ApplyAsync("h1"));
+            Assert.Contains(TableMaker.App, _net.Daemon("h1").Tables.Keys);
+            await _net.RestartAsync("h1");
+            PortSocket.Release(program!);
+        }
+
+        await _net.ApplyAsync();
+        Assert.Contains(" 0% packet loss", Cluster.Shell(a, $"ping -c1 -W2 {remote}"));
+        Assert.Empty(_net.Conditions["h1"].Current);
+        a.Dispose();
     }
 
     [Fact]
@@ -281,6 +300,14 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         await _net.RunAsync("h2", "b");
         return (_net.Open("h1", "a"), _net.Tables.AddressOf("b"));
     }
+
+    private static Socket TakePort(NetworkNamespace host) =>
+        host.Run(() =>
+        {
+            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(IPAddress.Any, Sealed));
+            return socket;
+        });
 
     /// <summary>Returns the number of echo requests that a container received.</summary>
     private static int Heard(NetworkNamespace container) =>
