@@ -43,7 +43,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["aborts"] = InTurns(contenders.Take(1), AbortBenchmark.MeasureAsync),
     ["large"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureLargeAsync),
     ["ingress"] = () => IngressBenchmark.MeasureAsync(binary, results),
-    ["network"] = OnEach(NetworkBenchmark.MeasureAsync),
+    ["network"] = () => NetworkBenchmark.MeasureAsync(contenders, runs, results),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(contenders.FindAll(one => one.IsSwarm), runs, results),
     ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
     ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),

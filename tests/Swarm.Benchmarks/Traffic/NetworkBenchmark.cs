@@ -5,17 +5,45 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.Benchmarks.Traffic;
 
 /// <summary>
-/// Measures the paths between containers. An encrypted overlay takes turns with wireguard-go, which connects the same two nodes without
-/// containers and bridges. Needs wireguard-go and wg.
+/// Measures the paths between containers. The labs of all contenders run at once and take turns, because the speed of a stream drifts by a
+/// fifth within minutes. wireguard-go connects two nodes without containers and bridges. Needs wireguard-go and wg.
 /// </summary>
 internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string folder)
 {
     private const string Encrypted = "encrypted overlay";
 
-    public static Task MeasureAsync(Contender contender, int runs, Results results) =>
-        contender.InLabAsync("bench-net", 1, 1, lab => new NetworkBenchmark(contender, lab, Bench.Folder(lab)).RunAsync(runs, results));
+    private sealed record Entry(string What, string Subject, NetworkPath Path);
 
-    private async Task RunAsync(int runs, Results results)
+    public static Task MeasureAsync(List<Contender> contenders, int runs, Results results) => NestAsync(contenders, [], runs, results);
+
+    /// <summary>Starts the lab of the first contender, and those of the others while it runs. The innermost one measures all.</summary>
+    private static async Task NestAsync(List<Contender> contenders, List<Entry> entries, int runs, Results results)
+    {
+        if (contenders is not [var contender, .. var others])
+        {
+            var turns = entries.GroupBy(entry => entry.What).SelectMany(samePath => samePath).ToList();
+            foreach (var (what, subject, path) in Enumerable.Range(0, runs).SelectMany(_ => turns))
+            {
+                await path.MeasureAsync(what, subject, results);
+            }
+
+            return;
+        }
+
+        await contender.InLabAsync($"bench-net{others.Count}", 1, 1, async lab =>
+        {
+            var folder = Bench.Folder(lab);
+            using var wireGuard = contender.Name == "Swarm" ? new WireGuard(lab, folder) : null;
+            var own = await new NetworkBenchmark(contender, lab, folder).ConnectAsync(wireGuard);
+            await NestAsync(others, [.. entries, .. own], runs, results);
+            if (contender.IsSwarm)
+            {
+                results.Add("peak memory (RSS) of the receiving daemon", [Bench.PeakMemory(lab, "w1")], "MiB", contender.Name);
+            }
+        });
+    }
+
+    private async Task<List<Entry>> ConnectAsync(WireGuard? wireGuard)
     {
         await ShellAsync(
             "m1",
@@ -24,40 +52,31 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
             "$0" network create -d overlay --attachable --opt encrypted safe
             """
         );
-        List<(string What, string Subject, NetworkPath Path)> paths =
+        List<Entry> paths =
         [
-            ("bridge", contender.Name, await PairAsync("bridge", "m1")),
-            ("published port of a container", contender.Name, await PublishAsync("w1", "run -d", "container", port: 8080)),
-            ("overlay", contender.Name, await PairAsync("plain", "w1")),
+            new("bridge", contender.Name, await PairAsync("bridge", "m1")),
+            new("published port of a container", contender.Name, await PublishAsync("w1", "run -d", "container", port: 8080)),
+            new("overlay", contender.Name, await PairAsync("plain", "w1")),
         ];
 
         // Docker balances with the kernel's IPVS and encrypts with its ESP, which not every kernel has.
         if (contender.IsSwarm || Directory.Exists("/sys/module/ip_vs"))
         {
             const string create = "service create -q --no-resolve-image --constraint node.hostname==w1";
-            paths.Add(("published port of a service", contender.Name, await PublishAsync("m1", create, "service", port: 8081)));
+            paths.Add(new("published port of a service", contender.Name, await PublishAsync("m1", create, "service", port: 8081)));
         }
 
         if (contender.IsSwarm || Directory.Exists("/sys/module/esp4"))
         {
-            paths.Add((Encrypted, contender.Name, await PairAsync("safe", "w1")));
+            paths.Add(new(Encrypted, contender.Name, await PairAsync("safe", "w1")));
         }
 
-        using var wireGuard = contender.Name == "Swarm" ? new WireGuard(lab, folder) : null;
         if (wireGuard is not null)
         {
-            paths.Add((Encrypted, "wireguard-go", new NetworkPath(DaemonOf("m1"), DaemonOf("w1"), await wireGuard.ConnectAsync())));
+            paths.Add(new(Encrypted, "wireguard-go", new NetworkPath(DaemonOf("m1"), DaemonOf("w1"), await wireGuard.ConnectAsync())));
         }
 
-        foreach (var (what, subject, path) in Enumerable.Range(0, runs).SelectMany(_ => paths))
-        {
-            await path.MeasureAsync(what, subject, results);
-        }
-
-        if (contender.IsSwarm)
-        {
-            results.Add("peak memory (RSS) of the receiving daemon", [Bench.PeakMemory(lab, "w1")], "MiB", contender.Name);
-        }
+        return paths;
     }
 
     private int DaemonOf(string node) => lab.Record.Node(node).Daemon!.Pid;
