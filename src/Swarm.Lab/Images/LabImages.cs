@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
 using Swarm.Engine.Images;
-using Swarm.Registry;
 
 namespace Swarm.Lab.Images;
 
@@ -81,7 +80,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
 
         if (await RunAsync(start, input, cancellation) is { } output)
         {
-            throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice(output)}:\n{output}");
+            throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice}:\n{output}");
         }
 
         using var builder = lab.Connect(nodes[0]);
@@ -167,9 +166,8 @@ public sealed class LabImages(Lab lab, LabProgress say)
             ? $" (its disk has {bytes >> 20} MiB: choose a larger 'disk', of at least four times the size of the images)"
             : "";
 
-    /// <summary>The node's own advice is `lab load`, but this lab ends with the failed build.</summary>
-    private static string OfflineAdvice(string error) =>
-        LabRoute.SaysOffline(error) ? " (the lab is offline: add an archive of 'docker save' with its base image to 'images')" : "";
+    /// <summary>For a missing image a node advises `lab load`, but this lab ends with the failed build.</summary>
+    private string OfflineAdvice => lab.Record.Online ? "" : " (the lab is offline, so an archive in 'images' must have its base image)";
 
     private IReadOnlyList<string> Nodes()
     {
