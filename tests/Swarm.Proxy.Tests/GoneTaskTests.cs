@@ -199,6 +199,7 @@ public sealed class GoneTaskTests : IAsyncLifetime
     /// <summary>Attaches a filter whose one instruction returns 0 (socket(7), SO_ATTACH_FILTER).</summary>
     private static void DropAllPackets(Socket socket)
     {
+        Requires.Root(); // recent kernels refuse a filter on a TCP socket without CAP_NET_ADMIN
         var program = GC.AllocateArray<byte>(8, pinned: true);
         program[0] = 6;
         var address = System.Runtime.InteropServices.Marshal.UnsafeAddrOfPinnedArrayElement(program, 0);
