@@ -62,6 +62,7 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
 
         var (state, data, info) = await SaveContentAsync(cluster, volumes, cancellation);
         var name = await StoreAsync(state, info with { Created = cli.Time.GetUtcNow() }, cancellation);
+        await LeaveSecondAsync(name.Time, cancellation);
         if (data?.OutsideImages is [_, ..] images)
         {
             await cli.Out.WriteLineAsync($"A restore needs these images from their registries: {string.Join(", ", images)}");
@@ -90,6 +91,15 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
         }
 
         await DeleteAsync(cluster, (retention, keep) => retention.AfterSet(name, keep), cancellation);
+    }
+
+    /// <summary>Names count whole seconds. A command that followed a set within the same one would overwrite files of that set.</summary>
+    private async Task LeaveSecondAsync(DateTimeOffset time, CancellationToken cancellation)
+    {
+        while (cli.Time.GetUtcNow() is var now && now.ToUnixTimeSeconds() == time.ToUnixTimeSeconds())
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1000 - now.Millisecond), cli.Time, cancellation);
+        }
     }
 
     /// <summary>Begins again if the registry deletes an image meanwhile, because the state that was read may still need it.</summary>
