@@ -42,7 +42,9 @@ public sealed class LostMachineTests
         await lab.RunAsync("swarm service scale -d shop_pair=2");
         Assert.Contains("not saved: bind mount /srv/lost@w1 of service shop_lost", first);
         Assert.Contains("not saved: local volume shop_uploads@w1", first);
-        Assert.Contains(", 0 new (", await lab.RunAsync("swarm backup b/ --all --keep 1"));
+
+        // The state alone follows at once, and must not take the name of the set.
+        Assert.Contains(", 0 new (", await lab.RunAsync("swarm backup b/ --all --keep 1; swarm backup b/ --keep 1"));
         Assert.Matches("shop_db .* backup, ", await lab.RunAsync("swarm node data w1"));
         await lab.ExpectAsync(
             "swarm backup b/ --volume shop_db --keep 1; swarm backup b/ --keep 1; swarm restore b/ --all --verify",
