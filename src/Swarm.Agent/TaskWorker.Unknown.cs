@@ -18,9 +18,10 @@ internal sealed partial class TaskWorker
     internal bool IsUnknown => _isUnknown;
 
     internal IEnumerable<UnknownBind> UnknownBinds =>
-        from mount in _isUnknown && _task.Slot > 0 ? _task.Spec.Container.Mounts : []
-        where mount is { Type: MountType.Bind, ReadOnly: false }
-        where _task.Status.Container?.LocalBinds.Split('\n').Contains(mount.Target) == true
+        from found in _isUnknown && _task.Slot > 0 ? StorageList.ReportedBy(_task) : []
+        where found.Storage is Storage.Path or Storage.Volume
+        let mount = MountClass.Of(_task, found.Mount).With(found.Storage)
+        where mount.HoldsData
         select new UnknownBind
         {
             Service = _task.ServiceName,

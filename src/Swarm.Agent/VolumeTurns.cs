@@ -30,11 +30,6 @@ internal sealed class VolumeTurns
     /// <summary>Registers a task that is about to start, or returns the one that it must wait for.</summary>
     internal TaskWorker? TryEnter(TaskWorker worker)
     {
-        if (worker.Task.Spec.Container.Mounts.IsDefaultOrEmpty && !worker.Task.ServiceLabels.ContainsKey(StackName.Label))
-        {
-            return null;
-        }
-
         using var applied = Applying.EnterScope();
         lock (_lock)
         {
@@ -64,21 +59,40 @@ internal sealed class VolumeTurns
     private static bool HoldsDataOf(TaskWorker other, SwarmTask task) =>
         other is { IsUnknown: true, Task.Status.State: <= TaskState.Running } && WrittenBy(other.Task).Intersect(WrittenBy(task)).Any();
 
-    /// <summary>An ending task passes on its anonymous volumes, and its paths to a service that takes its place in the stack.</summary>
+    /// <summary>An ending task passes on its anonymous volumes, and its paths to its successor or to a service that takes its place.</summary>
     private static bool HandsOver(TaskWorker other, SwarmTask task)
     {
-        if (!other.IsEnding || StackName.Of(task.ServiceLabels) is not [_, ..] stack || stack != StackName.Of(other.Task.ServiceLabels))
+        if (!other.IsEnding)
         {
             return false;
         }
 
-        return other.Task.ServiceId == task.ServiceId
-            ? KeptVolumes.Inherits(task, other.Task)
-            : PathsOf(other.Task).Intersect(PathsOf(task)).Any(path => !MountPaths.IsOfSystem(path));
+        var isSameSlot = other.Task.ServiceId == task.ServiceId && other.Task.Slot == task.Slot;
+        var isRelated =
+            other.Task.ServiceId != task.ServiceId
+            && (
+                other.Task.ServiceName == task.ServiceName
+                || (task.DataHostname.Length > 0 && other.Task.DataHostname == task.DataHostname)
+                || IsInSameStack(other.Task, task)
+            );
+        var written = StorageList
+            .ReportedBy(other.Task)
+            .Where(found => found.Storage != Storage.Plain)
+            .Select(found => MountClass.SourceOf(found.Mount));
+        var wanted = task
+            .Spec.Container.Mounts.Select(mount => MountClass.Of(task, mount))
+            .Where(mount => isRelated ? mount.HoldsData : mount.IsOwned);
+        return KeptVolumes.Inherits(task, other.Task)
+            || ((isSameSlot || isRelated) && written.Intersect(wanted.Select(mount => mount.Source)).Any());
     }
 
+    private static bool IsInSameStack(SwarmTask one, SwarmTask other) =>
+        StackName.Of(one.ServiceLabels) is [_, ..] stack && stack == StackName.Of(other.ServiceLabels);
+
     private static IEnumerable<string> PathsOf(SwarmTask task) =>
-        task.Spec.Container.Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: false }).Select(mount => mount.Source);
+        from mount in task.Spec.Container.Mounts.Select(mount => MountClass.Of(task, mount))
+        where mount is { Writes: true, Place: MountPlace.Path or MountPlace.Device or MountPlace.Server }
+        select mount.Source;
 
     /// <summary>Paths count only within a service, because unrelated ones mount the same sockets and files of the system.</summary>
     private static IEnumerable<string> WrittenBy(SwarmTask task) =>

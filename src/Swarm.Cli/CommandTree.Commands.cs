@@ -184,6 +184,7 @@ internal sealed partial class CommandTree
                 new("run", ServiceRunCommand.Create),
                 new("scale", Services.UpdateCommand.ScaleServices),
                 new("update", Services.UpdateCommand.Create),
+                new("upgrade-check", UpgradeCheckCommand.Create),
             ],
             IsOfSwarm: true
         ),

@@ -6,21 +6,6 @@ internal static class MountPaths
     /// <summary>The source of a mount that gives a container the API for readers, wherever the node has its exec root.</summary>
     internal const string ReadSocket = "/run/swarm/read.sock";
 
-    /// <summary>What services mount from these directories belongs to the machine.</summary>
-    private static readonly string[] Folders =
-    [
-        "/dev/",
-        "/etc/",
-        "/lib/",
-        "/proc/",
-        "/run/",
-        "/sys/",
-        "/tmp/",
-        "/var/lib/docker/",
-        "/var/log/",
-        "/var/run/",
-    ];
-
     /// <summary>Returns whether a path is the other one, or a directory above it.</summary>
     internal static bool Contains(string outer, string inner) =>
         (inner + "/").StartsWith(outer.TrimEnd('/') + "/", StringComparison.Ordinal);
@@ -30,8 +15,4 @@ internal static class MountPaths
         Path.GetFileName(path) == "docker.sock" || path is "/var/run" or "/run" || IsReadSocket(path);
 
     internal static bool IsReadSocket(string? path) => path is ReadSocket or $"/var{ReadSocket}";
-
-    /// <summary>Returns whether a path belongs to the machine, and so has no data of a service.</summary>
-    internal static bool IsOfSystem(string path) =>
-        path == "/" || path.EndsWith(".sock", StringComparison.Ordinal) || Folders.Any(folder => Contains(folder, path));
 }

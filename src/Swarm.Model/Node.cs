@@ -72,7 +72,7 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(9)]
     public DateTimeOffset? DrainedAt { get; init; }
 
-    /// <summary>The bind mounts on this node's own disks to which tasks return, as SERVICE.SLOT:SOURCE. The newest comes last.</summary>
+    /// <summary>The paths and devices on this node's own disks to which tasks return, as SERVICE.SLOT:SOURCE. The newest is last.</summary>
     [Key(10)]
     public ImmutableArray<string> BindData { get; init; } = [];
 
@@ -80,13 +80,17 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(11)]
     public ImmutableArray<LocalVolume> LocalVolumes { get; init; } = [];
 
-    /// <summary>Like <see cref="BindData"/>, for paths that several replicas have shared. They have data, but bind no task.</summary>
+    /// <summary>Like <see cref="BindData"/>, for those that no single task owns. They have data, but bind no task.</summary>
     [Key(12)]
     public ImmutableArray<string> SharedBinds { get; init; } = [];
 
     /// <summary>Only older leaders write this. The entries become <see cref="ServiceVolume.Anonymous"/>.</summary>
     [Key(13)]
     public ImmutableArray<KeptVolumes> KeptVolumes { get; init; } = [];
+
+    /// <summary>Like <see cref="BindData"/>, for data on file servers that tasks have used from this node.</summary>
+    [Key(14)]
+    public ImmutableArray<string> ServerData { get; init; } = [];
 
     [IgnoreMember]
     public string? UniqueName => null;

@@ -2,7 +2,7 @@ using MessagePack;
 
 namespace Swarm.Model;
 
-/// <summary>Where a removed service of a stack had its data. The stack's next deployment is compared with it.</summary>
+/// <summary>Where a removed service had its data. A later service may take that over, and a deployment is compared with it.</summary>
 [MessagePackObject]
 public sealed record RemovedService : VersionedRecord
 {
@@ -12,4 +12,25 @@ public sealed record RemovedService : VersionedRecord
 
     [Key(1)]
     public ImmutableArray<Mount> Mounts { get; init; } = [];
+
+    /// <summary>The id under which its anonymous volumes are recorded. Older managers have left this and the rest empty.</summary>
+    [Key(2)]
+    public string Id { get; init; } = "";
+
+    /// <summary>The name of its image, without a tag.</summary>
+    [Key(3)]
+    public string Repository { get; init; } = "";
+
+    /// <inheritdoc cref="Service.DataName"/>
+    [Key(4)]
+    public string DataName { get; init; } = "";
+
+    [IgnoreMember]
+    internal string NameOfData => DataName.Length > 0 ? DataName : Annotations.Name;
+
+    internal static string RepositoryOf(string image)
+    {
+        var name = image.Split('@')[0];
+        return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
+    }
 }

@@ -73,6 +73,10 @@ public sealed record Service : VersionedRecord, IStoreObject
     [Key(16)]
     public long RepeatedAt { get; init; }
 
+    /// <summary>The name of the removed service whose data it has taken over, or empty. Its host names derive from that.</summary>
+    [Key(17)]
+    public string DataName { get; init; } = "";
+
     /// <summary>A service being removed releases its name immediately.</summary>
     [IgnoreMember]
     public string? UniqueName => PendingDelete ? null : Spec.Annotations.Name;

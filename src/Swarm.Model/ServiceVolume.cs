@@ -114,7 +114,7 @@ public sealed record VolumeUser : VersionedRecord
     public ulong Slot { get; init; }
 }
 
-/// <summary>Where the tasks of a slot get an anonymous volume. A recreated service has another id, and gets a new volume.</summary>
+/// <summary>Where the tasks of a slot get an anonymous volume.</summary>
 [MessagePackObject]
 public sealed record AnonymousMount : VersionedRecord
 {

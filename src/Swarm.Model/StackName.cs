@@ -20,8 +20,9 @@ public static class StackName
         : labels?.GetValueOrDefault(ComposeLabel) is { Length: > 0 } project ? "/" + project
         : "";
 
-    /// <summary>Returns the host name that a stack's single replica keeps if it has data.</summary>
+    /// <summary>Returns the host name that a task keeps if it owns data.</summary>
     /// <param name="service">With the prefix of its stack.</param>
-    internal static string HostnameOf(string service) =>
-        string.Concat(service.Take(MaxHostname).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
+    internal static string HostnameOf(string service, string suffix = "") =>
+        string.Concat(service.Take(MaxHostname - suffix.Length).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'))
+        + suffix;
 }

@@ -172,6 +172,22 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(33)]
     public bool MakesRoom { get; init; }
 
+    /// <summary>Whether its service had <see cref="MountClass.IsSingle">a single replica</see> when the task was created.</summary>
+    [Key(34)]
+    public bool IsSingle { get; init; }
+
+    /// <summary>The host name that the task gets if it owns data.</summary>
+    [Key(35), Shared]
+    public string DataHostname { get; init; } = "";
+
+    /// <summary>The mounts whose data its slot has on file servers, as a <see cref="StorageList"/>. Its node must reach them.</summary>
+    [Key(36), Shared]
+    public string ExpectedStorage { get; init; } = "";
+
+    /// <summary>Whether the task owns what it writes. Older managers have said so with a label.</summary>
+    [IgnoreMember]
+    internal bool KeepsData => IsSingle || (Slot == 1 && ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes));
+
     [IgnoreMember]
     public string? UniqueName => null;
 

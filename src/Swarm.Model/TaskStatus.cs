@@ -80,7 +80,7 @@ public sealed record ContainerStatus : VersionedRecord
     [Key(2)]
     public int ExitCode { get; init; }
 
-    /// <summary>While it runs: the targets of its writable bind mounts that are on the node's own disks, one in each line.</summary>
+    /// <summary>Only older nodes write this. <see cref="Storage"/> has taken its place.</summary>
     [Key(3)]
     public string LocalBinds { get; init; } = "";
 
@@ -91,4 +91,12 @@ public sealed record ContainerStatus : VersionedRecord
     /// <summary>Once it has started: its anonymous volumes, like <see cref="KeptVolumes.Mounts"/>.</summary>
     [Key(5)]
     public string AnonymousMounts { get; init; } = "";
+
+    /// <summary>Once it has started: what is behind its mounts, as a <see cref="StorageList"/>.</summary>
+    [Key(6), Shared]
+    public string Storage { get; init; } = "";
+
+    /// <summary>Its host name, or empty if that is the beginning of its id.</summary>
+    [Key(7)]
+    public string Hostname { get; init; } = "";
 }

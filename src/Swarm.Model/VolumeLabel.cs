@@ -8,7 +8,15 @@ public static class VolumeLabel
     internal const string Shared = "shared";
     internal const string Disposable = "disposable";
 
+    /// <summary>A label of a service with the targets of its disposable mounts. A bind mount has no labels of its own.</summary>
+    internal const string DisposableTargets = $"{Name}.{Disposable}";
+
     public static bool IsDisposable(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Disposable;
+
+    internal static bool IsDisposable(IReadOnlyDictionary<string, string> ofService, Mount mount) =>
+        IsDisposable(ofService) || IsDisposable(mount.VolumeLabels) || TargetsIn(ofService).Contains(mount.Target.TrimEnd('/'));
+
+    internal static bool IsShared(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Shared;
 
     /// <exception cref="FormatException">The service or one of its mounts has the label with an unknown value.</exception>
     public static void Check(ServiceSpec spec)
@@ -17,9 +25,25 @@ public static class VolumeLabel
         {
             throw new FormatException($"invalid value of label {Name}: expected {Disposable} or {Shared}");
         }
+
+        if (TargetsIn(spec.Annotations.Labels).Any(target => !target.StartsWith('/')))
+        {
+            throw new FormatException($"invalid value of label {DisposableTargets}: expected the targets of mounts, such as /cache,/tmp");
+        }
+
+        if (spec.Task.Container.Mounts.Any(mount => mount.VolumeLabels.ContainsKey(DisposableTargets)))
+        {
+            throw new FormatException($"{DisposableTargets} is a label of services: give a volume the label {Name}={Disposable}");
+        }
     }
 
     /// <summary>Returns the labels of a service's mounts, and its own.</summary>
     internal static IEnumerable<ImmutableSortedDictionary<string, string>> PlacesIn(ServiceSpec spec) =>
         spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
+
+    private static IEnumerable<string> TargetsIn(IReadOnlyDictionary<string, string> labels) =>
+        labels
+            .GetValueOrDefault(DisposableTargets, "")
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(target => target.TrimEnd('/'));
 }

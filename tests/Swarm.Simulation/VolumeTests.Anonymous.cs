@@ -4,7 +4,7 @@ using Swarm.Simulation.World;
 
 namespace Swarm.Simulation;
 
-/// <summary>A stack's single replica, whose image has a volume.</summary>
+/// <summary>A single replica, whose image has a volume.</summary>
 public sealed partial class VolumeTests
 {
     /// <summary>A row counts as so many orders, because each start of the image adds one.</summary>
@@ -18,7 +18,7 @@ public sealed partial class VolumeTests
     {
         get
         {
-            var spec = Labelled(Labelled(VolumeWorkload.Spec("shop_db", 1), StackName.Label, "shop"), ProjectLabels.KeepsVolumes, "keep");
+            var spec = VolumeWorkload.Spec("shop_db", 1);
             return spec with
             {
                 Task = spec.Task with
@@ -90,27 +90,47 @@ public sealed partial class VolumeTests
     }
 
     [Fact]
-    public void Successor_that_is_still_pulling_is_recalled_when_the_node_with_its_data_is_back()
+    public void Single_replica_waits_for_the_node_with_its_anonymous_volume()
     {
-        var home = Run(Store);
-        Kept.Orders = Row;
-        _world.Machines.ForEach(machine => machine.Executor.PullSeconds = machine == home ? 0 : 100);
+        var home = RunWithRow();
         _world.Call(() => home.PowerCut(losesUnsynced: false));
-        Until(() => Active("shop_db").Exists(task => task.NodeId != home.Id && task.Status.State == TaskState.Preparing));
+        Until(() => Active("shop_db").Exists(task => task.Status.Obstacle == TaskObstacle.VolumeData));
         _world.Call(home.Heal);
         Settle();
         Assert.Equal((home, Row + 1), (NodeOf("shop_db"), Kept.Orders));
     }
 
     [Fact]
-    public void Data_that_was_left_behind_stays_a_failure_when_a_move_sets_it_aside()
+    public void Replica_fails_over_once_it_has_company_and_what_it_has_left_behind_is_a_failure()
     {
         _world.Checks.Volumes.AreEnforced = false;
-        var home = Run(Store);
-        FailOver("shop_db", home);
-        Ask(() => _world.Volumes.MoveAsync(Kept.Name, home.Id, default));
+        var home = RunWithRow();
+        Run(Store with { Replicas = 3 });
+        _world.Call(() => home.PowerCut(losesUnsynced: false));
+        Until(() => Active("shop_db").Count(task => task.NodeId != home.Id && task.Status.State == TaskState.Running) == 3);
+        _world.Call(home.Heal);
+        Settle();
+
+        Ask(() => _world.Volumes.MoveAsync(View.Volumes.Single().Name, home.Id, default));
         Settle();
         Assert.Contains("has failed over without", Assert.Single(VolumeConditions.Of(View)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("volume:2", true)]
+    [InlineData("volume-of-another:1", false)]
+    public void Service_that_is_created_again_continues_with_the_anonymous_volume_of_the_same_program(string image, bool continues)
+    {
+        _world.Checks.Volumes.AreEnforced = false;
+        RunWithRow();
+        Ask(() => Control.RemoveAsync("shop_db", default));
+        var again = Store with { Task = Store.Task with { Container = new() { Image = image } } };
+        Assert.Equal(continues, Manager.Control.Inheritance.Notices(View, again).Any());
+
+        Ask(() => Control.CreateAsync(again, default));
+        Settle();
+
+        Assert.Equal(continues, Active("shop_db").Single().InheritedVolumes.Length > 0);
     }
 
     [Fact]
@@ -126,7 +146,7 @@ public sealed partial class VolumeTests
     /// <summary>Two things happen at once in each round, at a random distance.</summary>
     [Theory]
     [MemberData(nameof(FewSeeds))]
-    public void Anonymous_volume_is_left_behind_only_with_a_failure_whose_remedy_brings_it_back(int seed)
+    public void Anonymous_volume_of_a_single_replica_is_never_left_behind(int seed)
     {
         var random = new Random(seed);
         _world.Checks.Volumes.AreEnforced = false;
@@ -137,7 +157,7 @@ public sealed partial class VolumeTests
             var home = NodeOf("shop_db");
             for (var i = 0; i < 2; i++)
             {
-                Disturb(random, random.Next(3) == 0 ? _world.Machines[random.Next(4)] : home);
+                Disturb(random, random.Next(3) == 0 ? _world.Machines[random.Next(4)] : home, () => Store);
                 _world.Run(TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(8000) : random.Next(300)));
             }
 
@@ -146,24 +166,19 @@ public sealed partial class VolumeTests
             Run(Store);
             _world.Run(TimeSpan.FromSeconds(10));
             Settle();
-            if (Kept.Orders / Row != rows)
-            {
-                Assert.Contains(VolumeConditions.Of(View), one => !one.IsWarning && one.Message.Contains("has failed over without"));
-                var holder = _world.Machines.Single(machine => machine.Volumes.Live(Kept.Name)?.Orders / Row == rows);
-                Assert.Contains(View.Volumes.Single().Others, other => other.IsLeftBehind && other.NodeId == holder.Id);
-                Ask(() => _world.Volumes.AdoptAsync(Kept.Name, holder.Id, default));
-                Settle();
-            }
-
             Assert.Equal(rows, Kept.Orders / Row);
-            foreach (var node in View.Volumes.Single().Others.Where(other => other.HasDiverged).Select(other => other.NodeId).Distinct())
-            {
-                Ask(() => _world.Volumes.DiscardAsync(Kept.Name, node, "", force: true, default));
-            }
         }
     }
 
-    private void Disturb(Random random, Machine machine)
+    private Machine RunWithRow()
+    {
+        var home = Run(Store);
+        Kept.Orders = Row;
+        Until(() => View.Volumes.Single().Writes != VolumeWrites.None);
+        return home;
+    }
+
+    private void Disturb(Random random, Machine machine, Func<ServiceSpec> spec)
     {
         switch (random.Next(7))
         {
@@ -180,14 +195,14 @@ public sealed partial class VolumeTests
                 _world.Call(() => _world.Lead(random.Next(3)));
                 break;
             case 4:
-                Apply(Store with { Replicas = 0 });
+                Apply(spec() with { Replicas = 0 });
                 break;
             case 5:
                 _world.Call(() => machine.Executor.Running.ToList().ForEach(id => machine.Executor.Kill(id, 1)));
                 break;
             default:
                 _version++;
-                Apply(Store);
+                Apply(spec());
                 break;
         }
     }

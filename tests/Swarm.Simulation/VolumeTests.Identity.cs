@@ -297,7 +297,7 @@ public sealed partial class VolumeTests
     [Theory]
     [InlineData(MountType.Volume, "data", 2, "without its data")]
     [InlineData(MountType.Volume, "data", 1, "^$")]
-    [InlineData(MountType.Bind, "/srv/shop", 1, "keep its task on one node")]
+    [InlineData(MountType.Bind, "/srv/shop", 1, "^$")]
     [InlineData(MountType.Bind, "/var/run/docker.sock", 1, "^$")]
     public void Data_that_does_not_stay_with_its_task_gets_a_warning(MountType type, string source, int replicas, string pattern)
     {

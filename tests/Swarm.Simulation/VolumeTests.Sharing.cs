@@ -1,59 +1,67 @@
+using Swarm.Manager.Control;
+using Swarm.Manager.Requests;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using static Swarm.Simulation.World.VolumeWorkload;
 
 namespace Swarm.Simulation;
 
-/// <summary>The warning of a volume that replicas write on several nodes.</summary>
+/// <summary>The refusal of replicas that would each write their own copy.</summary>
 public sealed partial class VolumeTests
 {
     private static readonly ServiceSpec Uploader = Spec("web", 2, "uploads");
 
+    private ServiceControl Control => new(_world.Store, new IdSource(_world.Random), new ServiceValidation(_ => null), _world.Time);
+
     [Fact]
-    public void Replicas_that_write_a_volume_on_several_nodes_get_a_warning()
+    public void Creating_two_replicas_and_scaling_to_two_get_the_same_refusal()
     {
-        var risk = Assert.Single(DataRisks.Of(View, Uploader));
-        Assert.Matches("service web .* volume uploads.* each node", risk.Message);
-        Assert.Contains("swarm.volume=shared", risk.Remedy);
-
+        ServiceSpec[] split =
+        [
+            Uploader,
+            On(Uploader, _world.Machines[0]),
+            Mounting(mount => mount with { Type = MountType.Bind, Source = "/var/log/shop" }),
+            Mounting(mount => mount with { VolumeDriver = Driver("type=none o=bind device=/srv/up") }),
+            Mounting(mount => mount with { VolumeDriver = Driver("type=ext4 device=/dev/sdb1") }),
+        ];
         _world.Checks.Volumes.AreEnforced = false;
-        Apply(Uploader);
-        Settle();
+        foreach (var (index, two) in split.Index())
+        {
+            var spec = two with { Annotations = new() { Name = $"web{index}" } };
+            var created = RefusalOf(() => Control.CreateAsync(spec, default));
+            Run(spec with { Replicas = 1 });
 
-        Assert.Equal(risk.Message, Assert.Single(Conditions()).Message);
+            Assert.Matches("read-only.*Task.Slot.*each node.*swarm.volume=shared.*swarm.volume.disposable=/", created);
+            Assert.Equal(created, RefusalOf(() => UpdateAsync(spec)));
+        }
     }
 
     [Fact]
-    public void A_service_that_may_be_scaled_up_gets_the_warning_beforehand()
+    public void A_service_that_may_be_scaled_up_is_refused_beforehand()
     {
         var one = Labelled(Uploader with { Replicas = 1 }, "swarm.scale.cpu", "60%");
 
-        Assert.Single(DataRisks.Of(View, Labelled(one, "swarm.scale", "1-3")));
+        Assert.Contains("volume uploads", RefusalOf(() => Control.CreateAsync(Labelled(one, "swarm.scale", "1-3"), default)));
     }
 
     [Fact]
-    public void A_volume_gets_one_warning_for_each_service()
-    {
-        Run(Db);
-
-        Assert.Single(DataRisks.Of(View, Spec("web", 2, "uploads", "uploads")));
-        Assert.Contains("than service db", Assert.Single(DataRisks.Of(View, Spec("web", 2, "data"))).Message);
-    }
-
-    [Fact]
-    public void A_volume_that_is_known_to_be_a_device_gets_no_warning()
+    public void Replicas_that_are_deployed_continue_and_can_be_updated_but_get_no_further_such_mount()
     {
         _world.Checks.Volumes.AreEnforced = false;
-        _world.Machines.ForEach(machine => machine.Volumes.Mount("data").IsDevice = true);
-        Run(Db);
+        Run(Uploader);
 
-        Assert.Empty(DataRisks.Of(View, Db with { Replicas = 2 }));
+        Ask(() => UpdateAsync(Uploader with { Replicas = 3 }));
+        Settle();
+
+        Assert.Equal(3, Active("web").Count);
+        Assert.Empty(Conditions());
+        Assert.Contains("volume more", RefusalOf(() => UpdateAsync(Spec("web", 3, "uploads", "more"))));
     }
 
     [Fact]
-    public void Replicas_whose_writes_do_not_part_get_no_warning()
+    public void Replicas_that_state_their_intent_pass()
     {
-        var nfs = new DriverConfig { Name = "local", Options = Uploader.Annotations.Labels.Add("type", "nfs") };
+        var target = Uploader.Task.Container.Mounts[0].Target;
         ServiceSpec[] harmless =
         [
             Uploader with
@@ -66,24 +74,44 @@ public sealed partial class VolumeTests
             },
             Uploader with
             {
-                Mode = ServiceMode.ReplicatedJob,
+                Task = Uploader.Task with { Placement = new() { MaxReplicasPerNode = 1 } },
             },
             Ring,
-            On(Uploader, _world.Machines[0]),
             Labelled(Uploader, "swarm.volume", "shared"),
             Labelled(Uploader, "swarm.volume", "disposable"),
+            Labelled(Uploader, "swarm.volume.disposable", $"/other, {target}/"),
             Mounting(mount => mount with { VolumeLabels = mount.VolumeLabels.Add("swarm.volume", "shared") }),
             Mounting(mount => mount with { ReadOnly = true }),
             Mounting(mount => mount with { Source = "" }),
-            Mounting(mount => mount with { VolumeDriver = nfs }),
+            Mounting(mount => mount with { Source = "up-{{.Node.Hostname}}" }),
+            Mounting(mount => mount with { Source = "up-{{.Task.ID}}" }),
+            Mounting(mount => mount with { Type = MountType.Bind, Source = "/var/run/docker.sock" }),
+            Mounting(mount => mount with { VolumeDriver = Driver("type=nfs device=:/up") }),
+            Mounting(mount => mount with { VolumeDriver = Driver("type=tmpfs device=tmpfs") }),
+            Mounting(mount => mount with { VolumeDriver = Driver("type=none o=bind,ro device=/srv/up") }),
         ];
 
+        Assert.All(harmless, spec => Assert.Empty(VolumeSharing.SplitsOf(spec)));
         Assert.All(harmless, spec => Assert.Empty(DataRisks.Of(View, spec)));
-
-        static ServiceSpec Mounting(Func<Mount, Mount> change) =>
-            Uploader with
-            {
-                Task = Uploader.Task with { Container = new() { Mounts = [change(Uploader.Task.Container.Mounts[0])] } },
-            };
     }
+
+    private static ServiceSpec Mounting(Func<Mount, Mount> change) =>
+        Uploader with
+        {
+            Task = Uploader.Task with { Container = Uploader.Task.Container with { Mounts = [change(Uploader.Task.Container.Mounts[0])] } },
+        };
+
+    private static DriverConfig Driver(string options) =>
+        new()
+        {
+            Name = "local",
+            Options = Uploader.Annotations.Labels.AddRange(
+                options.Split(' ').Select(option => option.Split('=')).ToDictionary(pair => pair[0], pair => pair[1])
+            ),
+        };
+
+    private Task UpdateAsync(ServiceSpec spec) =>
+        Control.UpdateAsync(spec.Annotations.Name, View.Services.FindByName(spec.Annotations.Name)!.Meta.Version, spec, default);
+
+    private string RefusalOf(Func<Task> request) => Assert.Throws<ControlException>(() => Ask(request)).Message;
 }

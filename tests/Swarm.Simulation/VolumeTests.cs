@@ -353,9 +353,8 @@ public sealed partial class VolumeTests
     {
         Run(On(Ring, _world.Machines[0]));
         Run(Ring);
-        var control = new ServiceControl(_world.Store, new IdSource(_world.Random), new ServiceValidation(_ => null), _world.Time);
 
-        Ask(() => control.RebalanceAsync("ring", 10, dryRun: false, withVolumes, default));
+        Ask(() => Control.RebalanceAsync("ring", 10, dryRun: false, withVolumes, default));
         Settle();
 
         Assert.Equal(nodes, Active("ring").DistinctBy(task => task.NodeId).Count());

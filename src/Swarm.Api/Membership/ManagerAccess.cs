@@ -49,7 +49,8 @@ public sealed class ManagerAccess(
 
     /// <param name="localNetwork">Resolves a reference to a network of this node. Returns its name, or <c>null</c> if there
     /// is none.</param>
-    public ServiceControl ServicesWith(Func<string, string?> localNetwork) => new(Store, ids, validation, time, localNetwork);
+    public ServiceControl ServicesWith(Func<string, string?> localNetwork) =>
+        new(Store, ids, validation, time, localNetwork) { Paths = node.Tasks?.Paths };
 
     public CronControl Cron => new(Store, time);
 
@@ -60,7 +61,7 @@ public sealed class ManagerAccess(
 
     public NetworkControl Networks => new(Store, ids);
 
-    public ServiceControl Services => new(Store, ids, validation, time);
+    public ServiceControl Services => new(Store, ids, validation, time) { Paths = node.Tasks?.Paths };
 
     /// <summary>Returns the control for secrets or configs.</summary>
     public PayloadControl Payloads(PayloadKind kind) => new(Store, ids, kind);

@@ -7,6 +7,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
 using Swarm.Engine;
+using Swarm.Manager.Control;
 using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
@@ -192,6 +193,7 @@ public static class ServiceEndpoints
         LabelFeatures
             .Warnings(spec, before)
             .OfType<string>()
+            .Concat(before is null ? Inheritance.Notices(view, spec) : [])
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 
     /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>

@@ -71,7 +71,7 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
             next.Service != old.Service || next.Point != old.Point || (next.Use!.Path is { } path && state.OnClient(path).HasContent)
         );
 
-    /// <summary>The managers record no paths of the system, but a project may lie among them.</summary>
+    /// <summary>Older managers have recorded no paths of the machine, but a project may lie among them.</summary>
     private bool MayHoldData(PlacedMount bind)
     {
         var isOfProject = planned.Any(next =>
@@ -166,7 +166,7 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
         from mount in NewWriters()
         from other in WritersOf(mount).Except(stack.Services.Select(service => service.Name))
         let hasLeft = state.Deployed.Any(spec => spec.Name == other)
-        where hasLeft ? !prunes : mount.Spec.Consent(mount.Mount) is null
+        where hasLeft ? !prunes : mount.Class is { IsDisposable: false, IsShared: false }
         select new DataLoss.SecondWriter(mount, other, hasLeft);
 
     private IEnumerable<PlacedMount> NewWriters() =>
@@ -177,8 +177,12 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
 
     private IEnumerable<string> WritersOf(PlacedMount mount)
     {
-        var isSystem = mount is { Home: OnNode, Use.Path.IsInProject: false } && Model.MountPaths.IsOfSystem(mount.Home.Name);
-        var inStack = state.Current.Where(old => old.Writes && old.Home.Name == mount.Home.Name && !isSystem).Select(old => old.Service);
+        if (mount is { Home: OnNode, Use.Path.IsInProject: false } && MachinePaths.Include(mount.Home.Name))
+        {
+            return [];
+        }
+
+        var inStack = state.Current.Where(old => old.Writes && old.Home.Name == mount.Home.Name).Select(old => old.Service);
         return inStack.Union(Array.Find(state.Records.Data, data => data.Source == mount.Home.Name)?.Writers ?? []);
     }
 }

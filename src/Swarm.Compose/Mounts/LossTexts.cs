@@ -22,7 +22,7 @@ internal static class LossTexts
                     + TextOf(remedy, old, stack),
             DataLoss.Disposal(var service, var old) => $"{service.Place}: with {Model.VolumeLabel.Name}={Model.VolumeLabel.Disposable}, "
                 + $"a task may start without the data of {old.Target}. "
-                + "Remove the label, and add :files to each mount whose writes you do not need",
+                + $"Remove the label. {Model.VolumeLabel.DisposableTargets} takes the targets of just those mounts that are caches",
             DataLoss.Namesake(var mount, var other) =>
                 $"{mount.Use!.Details.Place}: {other.Source} already stands for {mount.Home}. Use another source",
             DataLoss.SecondWriter { HasLeft: true } second =>

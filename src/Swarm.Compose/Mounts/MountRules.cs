@@ -46,7 +46,7 @@ internal static class MountRules
         new("path", it => it.Kind == Node, it => it.Former?.Home as OnNode ?? new OnNode(it.Path.Full)),
         new("copies", it => it.Kind == Files, new InCopy()),
         new("former copies", it => it.Kind == Undeclared && it.HadCopies && (it.HasReplicas || !it.HadReplicas), new InCopy()),
-        new("replicas", it => it is { Kind: Undeclared, HasReplicas: true, Volume.MayBeWritten: false }, new InCopy()),
+        new("replicas", it => it is { Kind: Undeclared, HasReplicas: true, IsPerNode: false, Volume.MayBeWritten: false }, new InCopy()),
         new("former volume", it => it.RecordedVolume is not null, it => it.Volume.Home),
         new("outer volume", it => it.Outer is not null, it => it.Volume.Home),
         new("own volume", _ => true, it => it.Volume.Home),

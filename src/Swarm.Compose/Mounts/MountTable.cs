@@ -32,31 +32,30 @@ internal sealed class MountTable(StackState state)
     private static bool HasRecords(ServiceSpec spec) =>
         (spec.Label(Model.ProjectLabels.Kinds) ?? spec.Label(Model.ProjectLabels.KeepsVolumes)) is not null;
 
-    private static string WritesOf(ServiceSpec spec, PlacedMount mount) =>
+    private static string WritesOf(PlacedMount mount) =>
         mount switch
         {
             { Writes: false } => "read-only",
             { Home: InCopy, Kind: SourceKind.Undeclared, IsDisposable: false } => "set aside for 7 days",
-            { Home: InAnonymous, IsDisposable: false } when spec.Label(Model.ProjectLabels.KeepsVolumes) is not null =>
-                "kept until a failover",
+            { Home: InAnonymous, Class.IsOwned: true } => "kept in an anonymous volume",
             { Home: InCopy or InAnonymous } => "discarded",
             { Home: OnNode } => mount.Home.Name == mount.Source ? "kept on the node" : $"kept in {mount.Home.Name}",
             { IsOnDevice: true } => "kept on its device",
             _ => StaysWithTask(mount) ? $"kept in {mount.Home}" : $"kept in each node's {mount.Home}",
         };
 
+    /// <summary>Only a node knows what a path is, so the client leaves out those that are the kernel's on every machine.</summary>
     private static bool IsData(PlacedMount mount) =>
         mount switch
         {
             { Node: not null } => true,
-            { Home: OnNode } => mount.Writes && !Model.MountPaths.IsOfSystem(mount.Home.Name),
-            { Home: InAnonymous } => mount is { Writes: true, IsDisposable: false, Target: not UnknownTarget },
-            _ => mount is { Home: InVolume, IsOnDevice: false },
+            { Home: OnNode } => mount.Class is { Writes: true, Place: Model.MountPlace.Path } && !MachinePaths.IsOfKernel(mount.Home.Name),
+            { Home: InAnonymous } => mount is { Class.HoldsData: true, Target: not UnknownTarget },
+            { IsOnDevice: true } => mount.Class.Place == Model.MountPlace.Server ? mount.Class.IsOwned : mount.Class.HoldsData,
+            _ => mount.Home is InVolume,
         };
 
-    private static bool StaysWithTask(PlacedMount mount) =>
-        (mount.Spec.IsSingle() || mount.Home.Name.Contains(".Task.Slot", StringComparison.Ordinal))
-        && (mount.Home is OnNode ? mount.Spec.Consent() is null : mount is { Home: InVolume, IsDisposable: false });
+    private static bool StaysWithTask(PlacedMount mount) => mount.Node is not null || mount.Class.IsOwned;
 
     private IEnumerable<((string Mount, string Kind, string Writes, string Failover) Cells, string Rules)> RowsOf(
         ServiceSpec spec,
@@ -67,10 +66,7 @@ internal sealed class MountTable(StackState state)
         var failover = FailoverOf(spec, own.FindAll(IsData));
         return from mount in own
             let kind = mount.Home is InAnonymous ? "anonymous" : Model.MountRecord.NameOf(mount.Kind)
-            select (
-                ($"{mount.Source}:{mount.Target}".TrimStart(':'), kind, WritesOf(spec, mount), failover),
-                string.Join(", ", mount.Reasons)
-            );
+            select (($"{mount.Source}:{mount.Target}".TrimStart(':'), kind, WritesOf(mount), failover), string.Join(", ", mount.Reasons));
     }
 
     private string FailoverOf(ServiceSpec spec, List<PlacedMount> data)
@@ -86,6 +82,7 @@ internal sealed class MountTable(StackState state)
             _ => data.Count > waits.Count ? "yes, without its data" : "until a task writes",
         };
 
-        bool IsUnwritten(PlacedMount mount) => mount.Kind == SourceKind.Undeclared && !state.MayBeWritten(mount.Home.Name);
+        bool IsUnwritten(PlacedMount mount) =>
+            (mount.Kind == SourceKind.Undeclared || mount.Home is InAnonymous) && !state.MayBeWritten(mount.Home.Name);
     }
 }

@@ -14,6 +14,8 @@ internal sealed record MountUse(StackService Service, StackMount Details, Mount 
 
     internal ServiceSpec Spec => Service.Spec;
 
+    internal Model.MountClass Class => Spec.ClassOf(Mount);
+
     internal static IEnumerable<MountUse> Of(Stack stack) =>
         from service in stack.Services
         from mount in service.Spec.Mounts().Where(mount => mount.Type is "bind" or "volume")

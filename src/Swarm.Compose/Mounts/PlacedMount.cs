@@ -31,9 +31,12 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
     /// <inheritdoc cref="ProjectSource.Reasons"/>
     internal IReadOnlyList<string> Reasons { get; init; } = [];
 
-    internal bool IsDisposable => Spec.IsDisposable(Mount);
+    /// <summary>A copy is classified like an anonymous volume, because it ends with its task too.</summary>
+    internal Model.MountClass Class => Spec.ClassOf(Mount ?? AnonymousAt(Target));
 
-    internal bool IsOnDevice => Mount?.VolumeOptions?.DriverConfig is { Options.Count: > 0 } or { Name: not (null or "" or "local") };
+    internal bool IsDisposable => Class.IsDisposable;
+
+    internal bool IsOnDevice => Mount is { Type: "volume" } && Class.Place is not (Model.MountPlace.Volume or Model.MountPlace.Anonymous);
 
     /// <summary>How the nodes are asked for its content.</summary>
     internal string ContentKey => Home is InCopy ? $"{Service}:{Point}" : Home.Name;
@@ -48,7 +51,7 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
             from secret in spec.Secrets()
             from archive in archives.Where(archive => archive.Name == secret.SecretName)
             let writes = secret.File?.Mode == WritableMode
-            let kind = writes && !spec.IsDisposable() ? SourceKind.Undeclared : SourceKind.Files
+            let kind = writes && !spec.ClassOf(AnonymousAt(secret.File!.Name!)).IsDisposable ? SourceKind.Undeclared : SourceKind.Files
             select new PlacedMount(spec, archive.Path, secret.File!.Name!, kind, new InCopy(), writes) { Archive = archive.Name };
         var mounted =
             from mount in spec.Mounts().Where(mount => mount.Type is "bind" or "volume")
@@ -99,6 +102,8 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
             },
         };
     }
+
+    private static Mount AnonymousAt(string target) => new() { Type = "volume", Target = target };
 }
 
 /// <summary>A secret with one version of a path of the project.</summary>

@@ -15,9 +15,16 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
 
     internal bool IsWritable => Main.Writes;
 
-    internal bool KeepsWrites => Uses.Any(use => use.Writes && !use.Spec.IsDisposable());
+    internal bool KeepsWrites => Uses.Any(use => use.Class.HoldsData);
 
-    internal bool HasSeveralWriters => Uses.Any(use => use.Writes && !use.Spec.IsDisposable() && !use.Spec.IsSingle());
+    internal bool HasSeveralWriters => Uses.Any(use => use.Class.HoldsData && !use.Spec.IsSingle());
+
+    /// <summary>The first mount whose replicas would each write their own copy, although nothing says so.</summary>
+    internal MountUse? Split => Uses.FirstOrDefault(use => use.Class.IsSplit);
+
+    /// <summary>Whether several tasks write to it, and all services say that each node has its own or that it is shared.</summary>
+    internal bool IsPerNode =>
+        HasSeveralWriters && Uses.All(use => use.Class is { Copies: Model.MountCopies.PerNode } or { IsShared: true });
 
     internal bool IsRelative => Uses.Any(use => use.Details.IsRelative);
 

@@ -39,8 +39,6 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     private static bool LooksLikeFile(ProjectPath path) =>
         Path.GetExtension(Path.GetFileName(path.Full).TrimStart('.')) is not ("" or ".d");
 
-    private static string SharedLabel => $"{Model.VolumeLabel.Name}={Model.VolumeLabel.Shared}";
-
     private void CheckOnNodes(ProjectSource source)
     {
         var (full, use) = (source.Home.Name, source.Main);
@@ -52,7 +50,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
             );
         }
 
-        var looksForFiles = source is { Former: null, HasReplicas: false } && !Model.MountPaths.IsOfSystem(full);
+        var looksForFiles = source is { Former: null, HasReplicas: false } && !MachinePaths.Include(full);
         if (looksForFiles && state.Nodes(node => !node.HasAnswered) is { } silent)
         {
             remarks.Warn(use, $"{silent} did not answer. If the files of {full} are there, constrain the service to that node");
@@ -74,8 +72,8 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     private void CheckVolume(ProjectSource source)
     {
         var (path, use) = (source.Path, source.Main);
-        var many = source.Uses.FirstOrDefault(one => !one.Spec.IsSingle() && one.Spec.Consent() is null);
-        if (many is not null && state.Survey.Nodes.Length > 1 && !source.Uses.All(one => one.Spec.IsGlobal()))
+        var many = source.Uses.FirstOrDefault(one => !one.Spec.IsSingle() && one.Class is { IsDisposable: false, IsShared: false });
+        if (many is not null && state.Survey.Nodes.Length > 1 && !source.Uses.All(one => one.Class.Copies == Model.MountCopies.PerNode))
         {
             RefuseSharing(source, many);
         }
@@ -124,10 +122,11 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
         {
             remarks.Warn(use, $"{path} does not exist, so the task gets an empty directory");
         }
-        else if (
-            source is { Kind: SourceKind.Undeclared, IsWritable: true, Former: not { Kind: SourceKind.Undeclared, Home: InCopy } }
-            && reader is not null
-        )
+        else if (source is { Kind: SourceKind.Undeclared, Split: { } split } and not { HadCopies: true, HadReplicas: true })
+        {
+            RefuseSharing(source, split);
+        }
+        else if (source is { Kind: SourceKind.Undeclared, IsWritable: true, HadCopies: false } && reader is not null)
         {
             RefuseSharing(source, reader);
         }
@@ -165,7 +164,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
         remarks.Refuse(
             use,
             $"tasks on several nodes cannot share the data in {path}: use one replica, or a volume on a file server. Or write:{files}\n"
-                + $"      - {main.LineFor(SourceKind.Data)}    # with {SharedLabel} in deploy.labels, each node has its own data"
+                + $"      - {main.LineFor(SourceKind.Data)}    # with max_replicas_per_node: 1, each node has its own data"
         );
     }
 

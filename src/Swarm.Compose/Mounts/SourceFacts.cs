@@ -25,7 +25,7 @@ internal sealed class SourceFacts(StackState state, IReadOnlyList<PlacedMount> r
     {
         var source = new ProjectSource(path, state.OnClient(path), uses, RecordOf(path));
         var written = records.Where(mount => mount.Writes && mount.Source == $"{path}").Select(mount => (mount.Service, mount.Target));
-        var takesData = state.Records.TakesData && uses.TrueForAll(use => use.Spec.IsSingle() && !use.Spec.IsDisposable());
+        var takesData = state.Records.TakesData && uses.TrueForAll(use => use.Spec.IsSingle() && !use.Class.IsDisposable);
         var own = OwnVolumeOf(path);
         if (!takesData && source is { Declared: SourceKind.Data, Former.Home: InCopy } && state.ContentOf(own.Name) is { IsWritten: false })
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Swarm.Api.Wire;
 
 namespace Swarm.Compose.Mounts;
@@ -15,19 +16,55 @@ internal static class SpecFacts
 
     /// <summary>Returns whether it runs at most one task at a time.</summary>
     internal static bool IsSingle(this ServiceSpec spec) =>
-        spec.Mode is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 } && spec.Label("swarm.scale") is null or "off";
+        spec.Mode is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
+        && spec.Label(Model.MountClass.ScaleLabel) is null or "off";
 
     /// <summary>Returns the value of the label by which the service or a mount calls its data shared or disposable.</summary>
     internal static string? Consent(this ServiceSpec spec, Mount? mount = null) =>
         mount?.VolumeOptions?.Labels?.GetValueOrDefault(Model.VolumeLabel.Name) ?? spec.Label(Model.VolumeLabel.Name);
 
-    internal static bool IsDisposable(this ServiceSpec spec, Mount? mount = null) =>
-        spec.Consent() == Model.VolumeLabel.Disposable || spec.Consent(mount) == Model.VolumeLabel.Disposable;
+    internal static bool IsDisposable(this ServiceSpec spec) => spec.Consent() == Model.VolumeLabel.Disposable;
+
+    /// <summary>Classifies a mount as the managers will. A service that scales by itself counts as one with several replicas.</summary>
+    internal static Model.MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
+        Model.MountClass.Of(
+            new Model.ServiceSpec
+            {
+                Annotations = new() { Name = spec.Name ?? "", Labels = Sorted(spec.Labels) },
+                Mode = ModeOf(spec),
+                Replicas = spec.IsSingle() ? 1 : ulong.MaxValue,
+                Task = new() { Placement = new() { MaxReplicasPerNode = spec.TaskTemplate?.Placement?.MaxReplicas ?? 0 } },
+            },
+            new Model.Mount
+            {
+                Type = mount.Type == "bind" ? Model.MountType.Bind : Model.MountType.Volume,
+                Source = mount.Source ?? "",
+                Target = mount.Target ?? "",
+                ReadOnly = mount.ReadOnly == true,
+                VolumeLabels = Sorted(mount.VolumeOptions?.Labels),
+                VolumeDriver = mount.VolumeOptions?.DriverConfig is { } driver
+                    ? new() { Name = driver.Name ?? "", Options = Sorted(driver.Options) }
+                    : null,
+            }
+        );
 
     /// <summary>Returns the name of its image in the compose file, without a tag.</summary>
-    internal static string Repository(this ServiceSpec spec)
-    {
-        var image = (spec.TaskTemplate?.ContainerSpec?.Image ?? "").Split('@')[0];
-        return image.LastIndexOf(':') is var colon && colon > image.LastIndexOf('/') ? image[..colon] : image;
-    }
+    internal static string Repository(this ServiceSpec spec) =>
+        Model.RemovedService.RepositoryOf(spec.TaskTemplate?.ContainerSpec?.Image ?? "");
+
+    private static Model.ServiceMode ModeOf(ServiceSpec spec) =>
+        spec.Mode switch
+        {
+            { Global: not null } => Model.ServiceMode.Global,
+            { GlobalJob: not null } => Model.ServiceMode.GlobalJob,
+            { ReplicatedJob: not null } => Model.ServiceMode.ReplicatedJob,
+            _ => Model.ServiceMode.Replicated,
+        };
+
+    private static ImmutableSortedDictionary<string, string> Sorted(IReadOnlyDictionary<string, string?>? texts) =>
+        (texts ?? ImmutableDictionary<string, string?>.Empty).ToImmutableSortedDictionary(
+            pair => pair.Key,
+            pair => pair.Value ?? "",
+            StringComparer.Ordinal
+        );
 }

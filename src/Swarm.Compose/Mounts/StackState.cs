@@ -131,14 +131,16 @@ internal sealed class StackState(
     /// <summary>Returns the only node with files at a single replica's path. A mount that was deployed without one stays free.</summary>
     internal string? OnlyNodeOf(ProjectSource source)
     {
-        if (source is not { Home: OnNode { Name: var path }, HasReplicas: false } || Model.MountPaths.IsOfSystem(path))
+        if (source is not { Home: OnNode { Name: var path }, HasReplicas: false } || MachinePaths.Include(path))
         {
             return null;
         }
 
         var found = survey.Nodes.Where(node => node.WithData.Contains(path)).Select(node => node.Name).ToList();
         var node = source.Former is { Home: OnNode } former ? former.Node : found.FirstOrDefault();
-        return found.TrueForAll(other => other == node) && source.Uses.All(use => use.Spec.Consent() is null) ? node : null;
+        return found.TrueForAll(other => other == node) && source.Uses.All(use => use.Class is { IsDisposable: false, IsShared: false })
+            ? node
+            : null;
     }
 
     internal string? Nodes(Func<PathsOfNode, bool> condition) =>

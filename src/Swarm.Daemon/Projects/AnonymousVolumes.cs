@@ -29,9 +29,7 @@ internal static class AnonymousVolumes
         // A node without a leader creates the container of one task again, with the volumes that the leader had asked it to spare.
         var own = KeptVolumes.UsedBy(task).Where(volume => volumes.Ledger.Current.Services?.ContainsKey(volume.Name) == true);
         var inherited = KeptVolumes.Parse(task.InheritedVolumes).Union(own).ToList();
-        var begins =
-            task.Slot == 1 && task.ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes) && !VolumeLabel.IsDisposable(task.ServiceLabels);
-        if (inherited.Count == 0 && !begins)
+        if (inherited.Count == 0 && !task.KeepsData)
         {
             return mounts;
         }
@@ -47,7 +45,10 @@ internal static class AnonymousVolumes
         MountRequest Named(MountRequest mount)
         {
             var target = BindFolder.Normal(mount.Target!);
-            if (mount is not { Type: "volume", Source: null or "" } || KeptVolumes.IsDisposable(task.Spec, target))
+            var isKept =
+                inherited.Exists(volume => volume.Target == target)
+                || MountClass.Of(task, MountClass.At(task.Spec, target)) is { Place: MountPlace.Anonymous, HoldsData: true };
+            if (mount is not { Type: "volume", Source: null or "" } || !isKept)
             {
                 return mount;
             }

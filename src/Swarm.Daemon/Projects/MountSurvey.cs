@@ -1,6 +1,7 @@
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
+using Swarm.Model;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Daemon;
@@ -8,27 +9,7 @@ namespace Swarm.Daemon;
 /// <summary>Tells the managers what is behind the sources of mounts on this node.</summary>
 internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker, ProjectFiles projects)
 {
-    /// <summary>Types of file systems that other machines can have too. So can most of those in user space.</summary>
-    private static readonly string[] SharedTypes =
-    [
-        "9p",
-        "afs",
-        "beegfs",
-        "ceph",
-        "cifs",
-        "fuse",
-        "gfs2",
-        "gpfs",
-        "lustre",
-        "nfs",
-        "nfs4",
-        "ocfs2",
-        "smb3",
-        "vboxsf",
-        "virtiofs",
-    ];
-
-    private static readonly string[] LocalFuseTypes = ["fuse.fuse-overlayfs", "fuse.mergerfs"];
+    internal MountStorage Storage { get; } = new(engine, docker);
 
     internal MountSources Describe(MountSourcesRequest request)
     {
@@ -40,41 +21,23 @@ internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker, Pr
             WithData =
             [
                 .. paths.Where(path => HasContent(engine.BindSources.PathOf(path), request.NeedsFiles)),
-                .. volumes.Where(name => new SentFiles(engine.Volumes.DataPath(name)).IsWritten),
+                .. volumes.Where(name => engine.Volumes.Find(name) is { } volume && IsWritten(volume, request.NeedsFiles)),
             ],
             OfDocker = [.. paths.Where(path => docker.IsOfDocker(BindFolder.Normal(path)))],
             Contents = [.. request.Contents.SelectMany(ContentsOf)],
+            WithoutCopy = [.. request.Classified.Where(Storage.HasNoCopyOf)],
         };
     }
 
-    /// <summary>Returns <see cref="Model.ContainerStatus.LocalBinds"/>. It reads the mount table, since a file server may hang.</summary>
-    internal string LocalBindsOf(Container container)
-    {
-        var binds = (container.Record.HostConfig.Mounts ?? []).Where(mount => mount is { Type: "bind", ReadOnly: false }).ToList();
-        if (binds.Count == 0 || !container.State.IsRunning)
+    /// <summary>A device is mounted only while it is in use, so only a path that a volume binds can be seen to be empty.</summary>
+    private bool IsWritten(VolumeRecord volume, bool needsFiles) =>
+        new VolumeDevice(volume.Options) switch
         {
-            return "";
-        }
-
-        try
-        {
-            var table = File.ReadAllLines($"/proc/{container.State.Pid}/mountinfo");
-            var local = binds.Where(bind => !engine.BindSources.IsShared(bind.Source!) && IsLocal(table, bind.Target!));
-            return string.Join('\n', local.Select(bind => bind.Target));
-        }
-        catch (IOException)
-        {
-            return ""; // the container has just ended
-        }
-    }
-
-    /// <param name="table">Lines of proc_pid_mountinfo(5). A target that is not in it, because of a link, counts as local.</param>
-    internal static bool IsLocal(string[] table, string target)
-    {
-        var point = BindFolder.Normal(target).Replace(" ", @"\040", StringComparison.Ordinal);
-        var type = table.LastOrDefault(line => line.Split(' ')[4] == point)?.Split(" - ")[1].Split(' ')[0] ?? "";
-        return LocalFuseTypes.Contains(type) || !SharedTypes.Contains(type.Split('.')[0]);
-    }
+            { Place: MountPlace.Volume } => new SentFiles(engine.Volumes.DataPath(volume.Name)).IsWritten,
+            { BoundPath: { } path } => Path.Exists(engine.BindSources.PathOf(path))
+                && HasContent(engine.BindSources.PathOf(path), needsFiles),
+            var device => device.Place == MountPlace.Device,
+        };
 
     private bool IsPartOfVolume(string location) =>
         location.Split('/', 2) is [var name, var subpath]

@@ -200,7 +200,7 @@ internal sealed class ProjectFiles(string root, ContainerEngine engine, IImagePe
         }
 
         var files = Directory.CreateDirectory($"{part.Folder}/files").FullName;
-        if (part.Kind == SourceKind.Files || VolumeLabel.IsDisposable(task.ServiceLabels))
+        if (part.Kind == SourceKind.Files || VolumeLabel.IsDisposable(task.ServiceLabels, new Mount { Target = part.Reference.TargetPath }))
         {
             File.Create($"{part.Folder}/{Disposable}").Close();
         }

@@ -2,12 +2,11 @@ using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Model;
-using Swarm.Model.Templates;
 
 namespace Swarm.Daemon;
 
 /// <summary>Gives a task with data what it has under Compose: one host name, and the time to import its first data.</summary>
-internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles projects)
+internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles projects, MountStorage storage)
 {
     internal const string Spared =
         "the container fails its health check, but is not stopped: it began with empty data, and may still be importing";
@@ -21,10 +20,12 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
     /// <param name="isChecked">Whether the container has a health check.</param>
     internal ContainerCreateRequest Complete(SwarmTask task, ContainerCreateRequest request, bool isChecked)
     {
-        var data = request.HostConfig!.Mounts!.Where(mount => mount.ReadOnly != true && IsData(task, mount)).ToList();
-        if (data.Count > 0 && KeepsHostname(task, request))
+        var data = request
+            .HostConfig!.Mounts!.Where((mount, index) => IsData(task, mount, task.Spec.Container.Mounts.ElementAtOrDefault(index)))
+            .ToList();
+        if (data.Count > 0 && MayNameHost(task, request) && HostnameOf(task) is [_, ..] hostname)
         {
-            request = request with { Hostname = StackName.HostnameOf(task.ServiceName) };
+            request = request with { Hostname = hostname };
         }
 
         if (isChecked && data.Exists(mount => IsEmpty(mount) && !projects.BringsContent(task, mount.Target!)))
@@ -35,25 +36,24 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         return request;
     }
 
-    /// <summary>A service that was scaled up by a command still has the label, and its further replicas have other slots.</summary>
-    private static bool IsSingleOfStack(SwarmTask task) =>
-        task.ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes)
-        && (task.Slot == 1 || NamedVolume.Of(task).Any(volume => !volume.IsPerSlot && task.ExclusiveVolumes.Contains(volume.Name)));
+    /// <summary>Older managers have left the name to the node, for the single replicas of stacks.</summary>
+    private static string HostnameOf(SwarmTask task) =>
+        task.DataHostname.Length == 0 && task.ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes)
+            ? StackName.HostnameOf(task.ServiceName)
+            : task.DataHostname;
 
-    private static bool IsData(SwarmTask task, MountRequest mount) =>
-        mount switch
-        {
-            { Type: "bind" } => IsSingleOfStack(task)
-                && task.Spec.Container.Mounts.Any(asked => asked.Target == mount.Target && !MountPaths.IsOfSystem(asked.Source)),
-            { Type: "volume", Source: [_, ..] name } => task.ExclusiveVolumes.Contains(name)
-                || (IsSingleOfStack(task) && !VolumeLabel.IsDisposable(mount.VolumeOptions?.Labels ?? [])),
-            _ => false,
-        };
+    /// <param name="asked">The mount of the spec. A volume of the image, or a copy of sent files, has none.</param>
+    private bool IsData(SwarmTask task, MountRequest mount, Mount? asked)
+    {
+        var isRecorded =
+            task.ExclusiveVolumes.Contains(mount.Source!) || mount.VolumeOptions?.Labels?.ContainsKey(ProjectLabels.Anonymous) == true;
+        var isOwned = asked is not null && MountClass.Of(task, asked) is { IsOwned: true } owned && owned.With(storage.Of(mount)).HoldsData;
+        return mount.ReadOnly != true && (isRecorded || isOwned);
+    }
 
     /// <summary>Programs that use Docker's socket look up their own container by their host name, which must then stay its id.</summary>
-    private static bool KeepsHostname(SwarmTask task, ContainerCreateRequest request) =>
-        IsSingleOfStack(task)
-        && request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
+    private static bool MayNameHost(SwarmTask task, ContainerCreateRequest request) =>
+        request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
         && !task.Spec.Container.Mounts.Any(mount => MountPaths.HasDockerSocket(mount.Source));
 
     /// <summary>Empty files, such as .gitkeep, are no data.</summary>

@@ -41,9 +41,9 @@ internal sealed class ContainerExecutor(
     {
         var removed = engine.Volumes.Ledger.Current.Removed;
         var recorded = task.VolumeCopyIds.Select(id => removed.Contains(id) ? "" : id).ToList();
-        return task
-            .ExclusiveVolumes.Select((name, i) => engine.Volumes.AbsenceOf(name, recorded.ElementAtOrDefault(i) ?? ""))
-            .FirstOrDefault(reason => reason is not null);
+        return task.ExclusiveVolumes.Select((name, i) => engine.Volumes.AbsenceOf(name, recorded.ElementAtOrDefault(i) ?? ""))
+            .FirstOrDefault(reason => reason is not null)
+            ?? MissingServerOf(task);
     }
 
     public async Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation)
@@ -70,7 +70,7 @@ internal sealed class ContainerExecutor(
             var image = images.Find(task.Spec.Container.Image)?.Config;
             var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], image?.Volumes ?? [], engine.Volumes);
             request = request with { HostConfig = request.HostConfig with { Mounts = mounts } };
-            request = new StatefulTasks(engine, projects).Complete(
+            request = new StatefulTasks(engine, projects, survey.Storage).Complete(
                 task,
                 request,
                 isChecked: request.Healthcheck is not null || image?.Healthcheck is not null
@@ -272,6 +272,24 @@ internal sealed class ContainerExecutor(
             select new RecoveredTask(id, running, StatusOf(container), exited ? ExitOf(container) : null),
         ]);
 
+    private string? MissingServerOf(SwarmTask task)
+    {
+        var template = new TaskTemplate(task, description);
+        try
+        {
+            return StorageList
+                .Parse(task.Spec, task.ExpectedStorage)
+                .Select(expected => TaskContainer.Mount(expected.Mount, template))
+                .Where(mount => !survey.Storage.Of(mount).IsOnServer())
+                .Select(mount => $"the task's data is on a file server, but {mount.Source} is local on this node: mount the server there")
+                .FirstOrDefault();
+        }
+        catch (TemplateException e)
+        {
+            throw new TaskRejectedException(e.Message);
+        }
+    }
+
     /// <summary>Only json-file has no limit of its own. One that the service or the daemon sets, even -1, wins.</summary>
     private ContainerCreateRequest WithLogLimit(ContainerCreateRequest request)
     {
@@ -299,7 +317,8 @@ internal sealed class ContainerExecutor(
             ContainerId = container.Id,
             Pid = container.State.Pid,
             ExitCode = container.State.ExitCode,
-            LocalBinds = survey.LocalBindsOf(container),
+            Storage = container.State.StartedAt is null ? "" : survey.Storage.ListOf(container.Record.HostConfig.Mounts ?? []),
+            Hostname = container.Record.Config.Hostname is { } name && !container.Id.StartsWith(name, StringComparison.Ordinal) ? name : "",
             AnonymousVolumes = string.Join(
                 '\n',
                 AnonymousVolumes.Of(container.Record).Where(_ => container.State.IsRunning).Select(mount => mount.Destination)

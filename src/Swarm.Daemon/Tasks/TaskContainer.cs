@@ -248,7 +248,7 @@ internal static class TaskContainer
                         ]
             );
 
-    private static MountRequest Mount(Mount mount, TaskTemplate template) =>
+    internal static MountRequest Mount(Mount mount, TaskTemplate template) =>
         new()
         {
             Type = mount.Type.ToString().ToLowerInvariant(),

@@ -69,7 +69,9 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
         {
             _used = used;
             engine.Volumes.Ledger.SetServices(
-                used.DistinctBy(volume => volume.Name).ToImmutableDictionary(volume => volume.Name, volume => volume.Service)
+                used.Where(volume => volume.Service.Length > 0)
+                    .DistinctBy(volume => volume.Name)
+                    .ToImmutableDictionary(volume => volume.Name, volume => volume.Service)
             );
             _isInformed = true;
         }
@@ -154,7 +156,8 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
         var asked = container.HostConfig.Mounts ?? [];
         var anonymous = AnonymousVolumes.Of(container).ToList();
         var ofImage = anonymous.Where(mount =>
-            container.Config.Volumes?.Keys.Any(target => target.TrimEnd('/') == mount.Destination) == true
+            engine.Volumes.Find(mount.Name)?.Labels.ContainsKey(ProjectLabels.Anonymous) != true
+            && container.Config.Volumes?.Keys.Any(target => target.TrimEnd('/') == mount.Destination) == true
             && !(mount.Anonymous && asked.Any(one => one.Target?.TrimEnd('/') == mount.Destination))
         );
         foreach (var named in container.Mounts.Except(anonymous).Where(mount => mount.Kind == MountKind.Volume))
@@ -173,13 +176,14 @@ internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)
                 );
             }
 
-            var hasOptions = asked.Any(one => one.Source == named.Name && one.VolumeOptions?.DriverConfig?.Options?.Count > 0);
-            if (hasOptions && engine.Volumes.Find(named.Name) is { Options.Count: 0 })
+            var options = asked.FirstOrDefault(one => one.Source == named.Name)?.VolumeOptions?.DriverConfig?.Options;
+            if (options?.Count > 0 && engine.Volumes.Find(named.Name) is { } volume && !MountStorage.IsSameDevice(options, volume.Options))
             {
                 yield return Condition.Warning(
                     Topic,
                     $"{service} {named.Name}",
-                    $"volume {named.Name} is a plain directory on this node, so the driver options of service {service} "
+                    $"volume {named.Name} {(volume.Options.Count == 0 ? "is a plain directory" : "has another device")} on this node, "
+                        + $"so the driver options of service {service} "
                         + "have no effect here, and its tasks see other data on other nodes",
                     "copy the files to the device, and give the volume a new name in the service"
                 );

@@ -71,6 +71,10 @@ internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
         where new FileInfo(socket) is { Exists: true, LinkTarget: null }
         select Path.GetRelativePath(folder, socket);
 
+    /// <summary>Returns whether a normalized path shows the state of a whole engine, as the agents of dashboards want it.</summary>
+    internal bool IsEngineState(string path) =>
+        path == Root || Folders.Contains(path) || path == DataRoot || Folders.Any(folder => path == DataRoot + folder[Root.Length..]);
+
     private static bool IsInRoot(string path) =>
         path == Root || Folders.Any(folder => (path + "/").StartsWith(folder + "/", StringComparison.Ordinal));
 }

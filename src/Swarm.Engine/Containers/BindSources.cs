@@ -37,6 +37,8 @@ internal sealed class BindSources(IReadOnlyList<BindFolder> folders, DockerPaths
     /// <summary>Returns whether a source is in a folder that all nodes of a lab have.</summary>
     public bool IsShared(string source) => FolderOf(BindFolder.Normal(source)) is { Path: not "/" };
 
+    public bool IsReadOnly(string source) => Find(source)?.IsReadOnly == true;
+
     private string Apply(string bind)
     {
         var parts = bind.Split(':', 3);

@@ -13,6 +13,9 @@ public sealed class VolumeMounts(VolumeStore volumes)
     private readonly Lock _lock = new();
     private ImmutableDictionary<string, ImmutableHashSet<string>> _users = ImmutableDictionary<string, ImmutableHashSet<string>>.Empty;
 
+    /// <summary>Finds the path that a volume binds, as for a bind mount.</summary>
+    internal Containers.BindSources BindSources { get; init; } = new([]);
+
     /// <param name="user">Id for <see cref="Release"/>: a container, or a copy of its files. Acquiring twice is harmless.</param>
     /// <exception cref="EngineException">
     /// 400, 500: the kernel failed to mount a volume because of its options or for another reason.
@@ -86,7 +89,7 @@ public sealed class VolumeMounts(VolumeStore volumes)
         {
             MountNamespace.MountWith(
                 type,
-                device,
+                new Model.VolumeDevice(volume.Options).BoundPath is { } path ? BindSources.PathOf(path) : device,
                 target,
                 FileServers.Resolve(type, device, options.Split(',', StringSplitOptions.RemoveEmptyEntries))
             );

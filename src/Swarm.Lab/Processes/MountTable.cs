@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
@@ -61,40 +60,10 @@ public static partial class MountTable
         }
     }
 
-    /// <summary>
-    /// Parses a line with the fields id, parent, device, root, target, options, optional fields, "-", type, source,
-    /// options.
-    /// </summary>
     internal static MountEntry Parse(string line)
     {
-        var fields = line.Split(' ');
-        var separator = Array.IndexOf(fields, "-", 6);
-        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[separator + 1]);
-    }
-
-    /// <summary>Decodes space, tab, newline and backslash, which are written as three octal digits.</summary>
-    private static string Unescape(string field)
-    {
-        if (!field.Contains('\\', StringComparison.Ordinal))
-        {
-            return field;
-        }
-
-        var text = new StringBuilder(field.Length);
-        for (var i = 0; i < field.Length; i++)
-        {
-            if (field[i] == '\\' && i + 3 < field.Length)
-            {
-                text.Append((char)(((field[i + 1] - '0') << 6) | ((field[i + 2] - '0') << 3) | (field[i + 3] - '0')));
-                i += 3;
-            }
-            else
-            {
-                text.Append(field[i]);
-            }
-        }
-
-        return text.ToString();
+        var mount = MountInfo.Parse(line);
+        return new MountEntry(mount.Root, mount.Target, mount.Type);
     }
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -1,5 +1,5 @@
+using Swarm.Manager.Volumes;
 using Swarm.Model;
-using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Control;
@@ -12,28 +12,45 @@ internal static class RemovedServices
     /// <summary>The cluster's record must fit into one transaction.</summary>
     private const int MaxBytes = 512 << 10;
 
-    private static readonly string[] Labels = [StackName.Label, ProjectLabels.Kinds, ProjectLabels.Node, VolumeLabel.Name];
+    private static readonly string[] Labels =
+    [
+        StackName.Label,
+        ProjectLabels.Kinds,
+        ProjectLabels.Node,
+        VolumeLabel.Name,
+        VolumeLabel.DisposableTargets,
+    ];
 
-    /// <summary>Returns a transaction that records the removal of a service, if a later deployment needs to know of it.</summary>
-    internal static StoreTransaction Record(StoreView view, ServiceSpec spec) =>
-        After(view, spec) is { } cluster ? new StoreTransaction().Update(cluster) : new();
+    /// <summary>Returns those whose names are still free, the latest first.</summary>
+    internal static IEnumerable<RemovedService> In(StoreView view) =>
+        Enumerable
+            .Reverse(view.Cluster?.RemovedServices ?? [])
+            .Where(removed => view.Services.FindByName(removed.Annotations.Name) is null);
+
+    /// <summary>Returns a transaction that records the removal of a service, if a later one needs to know of it.</summary>
+    internal static StoreTransaction Record(StoreView view, Service service) =>
+        After(view, service) is { } cluster ? new StoreTransaction().Update(cluster) : new();
 
     /// <summary>Returns the cluster's record after the removal of a service, or <c>null</c> if it stays.</summary>
-    internal static Cluster? After(StoreView view, ServiceSpec spec)
+    internal static Cluster? After(StoreView view, Service service)
     {
-        var labels = spec.Annotations.Labels;
-        if (view.Cluster is not { } cluster || !labels.ContainsKey(StackName.Label))
+        var (spec, labels) = (service.Spec, service.Spec.Annotations.Labels);
+        if (view.Cluster is not { } cluster || service.Run is not null)
         {
             return null;
         }
 
         var removed = new RemovedService
         {
+            Id = service.Id,
             Annotations = spec.Annotations with { Labels = labels.RemoveRange(labels.Keys.Except(Labels)) },
-            Mounts = [.. spec.Task.Container.Mounts.Where(mount => NamedVolume.IsLocal(mount) || mount.Type == MountType.Bind)],
+            Mounts = [.. MountClass.AllOf(spec).Where(mount => mount.Source.Length > 0).Select(WithoutOptions)],
+            Repository = Inheritance.RepositoryOf(spec),
+            DataName = service.DataName,
         };
         var all = cluster.RemovedServices.RemoveAll(other => other.Annotations.Name == spec.Annotations.Name);
-        var isNeeded = !removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node);
+        var hasData = !removed.Mounts.IsEmpty || new VolumeMap(view).RecordedFor(service.Id).Any();
+        var isNeeded = hasData || labels.ContainsKey(ProjectLabels.Node);
         if (isNeeded && Codec.Serialize(removed).Length <= MaxBytes)
         {
             all = [.. all.Append(removed).TakeLast(MaxCount)];
@@ -45,4 +62,13 @@ internal static class RemovedServices
 
         return all.SequenceEqual(cluster.RemovedServices) ? null : cluster with { RemovedServices = all };
     }
+
+    /// <summary>The options for a file server may have a password, which must not outlive its service.</summary>
+    private static Mount WithoutOptions(MountClass mount) =>
+        mount is { Place: MountPlace.Server or MountPlace.Device, Mount.VolumeDriver: { } driver }
+            ? mount.Mount with
+            {
+                VolumeDriver = driver with { Options = driver.Options.RemoveRange(driver.Options.Keys.Except(["type"])) },
+            }
+            : mount.Mount;
 }

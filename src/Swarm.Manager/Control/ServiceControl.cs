@@ -1,3 +1,4 @@
+using Swarm.Manager.Images;
 using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
@@ -28,18 +29,22 @@ public sealed class ServiceControl(
     /// <summary>Maximum number of tasks moved by one rebalance, which is a single transaction.</summary>
     public const int MaxMoves = StoreTransaction.MaxChanges;
 
+    /// <summary>Says what is behind the sources of mounts. A control without it takes each for a node's own data.</summary>
+    internal ClusterPaths? Paths { get; init; }
+
     private string Author { get; init; } = "";
 
     /// <summary>Makes the same checks as this control.</summary>
-    internal DeploymentControl Deployments => new(store, ids, time, Author, copy => new(copy, ids, validation, time, localNetwork));
+    internal DeploymentControl Deployments =>
+        new(store, ids, time, Author, copy => new(copy, ids, validation, time, localNetwork) { Paths = Paths });
 
     /// <summary>Returns a control whose new revisions name this caller.</summary>
     internal ServiceControl For(string author) =>
-        new(store, ids, validation, time, localNetwork) { Author = TerminalText.Printable(author) };
+        new(store, ids, validation, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
 
     /// <summary>Creates the service and returns it. A service without a name gets one.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
-    public Task<Service> CreateAsync(ServiceSpec spec, CancellationToken cancellation)
+    public async Task<Service> CreateAsync(ServiceSpec spec, CancellationToken cancellation)
     {
         if (spec.Annotations.Name.Length == 0)
         {
@@ -47,12 +52,14 @@ public sealed class ServiceControl(
         }
 
         validation.Check(spec);
-        return store.CommitAsync(
+        await CheckReplicasAsync(spec, idOrName: null, cancellation);
+        return await store.CommitAsync(
             view =>
             {
                 ServiceWrites.EnsureFree(view, spec);
                 var service = ServiceWrites.Created(view, Resolve(view, spec, before: null), ids, Author);
-                return (new StoreTransaction().Create(service), service);
+                var created = new StoreTransaction().Create(service);
+                return (Inheritance.VolumesOf(view, service).Aggregate(created, (all, volume) => all.Update(volume)), service);
             },
             () => ServiceWrites.NameTaken(spec),
             cancellation,
@@ -67,8 +74,16 @@ public sealed class ServiceControl(
     /// <param name="fromPrevious">
     /// Takes registry credentials that are missing in the spec from the previous spec instead of the current one.
     /// </param>
-    public Task UpdateAsync(string idOrName, long version, ServiceSpec asked, CancellationToken cancellation, bool fromPrevious = false) =>
-        store.CommitAsync(
+    public async Task UpdateAsync(
+        string idOrName,
+        long version,
+        ServiceSpec asked,
+        CancellationToken cancellation,
+        bool fromPrevious = false
+    )
+    {
+        await CheckReplicasAsync(asked, idOrName, cancellation);
+        await store.CommitAsync(
             view =>
             {
                 var service = OlderServices.Adopted(view.Service(idOrName));
@@ -93,6 +108,7 @@ public sealed class ServiceControl(
             nameTaken: null,
             cancellation
         );
+    }
 
     /// <summary>Returns the service to its previous spec.</summary>
     /// <exception cref="ControlException">
@@ -220,7 +236,7 @@ public sealed class ServiceControl(
         Task CommitAsync(Func<StoreView, StoreTransaction> decide) =>
             store.CommitAsync(view => (decide(view), true), nameTaken: null, cancellation);
 
-        StoreTransaction Remember(StoreView view) => RemovedServices.Record(view, view.Service(idOrName).Spec);
+        StoreTransaction Remember(StoreView view) => RemovedServices.Record(view, view.Service(idOrName));
 
         // Its commands would keep its networks and secrets in use.
         IEnumerable<Service> Removed(StoreView view) =>
@@ -267,6 +283,16 @@ public sealed class ServiceControl(
             ),
             _ => null,
         };
+
+    /// <param name="idOrName">The service that gets the spec, or <c>null</c> if it is new.</param>
+    private async Task CheckReplicasAsync(ServiceSpec spec, string? idOrName, CancellationToken cancellation)
+    {
+        if (VolumeSharing.SplitsOf(spec).Any())
+        {
+            var view = await store.ReadAsync(cancellation);
+            await VolumeSharing.CheckAsync(view, spec, idOrName is null ? null : view.Service(idOrName), Paths, cancellation);
+        }
+    }
 
     private ServiceSpec Resolve(StoreView view, ServiceSpec asked, ServiceSpec? before) =>
         CertificateMounts.Resolve(view, ServiceNetworks.Resolve(view, asked, localNetwork), before);

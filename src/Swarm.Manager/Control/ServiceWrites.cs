@@ -29,6 +29,7 @@ internal static class ServiceWrites
         {
             Id = ids.NextId(),
             Spec = ScaleRule.WithReplicas(spec, current: null),
+            DataName = Inheritance.NameOf(view, spec, current: null),
             Job = spec.Mode.IsJob() ? new JobStatus { LastExecution = view.Now, IsHeld = CronSettings.IsScheduled(spec) } : null,
         };
         return Revisions.Change(service, service.Spec, author, view.Now);
@@ -39,7 +40,7 @@ internal static class ServiceWrites
         References.Check(view, spec, service.Id);
         VolumeSharing.Check(view, spec, service);
         spec = ScaleRule.WithReplicas(spec, service.Spec);
-        var updated = Revisions.Change(service, spec, author, view.Now);
+        var updated = Revisions.Change(service, spec, author, view.Now) with { DataName = Inheritance.NameOf(view, spec, service) };
 
         // A request that finds an update unfinished tries that again, so a rollback afterwards undoes the update.
         var isRepeated = !SpecChanges.Differ(service.Spec, spec) && !new Slots.UpdateTerms(service).IsUnfinished;

@@ -1,34 +1,78 @@
+using Swarm.Manager.Images;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Scaling;
 using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Control;
 
-/// <summary>Keeps a second replica from a volume that has had one owner, unless the operator consents.</summary>
+/// <summary>Refuses replicas that would each write their own copy of one source. Those that do so already may continue.</summary>
 internal static class VolumeSharing
 {
+    /// <summary>Asks the nodes first, because a path or the name of a volume may stand for a socket or a file server.</summary>
     /// <param name="current">The service that gets the spec, or <c>null</c> if it is new.</param>
-    /// <exception cref="ControlException">The replicas would share such a volume.</exception>
-    internal static void Check(StoreView view, ServiceSpec spec, Service? current)
+    /// <param name="paths">Without it, no source counts as harmless.</param>
+    /// <exception cref="ControlException">The replicas would split their data.</exception>
+    internal static async Task CheckAsync(
+        StoreView view,
+        ServiceSpec spec,
+        Service? current,
+        ClusterPaths? paths,
+        CancellationToken cancellation
+    )
     {
-        var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
-        var before = DataRisks.SharedBy(current?.Spec).Concat(DataRisks.SharedBy(current?.PreviousSpec)).Select(volume => volume.Name);
-        foreach (var volume in DataRisks.SharedBy(spec).ExceptBy(before, volume => volume.Name))
+        var task = VolumeMap.Prototype(new Service { Spec = spec }, 1);
+        foreach (var split in NewSplitsOf(spec, current))
         {
-            if (!DataRisks.IsIntended(spec, volume.Mount) && map.Find(task, volume.Name)?.HasData() == true)
+            var nodes = view.Nodes.Where(node => VolumeMap.Suits(task, node));
+            if (paths is null || !await paths.HaveNoCopyAsync(nodes, NameScope.Of(task, split.Source).Name, cancellation))
             {
-                throw ControlException.FailedPrecondition(
-                    $"one task of service {task.ServiceName} owns volume {volume.Name}. Further replicas would write to the same files, "
-                        + $"or start empty on other nodes. {RemedyFor(spec, volume.Mount)}"
-                );
+                throw Refusal(spec, split);
             }
         }
     }
 
-    private static string RemedyFor(ServiceSpec spec, Mount mount) =>
-        MountRecord.KindOf(spec.Annotations.Labels, mount.Target) == SourceKind.Undeclared
-            ? $"If {mount.Target} has only the project's files, add :ro or :files to its mount, and deploy the stack again"
-            : $"To allow that, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
+    /// <summary>For a spec that was accepted earlier, and is now combined with another number of replicas.</summary>
+    /// <exception cref="ControlException">The replicas would split a volume that has had one owner.</exception>
+    internal static void Check(StoreView view, ServiceSpec spec, Service? current)
+    {
+        var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
+        if (
+            NewSplitsOf(spec, current).FirstOrDefault(split => map.Find(task, NameScope.Of(task, split.Source).Name)?.HasData() == true) is
+            { } owned
+        )
+        {
+            throw Refusal(spec, owned);
+        }
+    }
+
+    /// <summary>Returns the mounts that are split now, or after automatic scaling.</summary>
+    internal static IEnumerable<MountClass> SplitsOf(ServiceSpec? spec) =>
+        spec is null
+            ? []
+            : MountClass.AllOf(spec with { Replicas = ScaleRule.Of(spec)?.Max ?? spec.Replicas }).Where(mount => mount.IsSplit);
+
+    private static IEnumerable<MountClass> NewSplitsOf(ServiceSpec spec, Service? current)
+    {
+        var deployed = SplitsOf(current?.Spec).Concat(SplitsOf(current?.PreviousSpec)).Select(split => split.Source);
+        return SplitsOf(spec).ExceptBy(deployed, split => split.Source);
+    }
+
+    private static ControlException Refusal(ServiceSpec spec, MountClass split)
+    {
+        var (target, source) = (split.Mount.Target, split.Place == MountPlace.Path ? split.Source : $"volume {split.Source}");
+        var remedy =
+            MountRecord.KindOf(spec.Annotations.Labels, target) == SourceKind.Undeclared
+                ? $"If {target} has only the project's files, add :ro or :files to its mount, and deploy the stack again"
+                : "Keep one replica, or declare what it is. Settings: make the mount read-only. "
+                    + "Data of each replica: put {{.Task.Slot}} into the source, or allow one replica on each node. "
+                    + $"The same files on all nodes, made for several writers: label {VolumeLabel.Name}={VolumeLabel.Shared}. "
+                    + $"A cache that may be lost: label {VolumeLabel.DisposableTargets}={target}";
+        return ControlException.FailedPrecondition(
+            $"the replicas of service {spec.Annotations.Name} would write to the same files in {source}, "
+                + $"or each to its own copy on another node. {remedy}"
+        );
+    }
 }

@@ -15,6 +15,10 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     internal const string Routing = "swarm.ingress";
     internal const string LocalFirst = "local-first";
 
+    /// <summary>A container without another host name has this much of its id. A worker reports the name, so its length is bounded.</summary>
+    private const int ShortId = 12,
+        MaxHostname = 64;
+
     /// <summary>Tasks in this network, by node.</summary>
     private readonly Dictionary<string, SortedSet<string>> _tasks = new(StringComparer.Ordinal);
 
@@ -99,7 +103,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         {
             NodeId = task.NodeId,
             Addresses = attachment.Addresses,
-            Names = task.Spec.Attached is null ? [task.Name] : attachment.Aliases,
+            Names = task.Spec.Attached is null ? [task.Name, .. HostnamesOf(task, isServing)] : attachment.Aliases,
             ServiceId = task.ServiceId,
             IsServing = isServing && node is { Status.State: not NodeState.Down },
             Route = Network.Ingress ? SiteCatalog.RouteTo(view, task) : null,
@@ -225,6 +229,28 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         }
 
         _areSilentDecided = true;
+    }
+
+    /// <summary>
+    /// A host name that identifies the task resolves from its start, because the members of a cluster become healthy only together. A name
+    /// that all replicas have leads only to those that serve.
+    /// </summary>
+    private IEnumerable<string> HostnamesOf(SwarmTask task, bool isServing)
+    {
+        if (
+            Network.Ingress
+            || task.Status.Container is not { ContainerId.Length: >= ShortId } container
+            || task.DesiredState > TaskState.Running
+            || task.Run is not null
+        )
+        {
+            return [];
+        }
+
+        var asked = task.Spec.Container.Hostname;
+        var isOwn = container.Hostname.Length > 0 && (container.Hostname != asked || task.IsSingle);
+        var name = container.Hostname.Length > 0 ? container.Hostname : container.ContainerId[..ShortId];
+        return (isOwn || isServing) && name.Length <= MaxHostname ? [name] : [];
     }
 
     private bool ServesWhileStarting(StoreView view, SwarmTask task) =>

@@ -23,9 +23,8 @@ internal static class UnknownBinds
         var keys =
             from bind in reported
             where bind is { Service.Length: > 0 and <= MaxLength, Source.Length: > 0 and <= MaxLength }
-            let mount = new Mount { Type = MountType.Bind, Source = bind.Source }
-            where !bind.Service.AsSpan().ContainsAny('.', ':') && BindHome.HoldsData(mount)
-            select BindHome.KeyOf(new SwarmTask { ServiceName = bind.Service, Slot = bind.Slot }, mount);
+            where !bind.Service.AsSpan().ContainsAny('.', ':')
+            select BindHome.KeyOf(new SwarmTask { ServiceName = bind.Service, Slot = bind.Slot }, bind.Source);
         return [.. keys.Except(view.Nodes.SelectMany(one => one.BindData)).Take(BindHomeLoop.MaxPerNode - node.BindData.Length)];
     }
 }

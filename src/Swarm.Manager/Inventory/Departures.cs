@@ -34,7 +34,7 @@ internal static class Departures
             }
         ).ToList();
         var others = data.VolumeNeeds.ExceptBy(owned.Select(volume => volume.Name), needs => needs.Key);
-        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service))];
+        return [.. owned, .. others.Select(needs => Used(needs.Key, needs.First().User.Service)), .. Abandoned(data)];
 
         UsedVolume Used(string name, string service) =>
             new()
@@ -43,6 +43,20 @@ internal static class Departures
                 Service = service,
                 IsLocal = data.VolumeNeeds[name].Any(need => need.Kind == DataKind.LocalVolume),
             };
+    }
+
+    /// <summary>Returns the volumes that the replicas of removed services have left. They are still data, but a prune may delete them.</summary>
+    private static IEnumerable<UsedVolume> Abandoned(DataInventory data)
+    {
+        var reported = data
+            .View.Nodes.SelectMany(node => node.LocalVolumes)
+            .Select(volume => volume.Name)
+            .Where(name => !data.VolumeNeeds.Contains(name));
+        var disposable = data.View.Services.SelectMany(service => MountClass.AllOf(service.Spec)).Where(mount => mount.IsDisposable);
+        List<string> unneeded = [.. reported.Distinct().Order(StringComparer.Ordinal)];
+        return unneeded
+            .Except(unneeded.Count == 0 ? [] : disposable.Select(mount => mount.Source))
+            .Select(name => new UsedVolume { Name = name, IsLocal = true });
     }
 
     /// <summary>Waits for the moves away from a node that is about to be removed.</summary>

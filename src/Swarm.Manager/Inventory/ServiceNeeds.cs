@@ -83,19 +83,24 @@ internal static class ServiceNeeds
 
     private static IEnumerable<(DataKind Kind, string Source)> Of(Service service, ContainerSpec container)
     {
-        // A service without replicas may have had several.
-        var claims = service.Spec.Replicas > 0 ? VolumeMap.ClaimsOf(service.Spec, VolumeMap.Prototype(service, 1)) : [];
-        var claimed = claims.Select(claim => claim.Mount.Source).ToList();
-        var isDisposable = VolumeLabel.IsDisposable(service.Spec.Annotations.Labels);
-        var mounts = container.Mounts.Where(mount => !isDisposable && !VolumeLabel.IsDisposable(mount.VolumeLabels)).ToList();
         return
         [
             (DataKind.Image, container.Image),
             .. container.Secrets.Select(secret => (DataKind.Files, secret.Id)),
-            .. mounts.Where(mount => mount.Type == MountType.Bind).Select(mount => (DataKind.BindMount, mount.Source)),
-            .. mounts
-                .Where(NamedVolume.IsLocal)
-                .Select(mount => (claimed.Contains(mount.Source) ? DataKind.Volume : DataKind.LocalVolume, mount.Source)),
+            .. MountClass.AllOf(service.Spec).Where(mount => !mount.IsDisposable).SelectMany(mount => Of(service.Spec, mount)),
         ];
+    }
+
+    private static (DataKind Kind, string Source)[] Of(ServiceSpec spec, MountClass mount)
+    {
+        // A service without replicas may have had several.
+        var isRecorded =
+            spec.Replicas > 0 && mount.IsOwned && !NameScope.Of(VolumeMap.Prototype(new() { Spec = spec }, 1), mount.Source).IsPerNode;
+        return mount.Place switch
+        {
+            MountPlace.Nowhere or MountPlace.Anonymous => [],
+            MountPlace.Volume => [(isRecorded ? DataKind.Volume : DataKind.LocalVolume, mount.Source)],
+            _ => [(DataKind.BindMount, mount.Source), (DataKind.BindMount, mount.Mount.Source)],
+        };
     }
 }

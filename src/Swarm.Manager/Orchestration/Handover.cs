@@ -1,6 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Rollout;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes;
 using Swarm.Manager.Volumes.Moves;
@@ -137,6 +138,7 @@ internal static class Handover
 
     private static bool PassesDataOn(ServicePass pass, SwarmTask holder, SwarmTask? next) =>
         pass.Volumes.Of(holder).Count > 0
+        || BindHome.DataOf(pass.View, holder).Any(data => data.IsOwned)
         || (pass.KeepingSlots.Contains(holder.Slot) && KeptVolumes.UsedBy(holder).Any())
         || next?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) == true;
 

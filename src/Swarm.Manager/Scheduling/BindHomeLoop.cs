@@ -1,27 +1,34 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Records the <see cref="BindHome"/> of running tasks in their nodes, and the paths that replicas share. There an entry outlives the task,
-/// and also the service, so that a stack which is removed and deployed again finds its data.
+/// Records in the nodes where tasks have data that cannot move: their <see cref="BindHome"/>, and the data that no task owns. There an
+/// entry outlives the task, and also the service, so that a stack which is removed and deployed again finds its data.
 /// </summary>
 internal sealed class BindHomeLoop : ControlLoop
 {
     /// <summary>Beyond it, a node forgets the oldest entries of services that no longer exist.</summary>
     internal const int MaxPerNode = 256;
 
-    private static readonly TableIndex<Service> WithBinds = TableIndex<Service>.Where(service => BindHome.MayBeIn(service.Spec.Task));
+    /// <summary>A task that has not reported yet counts from the moment at which it may start.</summary>
+    private static readonly TableIndex<SwarmTask> Writers = TableIndex<SwarmTask>.Where(task =>
+        task.Status.Container?.Storage.Length > 0
+            ? task.DesiredState is TaskState.Running or TaskState.Shutdown && !task.IsWithdrawn
+            : task is { ExpectedStorage.Length: > 0, DesiredState: TaskState.Running, Status.State: <= TaskState.Running }
+    );
 
     internal override string Name => "bind mounts";
 
     internal override void Observe(StoreCommit commit)
     {
-        if (commit.Changes.Any(Concerns))
+        if (commit.Changes.Any(change => Concerns(commit.View, change)))
         {
             Mark(Name);
         }
@@ -31,16 +38,43 @@ internal sealed class BindHomeLoop : ControlLoop
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        var homes = Claims(view, BindHome.MountsOf).DistinctBy(claim => claim.Key).ToList();
-        var shared = Claims(view, BindHome.SharedMountsOf).ToLookup(claim => claim.NodeId, claim => claim.Key);
+        var all = ClaimsOf(view).ToList();
+
+        // The newest task says whose the data is. A task on a silent node may have been replaced long ago.
+        var newest = all.DistinctBy(claim => claim.Key).ToList();
+        var homes = newest.FindAll(claim => claim.Data.IsOwned && DataItem.IsInReach(view, claim.Task.NodeId));
+        var released = newest.Where(claim => claim.Data.IsDisposable).Select(claim => claim.Key).ToList();
+        var common = all.Where(claim => claim.Data is { HoldsData: true, IsOwned: false } && VolumeMap.IsActive(claim.Task));
+        var byNode = homes.Concat(common).ToLookup(claim => claim.Task.NodeId);
         foreach (var node in view.Nodes)
         {
-            var isHere = homes.ToLookup(home => home.NodeId == node.Id, home => home.Key);
-            var own = node.BindData.Except(isHere[false]).Union(isHere[true]).ToList();
-            var common = node.SharedBinds.Union(shared[node.Id]).ToList();
-            if (!(own.SequenceEqual(node.BindData) && common.SequenceEqual(node.SharedBinds)) && batch.HasRoom(1))
+            var (own, shared, onServer) = (
+                Next(node.BindData, claim => claim.Data is { IsOwned: true, Place: not MountPlace.Server }),
+                node.SharedBinds.Except(released)
+                    .Union(Here(claim => claim.Data is { IsOwned: false, Place: not MountPlace.Server }))
+                    .ToList(),
+                Next(node.ServerData, claim => claim.Data.Place == MountPlace.Server)
+            );
+            var isSame =
+                own.SequenceEqual(node.BindData) && shared.SequenceEqual(node.SharedBinds) && onServer.SequenceEqual(node.ServerData);
+            if (!isSame && batch.HasRoom(1))
             {
-                batch.Update(node with { BindData = Bounded(view, own), SharedBinds = Bounded(view, common) });
+                batch.Update(
+                    node with
+                    {
+                        BindData = Bounded(view, own),
+                        SharedBinds = Bounded(view, shared),
+                        ServerData = Bounded(view, onServer),
+                    }
+                );
+            }
+
+            IEnumerable<string> Here(Func<Claim, bool> belongs) => byNode[node.Id].Where(belongs).Select(claim => claim.Key);
+
+            List<string> Next(ImmutableArray<string> entries, Func<Claim, bool> belongs)
+            {
+                var moved = homes.Where(home => home.Task.NodeId != node.Id || !belongs(home)).Select(home => home.Key);
+                return [.. entries.Except(moved).Except(released).Union(Here(belongs))];
             }
         }
     }
@@ -51,22 +85,22 @@ internal sealed class BindHomeLoop : ControlLoop
         return [.. entries.Except(unused.Take(entries.Count - MaxPerNode))];
     }
 
-    private static bool Concerns(StoreChange change) =>
+    private static bool Concerns(StoreView view, StoreChange change) =>
         change.New switch
         {
-            SwarmTask task => task.Status.Container?.LocalBinds.Length > 0 && BindHome.MayBeIn(task.Spec),
-            Service service => BindHome.MayBeIn(service.Spec.Task),
-            _ => false,
+            SwarmTask task => Writers.Includes(task) && BindHome.DataOf(view, task).Any(),
+            Service service => !service.Spec.Task.Container.Mounts.IsEmpty,
+            Node node => node.Status.State != (change.Old as Node)?.Status.State,
+            var other => other is ServiceVolume { IsUnbound: true },
         };
 
-    private static IEnumerable<(string Key, string NodeId)> Claims(
-        StoreView view,
-        Func<ServiceSpec, SwarmTask, IEnumerable<Mount>> mountsOf
-    ) =>
-        from service in view.Services.In(WithBinds)
-        from task in view.TasksOfService(service.Id).OrderByDescending(task => task.Meta.CreatedAt)
-        where task is { DesiredState: TaskState.Running, Status: { State: <= TaskState.Running, Container: not null } }
-        from mount in mountsOf(view.Services.Find(task.Run?.ServiceId ?? "")?.Spec ?? service.Spec, task)
-        where task.Status.Container!.LocalBinds.Split('\n').Contains(mount.Target)
-        select (BindHome.KeyOf(task, mount), task.NodeId);
+    /// <summary>Returns the newest first. A command of `service run` goes to the data of its service, and takes none along.</summary>
+    private static IEnumerable<Claim> ClaimsOf(StoreView view) =>
+        from task in view.Tasks.In(Writers)
+        from data in BindHome.DataOf(view, task)
+        where task.Run is null || VolumeMap.IsActive(task)
+        orderby VolumeMap.IsActive(task) descending, task.Run is null descending, task.Meta.CreatedAt descending
+        select new Claim(BindHome.KeyOf(task, data.Source), task, data);
+
+    private sealed record Claim(string Key, SwarmTask Task, MountClass Data);
 }

@@ -20,9 +20,14 @@ internal sealed partial class SchedulingLoop
         group.HasReplacements
         || group.Nodes?.OnlyOneOf(view, first) is not null
         || NamedVolume.MayBeIn(first.Spec)
-        || (first.NodeId.Length == 0 && (BindHome.MayBeIn(first.Spec) || BindHome.Of(view, first) is not null))
+        || (first.NodeId.Length == 0 && MayHaveHome(view, first))
         || AnonymousVolumesOf(view, first).Count > 0
         || !TaskNeeds.AwaitedBy(view, first).IsEmpty;
+
+    private static bool MayHaveHome(StoreView view, SwarmTask first) =>
+        !first.Spec.Container.Mounts.IsDefaultOrEmpty
+        && view.Services.Find(first.ServiceId) is { } service
+        && (first.Spec.Container.Mounts.Any(mount => MountClass.Of(service.Spec, mount).IsOwned) || BindHome.Of(view, first) is not null);
 
     private void PlaceOneByOne(
         WaitingGroup group,
@@ -90,6 +95,7 @@ internal sealed partial class SchedulingLoop
             ExclusiveVolumes = [.. present.Select(volume => volume.Name)],
             VolumeCopyIds = [.. present.Select(volume => volume.Identity?.CopyId ?? "")],
             InheritedVolumes = KeptVolumes.Format(inherited),
+            ExpectedStorage = BindHome.ExpectedBy(view, task),
             NeedsItsFiles = view.Services.Find(task.ServiceId)?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted,
         };
         Assign(bound, node, batch, view.TimeOfDay(now));

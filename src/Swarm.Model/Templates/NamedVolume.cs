@@ -10,25 +10,11 @@ public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
     /// <summary>Returns whether tasks of this spec may have such volumes. It expands no template.</summary>
     public static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(IsLocal);
 
-    public static IEnumerable<NamedVolume> Of(SwarmTask task)
-    {
-        TaskTemplate[]? templates = null;
-        foreach (var mount in task.Spec.Container.Mounts.Where(IsLocal))
-        {
-            if (!mount.Source.Contains("{{", StringComparison.Ordinal))
-            {
-                yield return new NamedVolume(mount.Source, IsPerSlot: false, mount);
-                continue;
-            }
-
-            // The expansions show what a name depends on, however its template is written.
-            templates ??= [Variant(task, "a", task.Slot), Variant(task, "b", task.Slot), Variant(task, "a", task.Slot + 1)];
-            if (Expand(templates, mount.Source) is [{ Length: > 0 } name, var ofSuccessor, var ofNextSlot] && name == ofSuccessor)
-            {
-                yield return new NamedVolume(name, name != ofNextSlot, mount);
-            }
-        }
-    }
+    public static IEnumerable<NamedVolume> Of(SwarmTask task) =>
+        from mount in task.Spec.Container.Mounts.Where(IsLocal)
+        let scope = NameScope.Of(task, mount.Source)
+        where scope is { Name.Length: > 0, IsPerNode: false, IsPerTask: false }
+        select new NamedVolume(scope.Name, scope.IsPerSlot, mount);
 
     public static bool IsMountedBy(SwarmTask task, string name) => NamesIn(task).Contains(name);
 
@@ -38,35 +24,7 @@ public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
             .Select(volume => volume.Name)
             .Concat(KeptVolumes.Parse(task.InheritedVolumes).Concat(KeptVolumes.UsedBy(task)).Select(volume => volume.Name));
 
+    /// <summary>Returns whether the mount asks for a <see cref="MountPlace.Volume"/>.</summary>
     internal static bool IsLocal(Mount mount) =>
         mount is { Type: MountType.Volume, Source.Length: > 0, VolumeDriver: null or { Name: "" or "local", Options.IsEmpty: true } };
-
-    private static TaskTemplate Variant(SwarmTask task, string mark, ulong slot) =>
-        new(
-            task with
-            {
-                Id = mark,
-                Name = mark,
-                NodeId = mark,
-                Slot = slot,
-            },
-            new NodeDescription
-            {
-                Hostname = mark,
-                Platform = new Platform { Architecture = mark, Os = "linux" },
-            }
-        );
-
-    private static string[] Expand(TaskTemplate[] templates, string source)
-    {
-        try
-        {
-            return Array.ConvertAll(templates, template => template.Expand(source));
-        }
-        catch (TemplateException)
-        {
-            // The node rejects such a task, and reports this error.
-            return [];
-        }
-    }
 }

@@ -9,6 +9,7 @@ public sealed record UsedVolume
     [Key(0)]
     public string Name { get; init; } = "";
 
+    /// <summary>Empty if no service needs the volume any more. Its node then only reports it.</summary>
     [Key(1)]
     public string Service { get; init; } = "";
 

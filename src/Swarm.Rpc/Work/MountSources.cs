@@ -21,6 +21,10 @@ public sealed record MountSourcesRequest
 
     [Key(3)]
     public ImmutableArray<ContentRequest> Contents { get; init; } = [];
+
+    /// <summary>The paths and volumes for <see cref="MountSources.WithoutCopy"/>. The node does not look into them.</summary>
+    [Key(4)]
+    public ImmutableArray<string> Classified { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -78,4 +82,8 @@ public sealed record MountSources
 
     [Key(3)]
     public ImmutableArray<SourceContent> Contents { get; init; } = [];
+
+    /// <summary>Sources of which the node has no copy of its own: they keep no data, or keep it on a file server.</summary>
+    [Key(4)]
+    public ImmutableArray<string> WithoutCopy { get; init; } = [];
 }

@@ -28,6 +28,9 @@ public abstract class ProjectLab : IAsyncLifetime
 
     internal virtual long? DiskBytes => null;
 
+    /// <summary>The folders that all nodes share, as they would a file server's.</summary>
+    internal virtual Engine.Configuration.BindFolder[] Folders => [];
+
     public async ValueTask InitializeAsync()
     {
         var options = new LabOptions
@@ -39,6 +42,7 @@ public abstract class ProjectLab : IAsyncLifetime
             Offline = true,
             SeparateDisks = true,
             DiskBytes = DiskBytes,
+            Folders = Folders,
         };
         Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
     }

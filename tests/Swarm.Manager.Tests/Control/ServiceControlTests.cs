@@ -141,7 +141,7 @@ public sealed class ServiceControlTests
                 Annotations = inStack,
                 Task = new() { Container = new() { Mounts = [.. mounts] } },
             };
-            await _memory.CommitAsync(RemovedServices.Record(_memory.View, spec), None);
+            await _memory.CommitAsync(RemovedServices.Record(_memory.View, new Service { Spec = spec }), None);
         }
 
         Assert.Equal(["b", "c"], _memory.View.Cluster!.RemovedServices.Select(one => one.Annotations.Name));

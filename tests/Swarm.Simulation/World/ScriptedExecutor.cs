@@ -9,6 +9,9 @@ namespace Swarm.Simulation.World;
 /// </summary>
 public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : ITaskExecutor
 {
+    /// <summary>Where all nodes have mounted a file server.</summary>
+    public const string Server = "/mnt/server";
+
     private readonly SortedDictionary<string, Container> _containers = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Running => _containers.Where(one => one.Value.IsRunning).Select(one => one.Key);
@@ -291,7 +294,10 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             ContainerId = "c-" + id,
             ExitCode = exitCode,
             AnonymousMounts = _containers[id].WasStarted ? _containers[id].Task.Status.Container!.AnonymousMounts : "",
+            Storage = _containers[id].WasStarted ? StorageList.Format(_containers[id].Task.Spec.Container.Mounts.Select(StorageOf)) : "",
         };
+
+    private static Storage StorageOf(Mount mount) => MountPaths.Contains(Server, mount.Source) ? Storage.ServerPath : Storage.None;
 
     private bool Fails(int oneIn) => world.IsFaulty && world.Random.Next(oneIn) == 0;
 

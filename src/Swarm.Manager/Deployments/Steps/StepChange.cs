@@ -52,7 +52,13 @@ internal static class StepChange
     private static Service Created(DeploymentPass pass, ServiceSpec spec)
     {
         ServiceWrites.EnsureFree(pass.View, spec);
-        return ServiceWrites.Created(pass.View, spec, pass.Ids, pass.Deployment.Author);
+        var service = ServiceWrites.Created(pass.View, spec, pass.Ids, pass.Deployment.Author);
+        foreach (var volume in Inheritance.VolumesOf(pass.View, service))
+        {
+            pass.Write(volume);
+        }
+
+        return service;
     }
 
     private static Service Changed(DeploymentPass pass, DeploymentStep step, Service service)

@@ -30,7 +30,7 @@ internal static class StepRemoval
             return;
         }
 
-        if (RemovedServices.After(pass.View, service.Spec) is { } cluster)
+        if (RemovedServices.After(pass.View, service) is { } cluster)
         {
             pass.Write(cluster);
         }
@@ -46,9 +46,7 @@ internal static class StepRemoval
     {
         var present = pass.ServiceOf(next);
         var gained = SourcesOf(next.Staged).Except(SourcesOf(present?.Spec));
-        var hasData =
-            pass.ServiceOf(pruned)?.Spec is { } old
-            && (SourcesOf(old).Any() || old.Annotations.Labels.ContainsKey(ProjectLabels.KeepsVolumes));
+        var hasData = pass.ServiceOf(pruned)?.Spec is { } old && (SourcesOf(old).Any() || MountClass.IsSingle(old));
         if (hasData && gained.Any())
         {
             return true;

@@ -115,11 +115,10 @@ internal sealed class RoomPlan
     /// <summary>Replicas that share the name of a volume or a path are tied to no node, but would leave their files behind.</summary>
     private bool CanLeave(SwarmTask task) =>
         KeptPlaces.NeedsRoom(task)
-        && !task.Spec.Container.Mounts.Any(mount =>
-            BindHome.HoldsData(mount) || mount is { Type: MountType.Volume, Source.Length: > 0, ReadOnly: false }
-        )
         && RebalancePlan.IsMovable(_view, task, withVolumes: false)
         && _view.Services.Find(task.ServiceId) is { Spec.Mode: ServiceMode.Replicated, PendingDelete: false } service
+        && !task.Spec.Container.Mounts.Any(mount => MountClass.Of(service.Spec, mount) is { HoldsData: true, Place: MountPlace.Volume })
+        && !BindHome.DataOf(_view, task).Any(data => data is { HoldsData: true, Place: not MountPlace.Server })
         && RebalancePlan.IsAtRest(service);
 
     private bool KeepsServing(SwarmTask task) => ServiceOf(task).Spec is { Replicas: > 1 } or { Update.Order: UpdateOrder.StartFirst };

@@ -9,7 +9,7 @@ namespace Swarm.Manager.Scaling;
 /// <summary>Parses the labels `swarm.scale` and `swarm.scale.*` of a service.</summary>
 internal static partial class ScaleLabels
 {
-    internal const string Bounds = "swarm.scale";
+    internal const string Bounds = MountClass.ScaleLabel;
 
     private const string Cpu = Bounds + ".cpu",
         Memory = Bounds + ".memory",

@@ -40,9 +40,9 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
     private static IEnumerable<string?> ServicesOf(StoreView view, StoreChange change) =>
         (change.Old, change.New) switch
         {
-            (null, SwarmTask task) when task.ServiceLabels.ContainsKey(StackName.Label) => [task.ServiceId],
+            (null, SwarmTask task) when task.IsSingle || task.ServiceLabels.ContainsKey(StackName.Label) => [task.ServiceId],
             (_, SwarmTask { Status.Container.AnonymousMounts.Length: > 0 } task) => [task.ServiceId],
-            (_, Service service) when VolumeMap.MayKeepVolumes(service) => [service.Id],
+            (_, Service service) => [service.Id],
             (ServiceVolume volume, null) => volume.Users.Select(user => view.Services.FindByName(user.ServiceName)?.Id),
             _ => [],
         };

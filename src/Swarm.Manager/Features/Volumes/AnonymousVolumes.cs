@@ -12,16 +12,24 @@ internal static partial class AnonymousVolumes
     /// <summary>A worker chooses the number and the names of the volumes that it reports.</summary>
     private const int MaxPerTask = 64;
 
-    /// <summary>Returns them if the service keeps them. A record outlasts the label, which a rollback may take away.</summary>
+    /// <summary>Returns them if the service keeps them: it has one replica, or has had one while they were recorded.</summary>
     internal static List<AnonymousVolume> KeptBy(VolumeMap map, Service? service)
     {
-        if (service is not { PendingDelete: false } || !VolumeMap.MayKeepVolumes(service))
+        if (service is not { PendingDelete: false, Spec.Mode: ServiceMode.Replicated })
         {
             return [];
         }
 
-        var isAsked = service.Spec.Annotations.Labels.ContainsKey(ProjectLabels.KeepsVolumes);
-        return isAsked || Recorded(map, service).Any() ? Of(map, service) : [];
+        // The last tasks of a service that was scaled to 0 may have been several.
+        var isSingle = service.Spec.Replicas == 1 && MountClass.IsSingle(service.Spec);
+        var isAsked = isSingle || service.Spec.Annotations.Labels.ContainsKey(ProjectLabels.KeepsVolumes);
+        if (!isAsked && !Recorded(map, service).Any())
+        {
+            return [];
+        }
+
+        return Of(map, service)
+            .FindAll(volume => !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels, new Mount { Target = volume.Mount.Target }));
     }
 
     /// <summary>Returns them whether the service keeps them or not. For each target, a task that holds its slot knows best.</summary>
@@ -60,6 +68,7 @@ internal static partial class AnonymousVolumes
         }
 
         return from volume in KeptVolumes.UsedBy(task).Take(MaxPerTask)
+            where MountClass.Of(service.Spec, MountClass.At(task.Spec, volume.Target)).Place == MountPlace.Anonymous
             where
                 NamePattern().Match(volume.Name) is { Success: true } name
                 && name.Groups[1].Value is var owner

@@ -21,10 +21,10 @@ internal static class UnwrittenVolumes
             var writes => writes == VolumeWrites.None,
         };
 
-    /// <summary>Returns whether the tasks of a volume start on another node if its own is lost.</summary>
+    /// <summary>Returns whether the tasks of a volume start on another node if its own is lost. Anonymous volumes of replicas do.</summary>
     internal static bool FailsOver(this VolumeMap map, ServiceVolume volume) =>
         volume is { Standby: null, PendingCopyId: "" }
-        && (map.IsUnwritten(volume) || map.AreAllClaims(volume, (_, claim) => claim.IsAnonymous));
+        && (map.IsUnwritten(volume) || map.AreAllClaims(volume, (user, claim) => claim.IsAnonymous && !map.IsSingle(user)));
 
     /// <summary>Returns whether the scheduler may ever have placed a task without this volume.</summary>
     internal static bool MayBeLeft(this ServiceVolume volume) => volume.Anonymous is not null || volume.Writes != VolumeWrites.Unknown;
@@ -47,6 +47,9 @@ internal static class UnwrittenVolumes
         {
             Writes = writes,
         };
+
+    private static bool IsSingle(this VolumeMap map, SwarmTask user) =>
+        map.View.Services.Find(user.ServiceId) is { } service && MountClass.IsSingle(service.Spec);
 
     private static bool AreAllClaims(this VolumeMap map, ServiceVolume volume, Func<SwarmTask, NamedVolume, bool> holds) =>
         map.UsersOf(volume).ToList() is [_, ..] users

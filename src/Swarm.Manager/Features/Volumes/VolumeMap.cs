@@ -26,13 +26,11 @@ internal sealed class VolumeMap(StoreView view)
 
     /// <summary>Returns whether the task may have volumes with a record.</summary>
     internal static bool MayMount(SwarmTask task) =>
-        task.InheritedVolumes.Length > 0
-        || NamedVolume.MayBeIn(task.Spec)
-        || (task.Status.Container?.AnonymousMounts.Length > 0 && task.ServiceLabels.ContainsKey(StackName.Label));
+        task.InheritedVolumes.Length > 0 || NamedVolume.MayBeIn(task.Spec) || task.Status.Container?.AnonymousMounts.Length > 0;
 
-    /// <summary>Only the services of stacks keep their anonymous volumes.</summary>
-    internal static bool MayKeepVolumes(Service service) =>
-        service.Spec.Annotations.Labels.ContainsKey(StackName.Label) && !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels);
+    /// <summary>Returns whether a service would keep an anonymous volume at a target, if it had one replica.</summary>
+    internal static bool MayKeep(ServiceSpec service, TaskSpec task, string target) =>
+        MountClass.Of(service, MountClass.At(task, target)) is { Place: MountPlace.Anonymous, HoldsData: true };
 
     /// <summary>Returns whether the task belongs on a node, whatever its state and its load are.</summary>
     internal static bool Suits(SwarmTask task, Node? node) =>
@@ -45,15 +43,12 @@ internal sealed class VolumeMap(StoreView view)
     /// <summary>Returns the volumes that a task has to itself within its service, and whose data must stay with it.</summary>
     internal static IEnumerable<NamedVolume> ClaimsOf(ServiceSpec service, SwarmTask task)
     {
-        if (!NamedVolume.MayBeIn(task.Spec) || service.Mode.IsPerNode() || VolumeLabel.IsDisposable(service.Annotations.Labels))
+        if (!NamedVolume.MayBeIn(task.Spec))
         {
             return [];
         }
 
-        return NamedVolume
-            .Of(task)
-            .Where(volume => (volume.IsPerSlot || service.Replicas <= 1) && !VolumeLabel.IsDisposable(volume.Mount.VolumeLabels))
-            .DistinctBy(volume => volume.Name);
+        return NamedVolume.Of(task).Where(volume => MountClass.Of(service, volume.Mount).IsOwned).DistinctBy(volume => volume.Name);
     }
 
     /// <summary>Returns a task as the service would create it now in a slot, without an identity.</summary>
@@ -90,7 +85,12 @@ internal sealed class VolumeMap(StoreView view)
     }
 
     /// <summary>Returns the anonymous volumes of a service, also those that only a rollback would mount again.</summary>
-    internal IEnumerable<ServiceVolume> KeptBy(Service service) => MayKeepVolumes(service) ? View.Volumes.In(ByKeeper)[service.Id] : [];
+    internal IEnumerable<ServiceVolume> KeptBy(Service service) =>
+        RecordedFor(service.Id)
+            .Where(volume => !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels, new Mount { Target = volume.Anonymous!.Target }));
+
+    /// <summary>Returns the anonymous volumes of a service that may have been removed.</summary>
+    internal IEnumerable<ServiceVolume> RecordedFor(string serviceId) => View.Volumes.In(ByKeeper)[serviceId];
 
     internal IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
 
@@ -191,17 +191,14 @@ internal sealed class VolumeMap(StoreView view)
     internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
 
     private bool MayClaim(SwarmTask task) =>
-        NamedVolume.MayBeIn(task.Spec)
-        || (View.Volumes.Count > 0 && View.Volumes.In(ByKeeper)[task.Run?.ServiceId ?? task.ServiceId].Any());
+        NamedVolume.MayBeIn(task.Spec) || (View.Volumes.Count > 0 && RecordedFor(task.Run?.ServiceId ?? task.ServiceId).Any());
 
     /// <summary>Leaves out the volumes at whose targets the task's spec has something else.</summary>
     private IEnumerable<NamedVolume> AnonymousClaimsOf(Service service, SwarmTask task) =>
         from volume in KeptBy(service)
         let target = volume.Anonymous!.Target
-        let mount = task.Spec.Container.Mounts.FirstOrDefault(mount => mount.Target.TrimEnd('/') == target)
-            ?? new() { Type = MountType.Volume }
-        where volume.Anonymous!.Slot == task.Slot && mount is { Type: MountType.Volume, Source: "" }
-        where !VolumeLabel.IsDisposable(mount.VolumeLabels)
+        where volume.Anonymous!.Slot == task.Slot && MayKeep(service.Spec, task.Spec, target)
+        let mount = MountClass.At(task.Spec, target)
         let labels = mount.VolumeLabels.SetItem(ProjectLabels.Anonymous, task.ServiceName)
         select new NamedVolume(volume.Name, IsPerSlot: false, mount with { Target = target, VolumeLabels = labels });
 

@@ -10,26 +10,16 @@ public static class VolumeWarnings
     public static string? Of(ServiceSpec spec, ServiceSpec? before)
     {
         var (claims, former) = (ClaimsOf(spec), before is null ? [] : ClaimsOf(before));
-        if (
-            claims is [var claim, ..]
-            && spec.Update?.Order == UpdateOrder.StartFirst
-            && (former.Count == 0 || before!.Update?.Order != UpdateOrder.StartFirst)
-        )
+        var startedFirst = before?.Update?.Order == UpdateOrder.StartFirst && former.Count > 0;
+        if (claims is [var claim, ..] && spec.Update?.Order == UpdateOrder.StartFirst && !startedFirst)
         {
-            return $"updates stop the old task first, because two tasks must not use volume {claim.Name} at once. "
-                + $"The label {VolumeLabel.Name}=disposable allows start-first";
+            return $"updates stop the old task first, because two tasks must not use volume {claim.Name} at once";
         }
 
         var left = former.ExceptBy(claims.Select(one => one.Name), one => one.Name);
         if (left.FirstOrDefault(old => claims.Exists(one => one.Mount.Target == old.Mount.Target)) is { } replaced)
         {
             return $"{replaced.Mount.Target} gets another volume, without the data of {replaced.Name}. A rollback returns to it";
-        }
-
-        if (before?.Replicas == 1 && spec.Replicas > 1 && former.Find(one => !one.IsPerSlot && !one.Mount.ReadOnly) is { } shared)
-        {
-            return $"the replicas share the name of volume {shared.Name}, so each node has its own copy, which does not move. "
-                + "A name with {{.Task.Slot}} gives each replica its own volume";
         }
 
         return null;

@@ -64,6 +64,14 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
         return !(await AskAsync(node, request, cancellation))?.WithData.IsEmpty;
     }
 
+    /// <summary>Returns whether some nodes respond, and none of those keeps its own data in a path or a volume.</summary>
+    internal async Task<bool> HaveNoCopyAsync(IEnumerable<Node> nodes, string source, CancellationToken cancellation)
+    {
+        var request = new MountSourcesRequest { Classified = [source] };
+        var answers = (await Task.WhenAll(nodes.Select(node => AskAsync(node, request, cancellation)))).OfType<MountSources>().ToList();
+        return answers.Count > 0 && answers.TrueForAll(answer => answer.WithoutCopy.Contains(source));
+    }
+
     private async Task<MountSources?> AskAsync(Node node, MountSourcesRequest request, CancellationToken cancellation)
     {
         if (node.Status.State != NodeState.Ready)

@@ -18,7 +18,7 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
     private const int NameLength = 50,
         SuffixLength = 8;
 
-    private static readonly string[] InheritedLabels = [ProjectLabels.Kinds, VolumeLabel.Name];
+    private static readonly string[] InheritedLabels = [ProjectLabels.Kinds, VolumeLabel.Name, VolumeLabel.DisposableTargets];
 
     /// <exception cref="ControlException">The command cannot run now.</exception>
     internal static RunJob Of(StoreView view, Service origin, RunCommand command, IdSource ids, DateTimeOffset now)

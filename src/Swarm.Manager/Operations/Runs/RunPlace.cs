@@ -39,12 +39,12 @@ internal sealed record RunPlace(ulong Slot, Node? Node)
             return Reachable(map.View.Nodes.Find(located.NodeId), $"volume {located.Name}");
         }
 
-        if (model.Spec.Container.Mounts.Where(BindHome.HoldsData).ToList() is [var bind, ..] binds)
+        if (MountClass.AllOf(spec).Where(mount => IsOnNode(map.View, model, mount)).ToList() is [var bind, ..] binds)
         {
-            var own = BindHome.MountsOf(spec, model).Select(mount => BindHome.KeyOf(model, mount)).ToList();
+            var own = binds.Where(mount => mount.IsOwned).Select(mount => BindHome.KeyOf(model, mount.Source)).ToList();
             var home = allowed.Find(node => own.Exists(node.BindData.Contains))
                 ?? last
-                ?? allowed.Find(node => binds.Exists(mount => node.SharedBinds.Contains(BindHome.KeyOf(model, mount))));
+                ?? allowed.Find(node => binds.Exists(mount => node.SharedBinds.Contains(BindHome.KeyOf(model, mount.Source))));
             if (home is not null)
             {
                 return Reachable(home, bind.Source);
@@ -73,6 +73,10 @@ internal sealed record RunPlace(ulong Slot, Node? Node)
 
         return NodeHealth.TakesTasks(last) && PlatformFilter.Accepts(placement, last) ? last : null;
     }
+
+    private static bool IsOnNode(StoreView view, SwarmTask model, MountClass mount) =>
+        mount is { HoldsData: true, Place: MountPlace.Path or MountPlace.Device }
+        && !view.Nodes.Any(node => node.ServerData.Contains(BindHome.KeyOf(model, mount.Source)));
 
     /// <summary>Refuses also where the service itself would fail over, because the command would succeed on empty data.</summary>
     private static Node Reachable(Node? node, string data)

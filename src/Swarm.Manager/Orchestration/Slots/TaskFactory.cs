@@ -29,6 +29,8 @@ internal sealed class TaskFactory(Random random)
             Spec = model?.Spec ?? SpecOf(service.Spec),
             Revision = model?.Revision ?? service.History.Current,
             SpecVersion = model?.SpecVersion ?? service.SpecVersion,
+            IsSingle = MountClass.IsSingle(service.Spec),
+            DataHostname = HostnameOf(service, slot.Number),
             DesiredState = desired,
             JobIteration = service.Job?.Iteration,
             Status = new TaskStatus
@@ -47,4 +49,22 @@ internal sealed class TaskFactory(Random random)
     /// </summary>
     internal static TaskSpec SpecOf(ServiceSpec spec) =>
         spec.Networks.IsDefaultOrEmpty || !spec.Task.Networks.IsDefaultOrEmpty ? spec.Task : spec.Task with { Networks = spec.Networks };
+
+    /// <summary>
+    /// Slots with data of their own are numbered. The first slot in a stack is not, so that a single replica keeps its name when it gets
+    /// company. Outside a stack, its peers would resolve that name to the whole service.
+    /// </summary>
+    private static string HostnameOf(Service service, ulong slot)
+    {
+        if (service.Spec.Mode != ServiceMode.Replicated)
+        {
+            return "";
+        }
+
+        var name = service.DataName.Length > 0 ? service.DataName : service.Spec.Annotations.Name;
+        var isFirstInStack = slot == 1 && service.Spec.Annotations.Labels.ContainsKey(StackName.Label);
+        var isNumbered =
+            !isFirstInStack && MountClass.AllOf(service.Spec).Any(mount => mount.Copies == MountCopies.PerSlot && mount.HoldsData);
+        return StackName.HostnameOf(name, isNumbered ? $"-{slot}" : "");
+    }
 }

@@ -1,105 +1,179 @@
 using System.Globalization;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling.Filters;
 
-/// <summary>The node on whose own disk a task has its data, in a bind mount. The cluster cannot move it, so the task returns.</summary>
+/// <summary>
+/// The node to which a task returns for data that the cluster cannot move: a path or a device on its disks, or data on a file server,
+/// to which an earlier task on that node may still be writing.
+/// </summary>
 internal sealed record BindHome(Node Node, string Source)
 {
+    private static readonly TableIndex<Node> ByEntry = new(node => node.BindData.Union(node.ServerData));
+
     /// <summary>Whether a task has run there. Otherwise a deployment has only found files on that node.</summary>
     internal bool IsUsed { get; private init; }
 
-    internal static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(HoldsData);
+    internal bool IsOnServer { get; private init; }
 
     /// <summary>Returns <c>null</c> if the task is free. Constraints that exclude the node are the operator's wish to leave it.</summary>
     internal static BindHome? Of(StoreView view, SwarmTask task)
     {
-        if (!task.Spec.Container.Mounts.Any(mount => mount.Type == MountType.Bind) || view.Services.Find(task.ServiceId) is not { } service)
+        if (task.Spec.Container.Mounts.IsDefaultOrEmpty || task.Run is not null || view.Services.Find(task.ServiceId) is not { } service)
         {
             return null;
         }
 
-        var constraints = Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? [];
-        var used =
-            from mount in MountsOf(service.Spec, task)
-            let key = RecordedKeyOf(view, task, mount)
-            from node in view.Nodes
-            where node.BindData.Contains(key)
-            select new BindHome(node, mount.Source) { IsUsed = true };
-        return used.Concat(FoundBy(view, service.Spec, task))
-            .Where(home => constraints.All(constraint => constraint.IsSatisfiedBy(home.Node)))
-            .FirstOrDefault(home =>
-                view.Cluster?.WaitsForVolumes == true
-                || home.Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active }
-            );
+        return task
+            .Spec.Container.Mounts.SelectMany(mount => HomesOf(view, service, task, mount))
+            .Concat(FoundBy(view, service.Spec, task))
+            .FirstOrDefault(home => home.Binds(view) && home.IsAllowedFor(task));
     }
 
-    /// <summary>Returns the writable bind mounts that a task has to itself within its service.</summary>
-    internal static IEnumerable<Mount> MountsOf(ServiceSpec service, SwarmTask task) =>
-        DataMountsOf(service, task).Where(mount => service.Replicas <= 1 || IsPerSlot(mount));
+    /// <summary>Returns the nodes from which the task's slot has used data of its own, whether it must return there or not.</summary>
+    internal static IEnumerable<BindHome> HomesOf(StoreView view, Service service, SwarmTask task, Mount mount)
+    {
+        var asked = MountClass.Of(service.Spec, mount);
+        if (!asked.With(Storage.Volume).IsOwned)
+        {
+            return [];
+        }
 
-    /// <summary>Returns those that several replicas share, which have data on each of their nodes.</summary>
+        // A node may have a volume of that name with other options than the spec's.
+        return from source in new[] { asked.Source, mount.Source }.Distinct()
+            let key = RecordedKeyOf(view, service, task, source)
+            from node in view.Nodes.In(ByEntry)[key]
+            select new BindHome(node, source) { IsUsed = true, IsOnServer = !node.BindData.Contains(key) };
+    }
+
+    /// <summary>Returns the task's <see cref="SwarmTask.ExpectedStorage"/>.</summary>
+    internal static string ExpectedBy(StoreView view, SwarmTask task)
+    {
+        if (task.Spec.Container.Mounts.IsDefaultOrEmpty || view.Services.Find(task.ServiceId) is not { } service)
+        {
+            return "";
+        }
+
+        return StorageList.Format(
+            from mount in task.Spec.Container.Mounts
+            select HomesOf(view, service, task, mount).FirstOrDefault(home => home.IsOnServer && home.IsAllowedFor(task)) switch
+            {
+                null => Storage.None,
+                { Source: ['/', ..] } => Storage.ServerPath,
+                _ => Storage.ServerVolume,
+            }
+        );
+    }
+
+    /// <summary>Returns the data of a task that no record of a volume covers, as its node has found it or is expected to.</summary>
+    internal static IEnumerable<MountClass> DataOf(StoreView view, SwarmTask task)
+    {
+        var storage = task.Status.Container?.Storage is [_, ..] reported ? reported : task.ExpectedStorage;
+        if (storage.Length == 0 || view.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is not { } service)
+        {
+            return [];
+        }
+
+        return from pair in StorageList.Parse(task.Spec, storage)
+            let found = MountClass.Of(service.Spec, pair.Mount).With(pair.Storage)
+            where found.Place != MountPlace.Volume || (found.IsOwned && !MayMove(view, task, found))
+            select found.Place == MountPlace.Volume ? found.With(Storage.Volume) : found;
+    }
+
+    /// <summary>Returns the paths that a task has to itself within its service, as far as its spec shows.</summary>
+    internal static IEnumerable<Mount> MountsOf(ServiceSpec service, SwarmTask task) =>
+        PathsOf(service, task).Where(path => path.IsOwned).Select(path => path.Mount);
+
+    /// <summary>Returns the other paths, which have data on each node of the service.</summary>
     internal static IEnumerable<Mount> SharedMountsOf(ServiceSpec service, SwarmTask task) =>
-        DataMountsOf(service, task).Except(MountsOf(service, task));
+        PathsOf(service, task).Where(path => !path.IsOwned).Select(path => path.Mount);
 
     /// <summary>Returns the entry for <see cref="Node.BindData"/>. A single replica may have any slot.</summary>
-    internal static string KeyOf(SwarmTask task, Mount mount) => $"{task.ServiceName}.{(IsPerSlot(mount) ? task.Slot : 0)}:{mount.Source}";
+    internal static string KeyOf(SwarmTask task, string source) =>
+        $"{task.ServiceName}.{(NameScope.Of(task, source).IsPerSlot ? task.Slot : 0)}:{source}";
 
-    /// <summary>Reverses <see cref="KeyOf"/>. The name of a service has neither a dot nor a colon.</summary>
+    internal static string KeyOf(SwarmTask task, Mount mount) => KeyOf(task, MountClass.SourceOf(mount));
+
+    /// <summary>Reverses <see cref="KeyOf(SwarmTask, string)"/>. The name of a service has neither a dot nor a colon.</summary>
     internal static (string Service, ulong Slot, string Source) Parse(string key)
     {
         var parts = key.Split(['.', ':'], 3);
         return (parts[0], ulong.Parse(parts[1], CultureInfo.InvariantCulture), parts[2]);
     }
 
-    internal string Explain() =>
-        $"the task's data is in {Source} on node {Node.Description.Hostname}. "
-        + "To leave that node, copy the data, and constrain the service to the new one";
+    internal string Explain()
+    {
+        var (data, node) = (Source.StartsWith('/') ? Source : $"volume {Source}".TrimEnd(), Node.Description.Hostname);
+        return IsOnServer
+            ? $"a task on node {node} may still write to {data}, which is on a file server. "
+                + $"If that machine is off for good, remove it: swarm node rm --force {node}"
+            : $"the task's data is in {data} on node {node}. To leave that node, copy the data, and constrain the service to the new one";
+    }
+
+    private static IEnumerable<MountClass> PathsOf(ServiceSpec service, SwarmTask task) =>
+        task
+            .Spec.Container.Mounts.Select(mount => MountClass.Of(service, mount))
+            .Where(mount => mount is { Place: MountPlace.Path, HoldsData: true });
+
+    /// <summary>A volume stays if its name depends on the node, or if another node has a device under that name.</summary>
+    private static bool MayMove(StoreView view, SwarmTask task, MountClass volume)
+    {
+        var scope = NameScope.Of(task, volume.Source);
+        return !scope.IsPerNode && new VolumeMap(view).Find(task, scope.Name) is not { IsUnbound: true };
+    }
 
     /// <summary>Returns the only nodes on which a deployment has found the files of a single replica's paths.</summary>
     private static IEnumerable<BindHome> FoundBy(StoreView view, ServiceSpec service, SwarmTask task) =>
         from record in MountRecord.Parse(service.Annotations.Labels.GetValueOrDefault(ProjectLabels.Kinds))
-        where record.Node is not null && service.Replicas <= 1 && !service.Annotations.Labels.ContainsKey(VolumeLabel.Name)
-        where task.Spec.Container.Mounts.Any(mount => mount.Type == MountType.Bind && mount.Target == record.Target)
+        where record.Node is not null
+        from mount in task.Spec.Container.Mounts.Where(mount => mount.Type == MountType.Bind && mount.Target == record.Target)
+        where service.Replicas <= 1 && MountClass.Of(service, mount) is { IsDisposable: false, IsShared: false }
         from node in view
             .Nodes.Where(node => node.Description.Hostname == record.Node)
             .OrderBy(node => node.Status.State != NodeState.Ready)
         select new BindHome(node, record.Home);
 
-    /// <summary>
-    /// A mount without an entry takes one for the same files: of its service under another spelling, or of a removed service of its stack.
-    /// </summary>
-    private static string RecordedKeyOf(StoreView view, SwarmTask task, Mount mount)
+    /// <summary>A source without an entry takes one for the same files: of its service under another spelling, or of a predecessor.</summary>
+    private static string RecordedKeyOf(StoreView view, Service service, SwarmTask task, string source)
     {
-        var (own, keys) = (KeyOf(task, mount), view.Nodes.SelectMany(node => node.BindData));
-        if (keys.Contains(own))
+        var (own, entries) = (KeyOf(task, source), view.Nodes.In(ByEntry));
+        if (entries.Count == 0 || entries.CountOf(own) > 0 || source.Length == 0)
         {
             return own;
         }
 
-        var removed =
-            from service in Enumerable.Reverse(view.Cluster?.RemovedServices ?? [])
-            where StackName.Of(service.Annotations.Labels) == StackName.Of(task.ServiceLabels)
-            where view.Services.FindByName(service.Annotations.Name) is null
-            select service.Annotations.Name;
-        var related =
-            from name in removed.Prepend(task.ServiceName)
-            from key in keys
+        var slot = Parse(own).Slot;
+        var same = (
+            from key in entries.Keys
             let entry = Parse(key)
-            where (entry.Service, entry.Slot) == (name, Parse(own).Slot)
-            where MountPaths.Contains(entry.Source, mount.Source) || MountPaths.Contains(mount.Source, entry.Source)
-            select key;
-        return related.FirstOrDefault(own);
+            where entry.Slot == slot && entry.Source.Length > 0
+            where MountPaths.Contains(entry.Source, source) || MountPaths.Contains(source, entry.Source)
+            select (entry.Service, Key: key)
+        ).ToLookup(entry => entry.Service, entry => entry.Key);
+        if (same.Count == 0)
+        {
+            return own;
+        }
+
+        var predecessors =
+            from removed in Control.RemovedServices.In(view)
+            where removed.NameOfData == service.DataName || StackName.Of(removed.Annotations.Labels) == StackName.Of(task.ServiceLabels)
+            select removed.Annotations.Name;
+        return predecessors.Prepend(task.ServiceName).SelectMany(name => same[name]).FirstOrDefault(own);
     }
 
-    private static IEnumerable<Mount> DataMountsOf(ServiceSpec service, SwarmTask task) =>
-        from mount in task.Spec.Container.Mounts.Where(HoldsData)
-        where service.Mode == ServiceMode.Replicated && service.Annotations.Labels.GetValueOrDefault(VolumeLabel.Name) is null or ""
-        select mount;
+    private bool IsAllowedFor(SwarmTask task) =>
+        (Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? []).All(constraint => constraint.IsSatisfiedBy(Node));
 
-    private static bool IsPerSlot(Mount mount) => mount.Source.Contains(".Task.Slot", StringComparison.Ordinal);
-
-    internal static bool HoldsData(Mount mount) =>
-        mount is { Type: MountType.Bind, ReadOnly: false } && !MountPaths.IsOfSystem(mount.Source);
+    /// <summary>A drained node that responds stops its task before the successor starts, so the file server has one writer.</summary>
+    private bool Binds(StoreView view)
+    {
+        var handsOver =
+            IsOnServer && Node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Drain };
+        var takesTasks = Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active };
+        return takesTasks || (view.Cluster?.WaitsForVolumes == true && !handsOver);
+    }
 }

@@ -6,13 +6,13 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Volumes.Moves;
 
-/// <summary>Finds data that the cluster does not keep with its tasks, although the author of the service may think so.</summary>
+/// <summary>
+/// Finds services that do not get what their author may think. Each warning says why neither a default nor a refusal can replace it.
+/// </summary>
 internal static class DataRisks
 {
     internal const string Topic = "data",
         DeviceTopic = "volume device";
-
-    private const string Consent = $"If this is intended, add the label {VolumeLabel.Name}={VolumeLabel.Shared}";
 
     /// <summary>The services that can have such a risk.</summary>
     internal static readonly TableIndex<Service> Candidates = TableIndex<Service>.Where(service =>
@@ -30,13 +30,13 @@ internal static class DataRisks
     internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {
         var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
-
-        // The remedy for a volume of another service also keeps the replicas together, so a volume gets only its first warning.
-        var volumes = OfOtherOwners(map, spec, task).Concat(OfReplicas(map, spec, task)).DistinctBy(risk => risk.Subject);
-        return [.. OfStandby(view, spec, task), .. volumes, .. OfBindMounts(view, spec, task)];
+        return [.. OfStandby(view, spec, task), .. OfOtherOwners(map, spec, task).DistinctBy(risk => risk.Subject)];
     }
 
-    /// <summary>Finds volumes that were created with driver options on only some of the nodes that may run their tasks.</summary>
+    /// <summary>
+    /// Finds volumes that were created with driver options on only some of the nodes that may run their tasks. Any node can get or lose
+    /// such a volume at any time, so no request could be refused for it. A task that has written stays with what it wrote.
+    /// </summary>
     internal static IEnumerable<Condition> OfDevices(VolumeMap map, NodeCopies[] survey) =>
         from volume in map.View.Volumes
         where volume.IsUnbound
@@ -56,23 +56,7 @@ internal static class DataRisks
             "put the driver's options into the service's mount, or constrain the service to the nodes that have them"
         );
 
-    /// <summary>Returns whether a label says that the data of a mount is shared or disposable.</summary>
-    internal static bool IsIntended(ServiceSpec spec, Mount mount) =>
-        new[] { spec.Annotations.Labels, mount.VolumeLabels }.Any(labels => labels.GetValueOrDefault(VolumeLabel.Name) is { Length: > 0 });
-
-    /// <summary>Returns the volumes that several replicas write under one name, now or after automatic scaling.</summary>
-    internal static IEnumerable<NamedVolume> SharedBy(ServiceSpec? spec)
-    {
-        if (spec is null || spec.Mode.IsPerNode() || (ScaleRule.Of(spec)?.Max ?? spec.Replicas) <= 1)
-        {
-            return [];
-        }
-
-        return NamedVolume
-            .Of(VolumeMap.Prototype(new Service { Spec = spec }, 1))
-            .Where(volume => !volume.IsPerSlot && !volume.Mount.ReadOnly);
-    }
-
+    /// <summary>Only a running task shows whether its image has a volume, so a standby without effect cannot be refused.</summary>
     private static IEnumerable<Condition> OfStandby(StoreView view, ServiceSpec spec, SwarmTask task)
     {
         var (name, isAsked) = (task.ServiceName, VolumeLabel.PlacesIn(spec).Any(labels => labels.ContainsKey(StandbySettings.Label)));
@@ -88,15 +72,19 @@ internal static class DataRisks
         }
     }
 
-    /// <summary>Only a task that runs shows whether its image has a volume.</summary>
     private static bool MayKeepAnonymous(StoreView view, ServiceSpec spec) =>
-        spec.Annotations.Labels.ContainsKey(ProjectLabels.KeepsVolumes)
+        MountClass.IsSingle(spec)
+        && !VolumeLabel.IsDisposable(spec.Annotations.Labels)
         && !view.TasksOfService(view.Services.FindByName(spec.Annotations.Name)?.Id ?? "")
             .Any(task => task.Status.State == TaskState.Running && !KeptVolumes.UsedBy(task).Any());
 
+    /// <summary>
+    /// Each of two services is sound by itself, and a node's labels can part them later. One volume cannot be on two nodes, and no default
+    /// can tell whether they mean the same data or only have the same name for theirs.
+    /// </summary>
     private static IEnumerable<Condition> OfOtherOwners(VolumeMap map, ServiceSpec spec, SwarmTask task) =>
         from mounted in NamedVolume.Of(task)
-        where !IsIntended(spec, mounted.Mount)
+        where MountClass.Of(spec, mounted.Mount) is { IsDisposable: false, IsShared: false }
         let isClaimed = VolumeMap.ClaimsOf(spec, task).Any(claim => claim.Name == mounted.Name)
         from other in OwnersOf(map, mounted.Name, mounted.Mount)
             .Where(owner => owner.ServiceName != task.ServiceName)
@@ -109,7 +97,7 @@ internal static class DataRisks
                 + $"have another volume {mounted.Name}, without its data",
             MountRecord.KindOf(task.ServiceLabels, mounted.Mount.Target) == SourceKind.Undeclared
                 ? "if the tasks only read it, add :ro to its mounts. Otherwise constrain both services to one node"
-                : $"give both one replica and constraints with a node in common. {Consent}"
+                : "give both one replica and constraints with a node in common, or give each its own volume"
         );
 
     /// <summary>Services get their own copies of an unwritten volume if only one of them can follow it.</summary>
@@ -128,31 +116,6 @@ internal static class DataRisks
             where !service.PendingDelete && service.Spec.Task.Container.Mounts.Any(other => other.Source == name)
             select VolumeMap.Prototype(service, 1);
     }
-
-    /// <summary>Only its record shows that a volume was created as a device, or as disposable, before the service named it.</summary>
-    private static IEnumerable<Condition> OfReplicas(VolumeMap map, ServiceSpec spec, SwarmTask task) =>
-        from shared in SharedBy(spec)
-        where spec.Mode == ServiceMode.Replicated && !IsIntended(spec, shared.Mount)
-        where !map.Named(shared.Name).Any(volume => volume.IsUnbound) && NodesOf(map.View, task).Count > 1
-        select Condition.Warning(
-            Topic,
-            $"{task.ServiceName} {shared.Name}",
-            $"replicas of service {task.ServiceName} write to volume {shared.Name}, but each node has its own, "
-                + "so a replica does not see what those on other nodes have written",
-            "use one replica, a constraint to one node, or a volume on a file server. "
-                + $"If the replicas only read it, make the mount read-only. {Consent}"
-        );
-
-    private static IEnumerable<Condition> OfBindMounts(StoreView view, ServiceSpec spec, SwarmTask task) =>
-        from bind in BindHome.MountsOf(spec, task).Take(1)
-        where spec.Replicas > 0 && NodesOf(view, task).Count > 1
-        select Condition.Warning(
-            Topic,
-            $"{task.ServiceName} {bind.Source}",
-            $"service {task.ServiceName} can write to the bind mount {bind.Source}, "
-                + "whose files cannot move: on a local disk, they keep its task on one node",
-            $"use a named volume, a read-only mount or a constraint to one node. {Consent}"
-        );
 
     private static bool MayBeApart(StoreView view, SwarmTask task, SwarmTask owner, bool isClaimed)
     {

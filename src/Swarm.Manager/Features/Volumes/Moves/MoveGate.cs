@@ -1,3 +1,4 @@
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Model.Templates;
@@ -12,7 +13,12 @@ internal static class MoveGate
 
     internal static bool Stops(ServiceFacts facts, SwarmTask task) =>
         task.Status.State >= TaskState.Assigned
-        && (facts.Volumes.SwitchingOn(task.NodeId, task) is not null || WaitsInDoubt(facts, task) || MissesData(facts, task));
+        && (
+            facts.Volumes.SwitchingOn(task.NodeId, task) is not null
+            || WaitsInDoubt(facts, task)
+            || MissesData(facts, task)
+            || MissesHome(facts, task)
+        );
 
     /// <summary>Returns whether the policy `failover` has given a silent task's volume to its successor on another node.</summary>
     internal static bool HasFailedOver(SwarmTask holder, SwarmTask? successor) =>
@@ -60,6 +66,12 @@ internal static class MoveGate
                 && facts.View.PhaseOf(volume) == VolumePhase.Ready
                 && !facts.Volumes.IsUnwritten(volume)
             );
+
+    /// <summary>A drained node may fall silent before it has stopped the task that writes to a file server.</summary>
+    private static bool MissesHome(ServiceFacts facts, SwarmTask task) =>
+        task is { Status.State: <= TaskState.Ready, DesiredState: TaskState.Ready }
+        && BindHome.Of(facts.View, task) is { IsUsed: true } home
+        && home.Node.Id != task.NodeId;
 
     /// <summary>A task that has not started goes back to the scheduler, which names the candidates. One that runs is kept.</summary>
     private static bool WaitsInDoubt(ServiceFacts facts, SwarmTask task) =>

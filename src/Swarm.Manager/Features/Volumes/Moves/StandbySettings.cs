@@ -28,7 +28,7 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
         foreach (var labels in VolumeLabel.PlacesIn(spec))
         {
             var group = new LabelGroup(labels, VolumeLabel.Name);
-            group.EnsureOnly(Standby, Freeze);
+            group.EnsureOnly(Standby, Freeze, VolumeLabel.Disposable);
             group.Duration(Standby, TimeSpan.FromSeconds(1));
             group.Duration(Freeze, TimeSpan.FromSeconds(1));
         }

@@ -1,0 +1,24 @@
+using System.Text.RegularExpressions;
+
+namespace Swarm.Linux;
+
+/// <summary>A line of proc_pid_mountinfo(5).</summary>
+/// <param name="Root">The part of the file system that is mounted here.</param>
+internal sealed partial record MountInfo(string Root, string Target, string Type, bool IsReadOnly)
+{
+    internal static List<MountInfo> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
+
+    /// <summary>The fields are id, parent, device, root, target, options, optional fields, "-", type, source and options.</summary>
+    internal static MountInfo Parse(string line)
+    {
+        var fields = line.Split(' ');
+        var separator = Array.IndexOf(fields, "-", 6);
+        return new(Unescape(fields[3]), Unescape(fields[4]), fields[separator + 1], fields[5].Split(',').Contains("ro"));
+    }
+
+    private static string Unescape(string field) => Escape().Replace(field, match => $"{(char)Convert.ToInt32(match.Value[1..], 8)}");
+
+    /// <summary>Space, tab, newline and backslash are written as three octal digits.</summary>
+    [GeneratedRegex(@"\\[0-7]{3}")]
+    private static partial Regex Escape();
+}
