@@ -13,16 +13,12 @@ public sealed record RemovedService : VersionedRecord
     [Key(1)]
     public ImmutableArray<Mount> Mounts { get; init; } = [];
 
-    /// <summary>The id under which its anonymous volumes are recorded. Older managers have left this and the rest empty.</summary>
+    /// <summary>The name of its image, without a tag. Older managers have left it empty.</summary>
     [Key(2)]
-    public string Id { get; init; } = "";
-
-    /// <summary>The name of its image, without a tag.</summary>
-    [Key(3)]
     public string Repository { get; init; } = "";
 
     /// <inheritdoc cref="Service.DataName"/>
-    [Key(4)]
+    [Key(3)]
     public string DataName { get; init; } = "";
 
     [IgnoreMember]

@@ -130,6 +130,10 @@ public sealed record AnonymousMount : VersionedRecord
     /// <summary>The service's stack, which outlives the service here.</summary>
     [Key(3)]
     public string Stack { get; init; } = "";
+
+    /// <summary>The name of the service's image, without a tag. Only the same program may continue with the volume.</summary>
+    [Key(4)]
+    public string Repository { get; init; } = "";
 }
 
 /// <summary>What the volume's node has reported. Only anonymous volumes and those of undeclared sources are watched.</summary>

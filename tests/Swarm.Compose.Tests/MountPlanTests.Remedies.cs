@@ -138,6 +138,17 @@ public sealed partial class MountPlanTests
     }
 
     [Fact]
+    public void Replicas_need_a_declaration_unless_they_are_deployed_with_copies()
+    {
+        Assert.Contains("- ./conf:/t:files ", Assert.Throws<ComposeException>(() => Plan("./conf:/t", replicas: 2)).Message);
+        Deploy("./conf:/t");
+        Assert.Contains("- ./conf:/t:files ", Assert.Throws<ComposeException>(() => Plan("./conf:/t", replicas: 2)).Message);
+
+        Deploy("./conf:/t", replicas: 2);
+        Assert.Equal(Copy, Plan("./conf:/t", replicas: 3));
+    }
+
+    [Fact]
     public void Target_of_a_link_can_be_mounted_instead()
     {
         File.CreateSymbolicLink($"{_files.Root}/link", "conf");

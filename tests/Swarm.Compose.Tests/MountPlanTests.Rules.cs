@@ -31,7 +31,7 @@ public sealed partial class MountPlanTests
         ("path", "", "", "./conf:/t:node", "bind $ROOT/conf /t"),
         ("copies", "", "", "./app.conf:/t:files", "sent ./app.conf /t"),
         ("former copies", "./conf:/t", "had replicas, scaled down", "./conf:/t", Copy),
-        ("replicas", "", "scaled up", "./conf:/t", Copy),
+        ("replicas", "", "scaled up", "./conf:/t", Refused),
         ("former volume", "./conf:/t", "written", "./conf:/t:data", Filled),
         ("outer volume", "", "", "./db:/t, ./db/part:/u", "volume shop_dir_db /t, volume shop_dir_db/part /u"),
         ("own volume", "", "", "./app.conf:/t", "volume shop_file_app.conf/app.conf /t, sent ./app.conf /t"),

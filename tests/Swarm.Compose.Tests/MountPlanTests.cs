@@ -34,7 +34,7 @@ public sealed partial class MountPlanTests : IDisposable
     [InlineData("./conf:/t, ./conf/a:/u:ro", 1, "volume shop_dir_conf /t, volume shop_dir_conf/a /u, sent ./conf /t, sent ./conf /u")]
     [InlineData("$ROOT/app.conf:/t:ro", 1, "sent ./app.conf /t")]
     [InlineData("./conf:/t:ro", 1, "sent ./conf /t")]
-    [InlineData("./conf/:/t", 2, "sent ./conf /t")]
+    [InlineData("./conf/:/t:files", 2, "sent ./conf /t")]
     [InlineData("./conf:/t", 1, "volume shop_dir_conf /t, sent ./conf /t")]
     [InlineData("./acme.json:/t", 1, "volume shop_file_acme.json/acme.json /t, streamed ./acme.json")]
     [InlineData("./volumes/db:/t", 1, "volume shop_dir_volumes_db /t")]
@@ -349,9 +349,19 @@ public sealed partial class MountPlanTests : IDisposable
 
     private void Deploy(string volumes, int replicas = 1)
     {
-        Plan(volumes, replicas);
+        // Earlier versions gave copies of an undeclared source to several replicas.
+        var hasOlderCopies = replicas > 1 && volumes == "./conf:/t";
+        Plan(hasOlderCopies ? $"{volumes}:files" : volumes, replicas);
         _deployed.Clear();
         _deployed.AddRange(_plan.Stack.Services.Select(service => service.WithRecords(service.Spec)));
+        if (hasOlderCopies)
+        {
+            _deployed[0] = _deployed[0] with
+            {
+                Labels = new Dictionary<string, string?>(_deployed[0].Labels!) { ["swarm.stack.kinds"] = "./conf:/t:undeclared:" },
+            };
+        }
+
         _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
     }
 

@@ -67,9 +67,12 @@ public sealed record Service : VersionedRecord
     public long RepeatedAt { get; init; }
 
     [Key(17)]
-    public string Owner { get; init; } = "nobody";
+    public string DataName { get; init; } = "";
 
     [Key(18)]
+    public string Owner { get; init; } = "nobody";
+
+    [Key(19)]
     public ImmutableSortedDictionary<string, long> Budget { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
 }

@@ -98,6 +98,7 @@ public sealed partial class VolumeTests
                     Type = MountType.Bind,
                     Source = "/srv/x",
                     Target = "/x",
+                    ReadOnly = true,
                 }
             ),
         };

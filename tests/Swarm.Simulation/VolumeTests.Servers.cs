@@ -64,12 +64,19 @@ public sealed partial class VolumeTests
             Settle();
         }
 
+        string Describe() =>
+            string.Join(
+                '\n',
+                View.Tasks.Select(task => $"{task.Name} on {task.NodeId}: {task.Status.State}, meant to be {task.DesiredState}")
+            );
+
         void WatchWriters(int milliseconds)
         {
             for (var passed = 0; passed < milliseconds; passed += 20)
             {
                 _world.Run(TimeSpan.FromMilliseconds(20));
-                Assert.InRange(_world.Machines.Sum(machine => machine.Executor.Running.Count()), 0, 1);
+                var writers = _world.Machines.Sum(machine => machine.Executor.Running.Count());
+                Assert.True(writers <= 1, writers <= 1 ? "" : Describe());
             }
         }
     }

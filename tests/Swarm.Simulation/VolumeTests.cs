@@ -97,12 +97,12 @@ public sealed partial class VolumeTests
     }
 
     [Theory]
-    [InlineData("label")]
-    [InlineData("replicas")]
-    [InlineData("device in the spec")]
-    [InlineData("device on the nodes")]
-    [InlineData("name of the node")]
-    public void Tasks_without_data_of_their_own_fail_over(string kind)
+    [InlineData("label", true)]
+    [InlineData("replicas", true)]
+    [InlineData("device in the spec", false)]
+    [InlineData("device on the nodes", false)]
+    [InlineData("name of the node", false)]
+    public void Only_tasks_without_data_of_their_own_fail_over(string kind, bool failsOver)
     {
         _world.Checks.Volumes.AreEnforced = false;
         var mount = Db.Task.Container.Mounts[0];
@@ -123,8 +123,18 @@ public sealed partial class VolumeTests
             }
         );
 
-        Assert.NotSame(home, FailOver("db", home));
-        Assert.Equal(kind == "replicas" ? ["db data"] : [], Conditions().Select(condition => condition.Subject));
+        if (failsOver)
+        {
+            Assert.NotSame(home, FailOver("db", home));
+            Assert.Empty(Conditions());
+            return;
+        }
+
+        _world.Call(home.Link.Cut);
+        Until(() => Active("db").Exists(task => task.Status.Error.Contains($"node {home.Hostname}", StringComparison.Ordinal)));
+        _world.Call(home.Link.Heal);
+        Settle();
+        Assert.Same(home, NodeOf("db"));
     }
 
     [Fact]

@@ -9,15 +9,16 @@ internal static class Inheritance
 {
     /// <summary>Returns the records of the anonymous volumes with which a new single replica continues, as they are to be written.</summary>
     internal static IEnumerable<ServiceVolume> VolumesOf(StoreView view, Service created) =>
-        from removed in RemovedServices.In(view)
-        where removed.Annotations.Name == created.Spec.Annotations.Name && removed.Repository == RepositoryOf(created.Spec)
-        from volume in new VolumeMap(view).RecordedFor(removed.Id)
-        where
-            MountClass.Of(created.Spec, MountClass.At(created.Spec.Task, volume.Anonymous!.Target))
-                is { Place: MountPlace.Anonymous, IsOwned: true }
-        select volume with
+        from volume in new VolumeMap(view).UsedBy(created)
+        where volume.Anonymous?.Repository == RepositoryOf(created.Spec)
+        where view.Services.Find(volume.Anonymous!.ServiceId) is null or { PendingDelete: true }
+        let mount = MountClass.Of(created.Spec, MountClass.At(created.Spec.Task, volume.Anonymous!.Target))
+        where mount is { Place: MountPlace.Anonymous, IsOwned: true }
+        group volume by volume.Anonymous!.Target into generations
+        let latest = generations.MaxBy(volume => volume.Meta.CreatedAt)
+        select latest with
         {
-            Anonymous = volume.Anonymous! with { ServiceId = created.Id },
+            Anonymous = latest.Anonymous! with { ServiceId = created.Id },
         };
 
     internal static IEnumerable<string> Notices(StoreView view, ServiceSpec spec) =>

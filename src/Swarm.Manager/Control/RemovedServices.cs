@@ -1,4 +1,3 @@
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -42,15 +41,13 @@ internal static class RemovedServices
 
         var removed = new RemovedService
         {
-            Id = service.Id,
             Annotations = spec.Annotations with { Labels = labels.RemoveRange(labels.Keys.Except(Labels)) },
             Mounts = [.. MountClass.AllOf(spec).Where(mount => mount.Source.Length > 0).Select(WithoutOptions)],
             Repository = Inheritance.RepositoryOf(spec),
             DataName = service.DataName,
         };
         var all = cluster.RemovedServices.RemoveAll(other => other.Annotations.Name == spec.Annotations.Name);
-        var hasData = !removed.Mounts.IsEmpty || new VolumeMap(view).RecordedFor(service.Id).Any();
-        var isNeeded = hasData || labels.ContainsKey(ProjectLabels.Node);
+        var isNeeded = !removed.Mounts.IsEmpty || labels.ContainsKey(ProjectLabels.Node);
         if (isNeeded && Codec.Serialize(removed).Length <= MaxBytes)
         {
             all = [.. all.Append(removed).TakeLast(MaxCount)];

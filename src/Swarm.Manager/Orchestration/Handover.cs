@@ -138,9 +138,15 @@ internal static class Handover
 
     private static bool PassesDataOn(ServicePass pass, SwarmTask holder, SwarmTask? next) =>
         pass.Volumes.Of(holder).Count > 0
-        || BindHome.DataOf(pass.View, holder).Any(data => data.IsOwned)
+        || OwnsDataThatStays(pass, holder)
         || (pass.KeepingSlots.Contains(holder.Slot) && KeptVolumes.UsedBy(holder).Any())
         || next?.ExclusiveVolumes.Any(name => NamedVolume.IsMountedBy(holder, name)) == true;
+
+    /// <summary>Until its node has said what is behind a task's mounts, each may be data.</summary>
+    private static bool OwnsDataThatStays(ServicePass pass, SwarmTask holder) =>
+        holder.Status.Container is null
+            ? holder.Spec.Container.Mounts.Any(mount => MountClass.Of(pass.Service.Spec, mount) is { IsOwned: true, HoldsData: true })
+            : BindHome.DataOf(pass.View, holder).Any(data => data.IsOwned);
 
     /// <summary>The last task that serves stays while the others are down. Its successor starts beside it if that is safe.</summary>
     private static void StopFirst(ServicePass pass, SlotState state, SwarmTask next)

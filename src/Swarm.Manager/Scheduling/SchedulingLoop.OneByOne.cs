@@ -176,7 +176,8 @@ internal sealed partial class SchedulingLoop
         {
             Service service => !service.Spec.Task.Container.Mounts.IsEmpty
                 || change.Old is Service { Spec.Task.Container.Mounts.IsEmpty: false },
-            SwarmTask task => !task.ExclusiveVolumes.IsEmpty && task.Status.State.IsTerminal(),
+            SwarmTask task => task.Status.State.IsTerminal()
+                && (!task.ExclusiveVolumes.IsEmpty || StorageList.ReportedBy(task).Any(found => found.Storage.IsOnServer())),
             var other => other is Node or Cluster,
         };
 }

@@ -297,7 +297,15 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
             Storage = _containers[id].WasStarted ? StorageList.Format(_containers[id].Task.Spec.Container.Mounts.Select(StorageOf)) : "",
         };
 
-    private static Storage StorageOf(Mount mount) => MountPaths.Contains(Server, mount.Source) ? Storage.ServerPath : Storage.None;
+    private Storage StorageOf(Mount mount) =>
+        mount switch
+        {
+            { ReadOnly: true } => Storage.None,
+            { Type: MountType.Bind } => MountPaths.Contains(Server, mount.Source) ? Storage.ServerPath : Storage.Path,
+            { VolumeDriver.Options.IsEmpty: false } => Storage.ServerVolume,
+            { Source: "" } => Storage.None,
+            _ => Machine.Volumes.Live(mount.Source)?.IsDevice == true ? Storage.Volume : Storage.Plain,
+        };
 
     private bool Fails(int oneIn) => world.IsFaulty && world.Random.Next(oneIn) == 0;
 

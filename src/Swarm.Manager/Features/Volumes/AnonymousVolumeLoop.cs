@@ -51,15 +51,17 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
     {
         var user = new VolumeUser { ServiceName = service.Spec.Annotations.Name, Slot = seen.Mount.Slot };
         var former = map.KeptBy(service).FirstOrDefault(volume => volume.Anonymous!.Target == seen.Mount.Target);
-        if (former?.Name == seen.Name && !former.Users.Any(other => other.ServiceName == user.ServiceName))
+        var mount = seen.Mount with { Repository = Control.Inheritance.RepositoryOf(service.Spec) };
+        var hasUser = former?.Users.Any(other => other.ServiceName == user.ServiceName) == true;
+        if (former?.Name == seen.Name && !(hasUser && former.Anonymous!.Repository == mount.Repository))
         {
-            // An older leader has found no mount with its name.
-            batch.Update(former with { Users = former.Users.Add(user) });
+            // The image has changed, or an older leader has found no mount with the volume's name.
+            batch.Update(former with { Users = hasUser ? former.Users : former.Users.Add(user), Anonymous = mount });
         }
 
         if (former is null && Adopted(map, service, seen) is { } named)
         {
-            batch.Update(named with { Anonymous = seen.Mount });
+            batch.Update(named with { Anonymous = mount });
         }
 
         if (map.Named(seen.Name).Any() || !batch.HasRoom(2))
@@ -79,7 +81,7 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
                 Name = seen.Name,
                 NodeId = seen.NodeId,
                 Users = [user],
-                Anonymous = seen.Mount,
+                Anonymous = mount,
                 Recoveries = map.View.Cluster?.Recoveries ?? 0,
             }
         );

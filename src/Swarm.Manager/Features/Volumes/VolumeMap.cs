@@ -86,11 +86,9 @@ internal sealed class VolumeMap(StoreView view)
 
     /// <summary>Returns the anonymous volumes of a service, also those that only a rollback would mount again.</summary>
     internal IEnumerable<ServiceVolume> KeptBy(Service service) =>
-        RecordedFor(service.Id)
+        View
+            .Volumes.In(ByKeeper)[service.Id]
             .Where(volume => !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels, new Mount { Target = volume.Anonymous!.Target }));
-
-    /// <summary>Returns the anonymous volumes of a service that may have been removed.</summary>
-    internal IEnumerable<ServiceVolume> RecordedFor(string serviceId) => View.Volumes.In(ByKeeper)[serviceId];
 
     internal IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
 
@@ -191,7 +189,8 @@ internal sealed class VolumeMap(StoreView view)
     internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
 
     private bool MayClaim(SwarmTask task) =>
-        NamedVolume.MayBeIn(task.Spec) || (View.Volumes.Count > 0 && RecordedFor(task.Run?.ServiceId ?? task.ServiceId).Any());
+        NamedVolume.MayBeIn(task.Spec)
+        || (View.Volumes.Count > 0 && View.Volumes.In(ByKeeper)[task.Run?.ServiceId ?? task.ServiceId].Any());
 
     /// <summary>Leaves out the volumes at whose targets the task's spec has something else.</summary>
     private IEnumerable<NamedVolume> AnonymousClaimsOf(Service service, SwarmTask task) =>

@@ -30,7 +30,7 @@ internal sealed record BindHome(Node Node, string Source)
         return task
             .Spec.Container.Mounts.SelectMany(mount => HomesOf(view, service, task, mount))
             .Concat(FoundBy(view, service.Spec, task))
-            .FirstOrDefault(home => home.Binds(view) && home.IsAllowedFor(task));
+            .FirstOrDefault(home => home.Binds(view, task) && home.IsAllowedFor(task));
     }
 
     /// <summary>Returns the nodes from which the task's slot has used data of its own, whether it must return there or not.</summary>
@@ -168,12 +168,23 @@ internal sealed record BindHome(Node Node, string Source)
     private bool IsAllowedFor(SwarmTask task) =>
         (Constraint.Parse(task.Spec.Placement.Constraints, out _) ?? []).All(constraint => constraint.IsSatisfiedBy(Node));
 
-    /// <summary>A drained node that responds stops its task before the successor starts, so the file server has one writer.</summary>
-    private bool Binds(StoreView view)
+    private bool Binds(StoreView view, SwarmTask task)
     {
-        var handsOver =
-            IsOnServer && Node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Drain };
         var takesTasks = Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active };
-        return takesTasks || (view.Cluster?.WaitsForVolumes == true && !handsOver);
+        return takesTasks || (view.Cluster?.WaitsForVolumes == true && !HandsOver(view, task));
+    }
+
+    /// <summary>
+    /// A drained node that responds stops its task before the successor starts, so the file server has one writer. A task that is meant
+    /// to start at once, as after scaling up from zero, must see that first.
+    /// </summary>
+    private bool HandsOver(StoreView view, SwarmTask task)
+    {
+        var isDrained = Node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Drain };
+        return IsOnServer && isDrained && !(task.DesiredState == TaskState.Running && view.TasksOnNode(Node.Id).Any(IsEndingWriter));
+
+        bool IsEndingWriter(SwarmTask other) =>
+            other is { DesiredState: > TaskState.Running, Status.State: <= TaskState.Running }
+            && other.Spec.Container.Mounts.Any(mount => mount.Source == Source || MountClass.SourceOf(mount) == Source);
     }
 }

@@ -91,7 +91,12 @@ public sealed class BackupControlTests
                 },
             ],
         };
-        await _old.CreateAsync(spec with { Replicas = replicas, Task = spec.Task with { Container = container } });
+        var task = spec.Task with
+        {
+            Container = container,
+            Placement = new() { MaxReplicasPerNode = 1 },
+        };
+        await _old.CreateAsync(spec with { Replicas = replicas, Task = task });
         var backup = await Backups(_old).SaveAsync(default);
         Assert.Contains(source, Assert.Single((await Backups(_new).RestoreAsync(backup, dryRun: true, default)).Warnings));
         await RestoreAsync(backup);
