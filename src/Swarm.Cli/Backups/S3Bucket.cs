@@ -8,9 +8,15 @@ using Swarm.Linux;
 namespace Swarm.Cli.Backups;
 
 /// <summary>A complete response of S3.</summary>
-/// <param name="Total">The size of the whole object, if the body is a range of it.</param>
-internal sealed record S3Response(byte[] Body, string? ETag, long? Total)
+/// <param name="Range">The part of an object that the body is.</param>
+internal sealed record S3Response(int Status, byte[] Body, string? ETag, ContentRangeHeaderValue? Range)
 {
+    /// <summary>Returns whether the body is a whole document with this root element, which may have a namespace.</summary>
+    public bool Is(string root) =>
+        Encoding.UTF8.GetString(Body).TrimEnd() is var text
+        && text.Contains($"<{root}", StringComparison.Ordinal)
+        && text.EndsWith($"</{root}>", StringComparison.Ordinal);
+
     /// <summary>
     /// Returns the text of all elements with this name. S3's documents are flat enough for this, and an XML parser would add
     /// megabytes to the binary.
@@ -28,6 +34,9 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
 
     /// <summary>Attempts while the address may simply be wrong, and for a clean-up that the user cannot interrupt.</summary>
     private const int FewAttempts = 4;
+
+    /// <summary>Stands for the bucket in the address of a provider that wants it in the host name.</summary>
+    private const string BucketMark = "{bucket}";
 
     private const int MaxRegionLength = 63;
     private const int MaxResponseSize = 64 << 20;
@@ -53,10 +62,11 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
         );
 
         // The wildcard in AWS's certificate does not cover the name of a bucket with dots.
-        var root =
-            (Value("AWS_ENDPOINT_URL_S3") ?? Value("AWS_ENDPOINT_URL")) is { } endpoint ? $"{endpoint.TrimEnd('/')}/{bucket}"
-            : bucket.Contains('.', StringComparison.Ordinal) ? $"https://s3.{region}.amazonaws.com/{bucket}"
-            : $"https://{bucket}.s3.{region}.amazonaws.com";
+        var ofAws = $"https://{(bucket.Contains('.', StringComparison.Ordinal) ? "" : BucketMark + ".")}s3.{region}.amazonaws.com";
+        var endpoint = (Value("AWS_ENDPOINT_URL_S3") ?? Value("AWS_ENDPOINT_URL") ?? ofAws).TrimEnd('/');
+        var root = endpoint.Contains(BucketMark, StringComparison.Ordinal)
+            ? endpoint.Replace(BucketMark, bucket, StringComparison.Ordinal)
+            : $"{endpoint}/{bucket}";
         return Uri.TryCreate(root, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" }
             ? new S3Bucket(root, signature, time, OutgoingHttp.NewHandler(HttpClient.DefaultProxy, followsRedirects: false))
             : throw new IOException("the bucket has no valid address: AWS_ENDPOINT_URL has the form https://HOST[:PORT]");
@@ -75,12 +85,14 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
     }
 
     /// <param name="key">The name of an object, or empty for the bucket.</param>
-    /// <param name="accepted">The code of an error that counts as success.</param>
-    /// <exception cref="IOException">S3 returned an error or cannot be reached.</exception>
+    /// <param name="isExpected">Says whether a success is what S3's API reference describes. Any web server can send status 200.</param>
+    /// <param name="accepted">The code of an error that is returned instead of thrown.</param>
+    /// <exception cref="IOException">S3 returned an error or cannot be reached, or something else has answered.</exception>
     public async Task<S3Response> SendAsync(
         HttpMethod method,
         string key,
         (string Name, string Value)[] query,
+        Func<S3Response, bool> isExpected,
         CancellationToken cancellation,
         ReadOnlyMemory<byte> body = default,
         RangeHeaderValue? range = null,
@@ -109,6 +121,14 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
             var (response, error, isTemporary) = await TrySendAsync(request, accepted, cancellation);
             if (response is not null)
             {
+                var isAccepted = accepted is not null && response.Is("Error") && response.Elements("Code").Contains(accepted);
+                if (!isAccepted && !isExpected(response))
+                {
+                    throw new IOException(
+                        $"S3: {method} {_root}/{key}: the answer with status {response.Status} is not that of S3: check AWS_ENDPOINT_URL"
+                    );
+                }
+
                 _hasAnswered = true;
                 return response;
             }
@@ -135,9 +155,10 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
         {
             using var answer = await _http.SendAsync(request, cancellation);
             var response = new S3Response(
+                (int)answer.StatusCode,
                 await answer.Content.ReadAsByteArrayAsync(cancellation),
                 answer.Headers.NonValidated.TryGetValues("ETag", out var tag) ? tag.ToString() : null,
-                answer.Content.Headers.ContentRange?.Length
+                answer.Content.Headers.ContentRange
             );
 
             // The request that completes an upload can fail after its status 200.
@@ -147,7 +168,7 @@ internal sealed class S3Bucket(string root, S3Signature signature, TimeProvider 
             }
 
             var code = response.Elements("Code").FirstOrDefault() ?? "";
-            if (code == accepted)
+            if (code == accepted && response.Is("Error"))
             {
                 return (response, "", false);
             }

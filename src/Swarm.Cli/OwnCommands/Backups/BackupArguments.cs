@@ -53,8 +53,14 @@ internal sealed class BackupArguments(Cli cli)
             && text[S3.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries) is [var name, .. var path]
         )
         {
+            if (path.Contains(".."))
+            {
+                throw new CommandException($"invalid location \"{shown}\": its prefix must not contain ..", Cli.UsageError);
+            }
+
+            // An address loses its dots, so the prefix of a listing must too.
             var bucket = S3Bucket.FromEnvironment(name, Environment.GetEnvironmentVariable, cli.Time);
-            return (new S3Location(bucket, string.Concat(path.Select(part => part + "/"))), null);
+            return (new S3Location(bucket, string.Concat(path.Where(part => part != ".").Select(part => part + "/"))), null);
         }
 
         if (text.StartsWith(Registry, StringComparison.Ordinal))
