@@ -73,6 +73,26 @@ public sealed class MovingInTests(MovingInTests.Labs labs) : IClassFixture<Movin
     }
 
     [Fact]
+    public async Task Import_fills_an_empty_volume_and_fails_for_data_that_it_leaves_out()
+    {
+        const string stack = "--label com.docker.stack.namespace=left";
+        await labs.OkAsync(
+            $"""
+            for name in empty full; do old volume create {stack} $name; new volume create $name; done
+            old run --name left {stack} -v empty:/e -v full:/f -v /a -v /unused busybox sh -c 'echo rows | tee /e/f /f/f /a/f; chown 70 /e'
+            new run --rm -v full:/f busybox touch /f/other
+            """
+        );
+
+        var result = await labs.RunAsync("new import --from $OLD --volumes --stack left");
+        var filled = await labs.OkAsync("new run --rm -v empty:/e busybox sh -c 'cat /e/f; stat -c %u /e' || true");
+        await labs.OkAsync("old rm -v left; old volume rm empty full; new volume rm empty full");
+
+        Assert.Equal((1, "rows\n70"), (result.ExitCode, filled));
+        Assert.Matches("(?s)volume full: not copied: .*docker cp left:/a.*1 copied, 0 skipped, 2 failed", result.Output);
+    }
+
+    [Fact]
     public async Task Machine_init_joins_a_server_once_and_no_command_line_has_the_token()
     {
         await labs.OkAsync("swarm -H $W1 leave");

@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Volumes;
 
@@ -25,7 +26,7 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
     public async Task RunAsync()
     {
         var present = (await run.Target.VolumesAsync(run.Cancellation)).ToDictionary(volume => volume.Name);
-        var named = (await run.Source.VolumesAsync(run.Cancellation)).Where(volume => !IsAnonymous(volume)).ToList();
+        var named = (await run.Source.VolumesAsync(run.Cancellation)).Where(volume => !IsAnonymous(volume.Name)).ToList();
         foreach (var stack in run.Stacks.Except(named.Select(volume => StackOf(volume.Labels))))
         {
             var containers = await run.Source.ContainersAsync(all: true, run.Cancellation);
@@ -46,9 +47,16 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
             var name = volume.Name;
             var exists = present.TryGetValue(name, out var existing);
             var isPartial = IsOurs(existing) && IsOurs(present.GetValueOrDefault(name + Incomplete));
-            if (exists && !isPartial)
+            var isOthers = exists && !IsOurs(existing);
+            var isDevice = volume.Options?.GetValueOrDefault("device") is { Length: > 0 };
+            if ((IsOurs(existing) && !isPartial) || (isDevice && existing?.Options?.Count > 0))
             {
                 await run.KeepAsync(Kind, name);
+            }
+            else if (isOthers && (isDevice || await HasFilesAsync(name)))
+            {
+                var obstacle = isDevice ? "lacks the driver options" : "has files already";
+                await run.FailAsync(Kind, name, $"the target's volume of that name {obstacle}: remove it if the source's is to replace it");
             }
             else if (volume.Driver != "local")
             {
@@ -71,10 +79,11 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
             }
             else
             {
-                await run.CopyAsync(Kind, name, () => CopyAsync(volume, isPartial));
+                await run.CopyAsync(Kind, name, () => isOthers ? FillAsync(name) : CopyAsync(volume, isPartial));
             }
         }
 
+        await ReportAnonymousAsync();
         foreach (var engine in run.IsDry ? [] : new[] { run.Source, run.Target })
         {
             await RemoveContainerAsync(engine);
@@ -114,6 +123,63 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
         archive.Headers.ContentType = new("application/x-tar");
         await run.Target.BytesAsync(HttpMethod.Put, $"/containers/{Container}/archive?path=/", run.Cancellation, archive);
         await RemoveVolumeAsync(name + Incomplete);
+    }
+
+    /// <summary>Fills a volume that a deployment or the user has created. The target takes all of the archive or nothing.</summary>
+    private async Task FillAsync(string name)
+    {
+        // A refusal in the middle of a large request would reach this client only as a broken connection.
+        var path = $"/volumes/{Uri.EscapeDataString(name)}/import";
+        await run.Target.BytesAsync(HttpMethod.Post, path, run.Cancellation, new ByteArrayContent(new byte[EmptyArchive]));
+        await RemoveContainerAsync(run.Source);
+        await CreateImagesAsync();
+        await CreateContainerAsync(run.Source, name, isReadOnly: true);
+        using var response = await run.Source.RequestAsync(
+            HttpMethod.Get,
+            $"/containers/{Container}/archive?path=/volume/.",
+            run.Cancellation
+        );
+        using var archive = new StreamContent(await response.Content.ReadAsStreamAsync(run.Cancellation));
+        await run.Target.BytesAsync(HttpMethod.Post, path, run.Cancellation, archive);
+    }
+
+    private Task<bool> HasFilesAsync(string volume) =>
+        HasMembersAsync(run.Target, HttpMethod.Post, $"/volumes/{Uri.EscapeDataString(volume)}/export");
+
+    /// <summary>Reads an archive only until it shows more than its own directory.</summary>
+    private async Task<bool> HasMembersAsync(EngineClient engine, HttpMethod method, string path)
+    {
+        using var response = await engine.RequestAsync(method, path, run.Cancellation);
+        var archive = new TarReader(await response.Content.ReadAsStreamAsync(run.Cancellation), VolumeArchives.Limits);
+        return archive.Next() is not null && archive.Next() is not null;
+    }
+
+    /// <summary>Only its container says what an anonymous volume is for, so no service of the target would find a copy.</summary>
+    private async Task ReportAnonymousAsync()
+    {
+        var mounts =
+            from container in await run.Source.ContainersAsync(all: true, run.Cancellation)
+            where run.Selects(StackOf(container.Labels)) && !IsEndedTask(container)
+            from mount in container.Mounts ?? []
+            where mount.RW && IsAnonymous(mount.Name)
+            select (container, mount);
+        foreach (var (container, mount) in mounts.DistinctBy(pair => pair.mount.Name))
+        {
+            var archive = $"/containers/{container.Id}/archive{new QueryString().Add("path", mount.Destination)}";
+            if (await HasMembersAsync(run.Source, HttpMethod.Get, archive))
+            {
+                var place = $"{container.Names[0].TrimStart('/')}:{mount.Destination}";
+                await run.FailAsync(
+                    Kind,
+                    mount.Name!,
+                    $"it is anonymous, and has files: copy them with `docker cp {place}` if you need them"
+                );
+            }
+        }
+
+        // Docker gives each task new anonymous volumes, so those of ended ones were given up long ago.
+        static bool IsEndedTask(ContainerSummary container) =>
+            container.State != "running" && container.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
     }
 
     private Task<VolumeView> CreateVolumeAsync(string name, Dictionary<string, string> labels)
@@ -176,5 +242,5 @@ internal sealed class VolumeImport(ImportRun run, bool allowsLive)
     private static bool IsOurs(VolumeView? volume) => volume?.Labels?.ContainsKey(ImportRun.Label) == true;
 
     /// <summary>Docker labels anonymous volumes only since version 23, but their names are always 64 hexadecimal digits.</summary>
-    private static bool IsAnonymous(VolumeView volume) => volume.Name is { Length: 64 } name && name.All(char.IsAsciiHexDigitLower);
+    private static bool IsAnonymous(string? name) => name is { Length: 64 } && name.All(char.IsAsciiHexDigitLower);
 }
