@@ -127,7 +127,7 @@ public sealed partial class VolumeControl
             throw Interrupted(known);
         }
 
-        var begun = MoveSteps.WithMove(Replaceable(map, known.Id) with { Failure = null }, own with { Id = joined.Id });
+        var begun = MoveSteps.WithMove(Replaceable(map, known.Id, joined.Id) with { Failure = null }, own with { Id = joined.Id });
         return (new StoreTransaction().Update(begun), begun);
     }
 }

@@ -179,13 +179,13 @@ public sealed partial class VolumeControl
 
     private ServiceVolume BeginImport(VolumeMap map, string reference, string node, bool isEmpty, Replacement how)
     {
-        var volume = Replaceable(map, reference);
+        var joined = how.Joins.Length > 0 ? Find(map, how.Joins).Move : null;
+        var volume = Replaceable(map, reference, joined?.Id);
         if (isEmpty)
         {
             EnsureLost(map, volume);
         }
 
-        var joined = how.Joins.Length > 0 ? Find(map, how.Joins).Move : null;
         if (how.Joins.Length > 0 && joined is not { Cause: VolumeMoveCause.Replacement, IsStopping: false })
         {
             throw Interrupted(volume);
@@ -203,9 +203,22 @@ public sealed partial class VolumeControl
         return MoveSteps.WithMove(volume with { Failure = null }, move with { Id = joined?.Id ?? move.Id, DataId = how.DataId });
     }
 
-    private static ServiceVolume Replaceable(VolumeMap map, string reference)
+    /// <param name="joinedId">The replacement that this one continues.</param>
+    private static ServiceVolume Replaceable(VolumeMap map, string reference, string? joinedId = null)
     {
         var volume = Find(map, reference);
+
+        // Taking one volume from a replacement would let the others switch without it.
+        var rival = VolumeGroup
+            .Of(map, volume)
+            .Volumes.FirstOrDefault(member =>
+                member.Move is { Cause: VolumeMoveCause.Replacement, IsStopping: false } move && move.Id != joinedId
+            );
+        if (rival is not null)
+        {
+            throw Conflict($"volume {rival.Name} is receiving other data: try again when that is done");
+        }
+
         return map.View.PhaseOf(volume) switch
         {
             VolumePhase.Stopping => throw Switching(volume),
